@@ -25,7 +25,7 @@ ENV NODE_ENV=production
 WORKDIR /app
 COPY --from=build /src/dist /app
 COPY LICENSE /app/LICENSE
-# The image's own unprivileged user. `--read-only` is possible, too. With a backup server, give /home/node a volume
-# (docs/backup-server.md).
+# The image's own unprivileged user. `--read-only` is possible, too. Give /home/node a volume, so that a new container knows
+# which requests still hang (docs/hangs.md).
 USER node
 ENTRYPOINT ["node", "/app/mcp-proxmox.mjs"]

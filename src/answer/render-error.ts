@@ -18,7 +18,7 @@ const NEXT: Readonly<Record<ErrorKind, Words | undefined>> = {
   'wrong-node': 'Omit node=; the guest is located automatically.',
   'node-unreachable': use('get_cluster_overview', 'see which nodes are online'),
   unreachable: 'Check the configured URL and that the API port (8006) can be reached from here.',
-  timeout: 'Try again in 30 seconds, or request less data.',
+  timeout: use('check_health', 'see whether something hangs; if nothing does, request less data'),
   'bad-parameter': 'Correct the arguments and repeat the call.',
   'bad-argument': 'Correct the arguments and repeat the call.',
   'unsupported-by-this-release': use('get_cluster_overview', 'see which releases are running'),

@@ -59,3 +59,8 @@ export function isDropped(received: Outcome['received']): boolean {
   if (received instanceof TransportError) return received.phase === 'lost';
   return received.status > 595 && DROPPED.test(`${received.reason} ${received.body}`);
 }
+
+/** Whether a node's proxy has stopped waiting for the answer. The worker behind it goes on. */
+export function isGivenUp({ status, reason }: Pick<RawResponse, 'status' | 'reason'>): boolean {
+  return status === 596 && /timed out/i.test(reason);
+}

@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 
 const NODE = routeOf('/nodes/{node}/status', { node: 'pve1' });
-const storage = (name: string) => routeOf('/nodes/{node}/storage/{storage}/content', { node: 'pve1', storage: name });
+const guest = (vmid: number) => routeOf('/nodes/{node}/qemu/{vmid}/config', { node: 'pve1', vmid });
 
 /** Returns the breaker's error message, or undefined if the request is allowed. */
 function refusal(on: Route): string | undefined {
@@ -49,44 +49,37 @@ test('if a probe ends without a result, the next request becomes the probe', () 
 
 test('only its probe clears a component, but any response clears a node or /cluster/resources', () => {
   const resources = routeOf('/cluster/resources', {});
-  breaker.trip(storage('nfs'), 'part');
+  breaker.trip(guest(100), 'part');
   breaker.trip(resources, 'part');
   breaker.trip(NODE, 'node');
-  breaker.reset(storage('nfs'));
+  breaker.reset(guest(100));
   breaker.reset(resources);
   expect(refusal(NODE)).toBeUndefined();
   expect(refusal(resources)).toBeUndefined();
-  expect(refusal(storage('nfs'))).toBeDefined();
+  expect(refusal(guest(100))).toBeDefined();
 
   clock += SILENCE_MS;
-  breaker.check(storage('nfs'));
-  breaker.reset(storage('nfs'));
-  expect(refusal(storage('nfs'))).toBeUndefined();
+  breaker.check(guest(100));
+  breaker.reset(guest(100));
+  expect(refusal(guest(100))).toBeUndefined();
 });
 
 test('an unresponsive component does not block its node, and an unresponsive node does not block the cluster', () => {
-  breaker.trip(storage('nfs'), 'part');
-  expect(refusal(storage('nfs'))).toContain('storage nfs on node pve1 did not respond');
-  expect(refusal(storage('local'))).toBeUndefined();
+  breaker.trip(guest(100), 'part');
+  expect(refusal(guest(100))).toContain('guest 100 on node pve1 did not respond');
+  expect(refusal(guest(101))).toBeUndefined();
   expect(refusal(NODE)).toBeUndefined();
   breaker.trip(NODE, 'node');
-  expect(refusal(storage('local'))).toContain('node pve1 did not respond');
+  expect(refusal(guest(101))).toContain('node pve1 did not respond');
   expect(refusal(routeOf('/nodes/{node}/status', { node: 'pve2' }))).toBeUndefined();
   breaker.trip(NODE, 'entry');
   expect(refusal(routeOf('/nodes/{node}/status', { node: 'pve2' }))).toContain('the cluster did not respond');
 });
 
-test('after two unresponsive storages in a row, the other storages on that node are skipped until one responds', () => {
-  const inARow = (...names: string[]): void => {
-    for (const name of names) breaker.trip(storage(name), 'part');
-  };
-  inARow('a');
-  breaker.reset(storage('b'));
-  inARow('c');
-  expect(refusal(storage('d'))).toBeUndefined();
-  inARow('e');
-  expect(refusal(storage('d'))).toContain('the storages of node pve1 did not respond');
-  expect(refusal(NODE)).toBeUndefined();
+test('a request without a bound is left to the limiter', () => {
+  const pools = routeOf('/nodes/{node}/disks/zfs', { node: 'pve1' });
+  breaker.trip(pools, 'part');
+  expect(refusal(pools)).toBeUndefined();
 });
 
 test('the error says that other answers are not affected, except for /cluster/resources', () => {

@@ -57,7 +57,8 @@ function dependenciesOf(product: Product, route: Route): readonly Dependency[] {
   const hint = route.isVital
     ? 'Nearly every tool needs it, so repeat the call after that time.'
     : `Answers about the rest of ${whole} are not affected.`;
-  const parts = [route.group, route.part].flatMap((label) => (label === undefined ? [] : [{ label, hint }]));
+  // The limiter knows whether a request without a bound has ended. A probe would only block another worker.
+  const parts = route.blocking?.isBounded === false ? [] : [{ label: route.part, hint }];
   return [{ label: whole }, ...[nodeIn(product, route) ?? []].flat(), ...parts];
 }
 
@@ -76,16 +77,8 @@ interface Silence {
   failure: NodeFailure | undefined;
 }
 
-/**
- * Each request to a hanging storage or disk blocks one of the node's few workers. After this many failures in a row, all storages
- * (or disks) of the node are treated as unresponsive.
- */
-const MAX_CONSECUTIVE_FAILURES = 2;
-
 export function createBreaker(product: Product, now: () => number): Breaker {
   const silent = new Map<string, Silence>();
-  /** Consecutive failures per group, reset when any member responds. */
-  const consecutiveFailures = new Map<string, number>();
 
   function silence(label: Words, failure?: NodeFailure): void {
     const since = now();
@@ -126,21 +119,15 @@ export function createBreaker(product: Product, now: () => number): Breaker {
       return affected[0]?.dependency;
     },
     trip(route, who, failure) {
-      const { group, part } = route;
       const node = nodeIn(product, route);
       if (who === 'entry') return silence(product.help.whole);
       if (who === 'node' && node !== undefined) return silence(node.label, failure);
-      silence(part);
-      if (group === undefined) return;
-      const count = (consecutiveFailures.get(String(group)) ?? 0) + 1;
-      consecutiveFailures.set(String(group), count);
-      if (count >= MAX_CONSECUTIVE_FAILURES) silence(group);
+      if (route.blocking?.isBounded !== false) silence(route.part);
     },
     reset(route) {
       for (const { dependency, entry } of silentIn(route)) {
         if (entry.probing || !needsProbe(route, dependency)) silent.delete(String(dependency.label));
       }
-      if (route.group !== undefined) consecutiveFailures.delete(String(route.group));
     },
     releaseProbe(route) {
       for (const { entry } of silentIn(route)) if (entry.probing) Object.assign(entry, { probing: false, until: now() });

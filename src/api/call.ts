@@ -2,10 +2,10 @@ import { setMaxListeners } from 'node:events';
 import type { MissingTools } from '../words/phrase.ts';
 import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-list.ts';
 import { type ApiError, lacksResponse, toApiError } from './errors.ts';
-import type { Product } from './product.ts';
+import type { GateReader, GateRequest, Product } from './product.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
-import type { Memory, Requester, Session } from './session.ts';
+import type { Requester, Session } from './session.ts';
 
 /** Time limit for a tool call, in milliseconds. */
 const CALL_BUDGET_MS = 20_000;
@@ -60,14 +60,15 @@ export interface Call<E extends Endpoints> extends CallContext {
     query?: QueryFor<E[P]>,
     options?: ReadOptions,
   ): Promise<ApiResponse>;
+  /** Reads as the product's gate does, so that a tool sees the same signs. */
+  readonly readSign: GateReader;
   /** Undefined if the server's version can't be parsed. */
   release(): Promise<Release | undefined>;
   /** Returns the first failure if none of the requests to this server got a response, otherwise undefined. */
   failure(): ApiError | undefined;
 }
 
-interface ReadOptions {
-  readonly memory?: Memory | undefined;
+interface ReadOptions extends Pick<Requester, 'memory' | 'patienceMs'> {
   /** Gives the request up after this many milliseconds, if the call lasts that long. */
   readonly withinMs?: number | undefined;
 }
@@ -127,15 +128,16 @@ function callOn(session: Session, context: CallContext, deadline: number) {
   const requester: Requester = {
     signal,
     deadline,
+    failures: new Map(),
     sent: () => {
       stats.requests += 1;
     },
   };
 
   async function get(path: string, params: Params, query: Query = {}, options: ReadOptions = {}): Promise<ApiResponse> {
-    const { memory, withinMs = Number.POSITIVE_INFINITY } = options;
+    const { memory, patienceMs, withinMs = Number.POSITIVE_INFINITY } = options;
     const until = Math.min(deadline, context.now() + withinMs);
-    const read = session.get(path, params, query, { ...requester, deadline: until, memory });
+    const read = session.get(path, params, query, { ...requester, deadline: until, memory, patienceMs });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
       if (lacksResponse(error)) firstFailure ??= error;
@@ -155,6 +157,8 @@ function callOn(session: Session, context: CallContext, deadline: number) {
     session,
     started: new Map(),
     get,
+    readSign: ({ path, params = {}, query }: GateRequest, ms = 0) =>
+      get(path, params, query, { memory: { ms, isLasting: () => false } }),
     release: () => session.release(requester),
     failure: () => (answered ? undefined : firstFailure),
   };

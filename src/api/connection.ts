@@ -3,13 +3,16 @@ import type { ConnectionSettings } from '../config/settings.ts';
 import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
 import { type KnownSecrets, knownSecrets } from '../redact/known-secrets.ts';
 import { phrase } from '../words/phrase.ts';
-import type { Params } from './allow-list.ts';
+import type { Params, Query } from './allow-list.ts';
+import { isGivenUp } from './blame.ts';
+import { createBlockingRequests, LISTEN_MS } from './blocking-requests.ts';
 import { createBreaker, type Dependency, nodeIn, SILENCE_MS } from './breaker.ts';
-import { type ApiRequest, createEntryNodes } from './entry-nodes.ts';
+import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { createSender, type OpenSender } from './http-client.ts';
 import { createLimits } from './limits.ts';
-import type { HostResponse, Product, Route } from './product.ts';
+import { createNodeLedger, type NodeLedger } from './node-ledger.ts';
+import type { Clearance, HostResponse, Product, Route } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
 
@@ -29,11 +32,17 @@ const SLOW_MS = 1_500;
 const PROBE_MS = 1_000;
 /** How many times as long an unhurried connection waits. By default that is 30 s, after which a node's own proxy gives up. */
 const UNHURRIED = 3;
+/** A queue outlasts the timeout of the request ahead by this factor, so that a disk that spins up costs only its own data. */
+const QUEUE_PATIENCE = 1.4;
 /** The longest that closing waits. */
 const CLOSE_MS = 30_000;
 
 interface SessionRequest extends Omit<ApiRequest, 'route'> {
   readonly params: Params;
+  readonly query: Query;
+  readonly clearance: Clearance | undefined;
+  /** See `Requester`. */
+  readonly patienceMs: number | undefined;
   /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
   /** Called when the request leaves the queue; throws if it should no longer be sent. */
@@ -51,6 +60,7 @@ export interface Connection {
   /** The configured URLs and pinned certificates, by which others that refer to the same server can be recognised. */
   readonly address: { readonly urls: readonly string[]; readonly fingerprints: readonly string[] };
   readonly stateFolder: ConnectionSettings['stateFolder'];
+  readonly ledger: NodeLedger;
   readonly isUnhurried: boolean;
   /** What must not appear in a response, besides the token that it was read with. */
   readonly secrets: KnownSecrets;
@@ -75,6 +85,8 @@ export function createConnection(
   const connectMs = Math.min(timeoutMs, product.connectMs ?? (urls.length > 1 ? CONNECT_MS.several : CONNECT_MS.only));
   const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help });
   const entryNodes = createEntryNodes(product, createUrlBackoff(urls, now), sender, timeoutMs, stretch);
+  const ledger = createNodeLedger(settings, now);
+  const blockingRequests = createBlockingRequests(entryNodes, ledger, now);
   const slowMs = Math.min(timeoutMs * 0.5, SLOW_MS);
   const fairWaitMs = Math.min(timeoutMs * 0.8, FAIR_WAIT_MS);
   /** When any request last got a response, according to the process clock. */
@@ -83,18 +95,31 @@ export function createConnection(
 
   function send(request: SessionRequest): Promise<HostResponse> {
     return request.unverifiedCaller === undefined
-      ? sendQueued(request)
-      : limits.runUnverified(request.unverifiedCaller, () => sendQueued(request));
+      ? sendInSlot(request)
+      : limits.runUnverified(request.unverifiedCaller, () => sendInSlot(request));
   }
 
-  async function sendQueued(request: SessionRequest): Promise<HostResponse> {
-    const route = product.routeOf(request.path, request.params);
+  async function sendInSlot(request: SessionRequest): Promise<HostResponse> {
+    const route = product.routeOf(request.path, request.params, request.query);
+    const { blocking } = route;
+    if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
+    const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal } = request;
+    // A report waits for the outcome, because only that tells a hang from a slow disk.
+    const usualMs = isUnhurried ? LISTEN_MS + timeoutMs : timeoutMs;
+    const { patienceMs = usualMs * QUEUE_PATIENCE } = request;
+    const claim = { blocking, clearance, key, signal, patienceMs };
+    return blockingRequests.withSlot(claim, Math.min(usualMs * (route.timeouts ?? 1), patienceMs), (ask) =>
+      sendQueued(request, route, ask),
+    );
+  }
+
+  function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {
     return limits.run(laneOf(route), async () => {
       if (request.signal.aborted) throw cancelledError();
       request.throwIfRefused();
       // Check the breaker after queueing, not before, because a request ahead of this one may have just timed out.
       const probed = breaker.check(route);
-      const response = sendAndTrackFailures({ ...request, route });
+      const response = sendAndTrackFailures({ ...request, route }, ask);
       if (probed === undefined) return response;
       // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
       const quick = await withTimeout(PROBE_MS, response);
@@ -108,13 +133,13 @@ export function createConnection(
    * Sends the request and trips the circuit breaker for any node or component that doesn't respond. Fast failures don't trip it,
    * because repeating them costs little time. Nor does a refused token, because the other tokens still work.
    */
-  async function sendAndTrackFailures(request: SessionRequest & ApiRequest): Promise<HostResponse> {
+  async function sendAndTrackFailures(request: SessionRequest & ApiRequest, ask: EntryNodes['ask']): Promise<HostResponse> {
     const { route } = request;
     // The API delays each refusal, so a timeout proves nothing unless the token is known to be good.
     const isGoodToken = request.unverifiedCaller === undefined;
     const started = performance.now();
     const waited = (): number => performance.now() - started;
-    const { blame, response } = await entryNodes.ask(request).catch((thrown: unknown) => {
+    const { blame, response } = await ask(request).catch((thrown: unknown) => {
       // The tool call ended before the response arrived. After a long wait, assume that the queried component (such as a storage)
       // is hanging. A dead node would have been detected earlier.
       breaker.releaseProbe(route);
@@ -153,8 +178,7 @@ export function createConnection(
   ): HostResponse | ApiError {
     if (response instanceof TransportError) return silentError(failedNode ?? { label: route.part }, response);
     if (response instanceof ApiError || failedNode === undefined) return response;
-    if (response.status === 596 && /timed out/i.test(response.reason))
-      return silentError(failedNode, timeoutError('timeout', waitedMs));
+    if (isGivenUp(response)) return silentError(failedNode, timeoutError('timeout', waitedMs));
     const cutOff = response.status === 401 ? product.relay?.cutOffNode(failedNode.name) : undefined;
     return cutOff === undefined ? response : new ApiError('node-unreachable', `Node ${cutOff.what}.`, { broken: cutOff });
   }
@@ -169,6 +193,7 @@ export function createConnection(
     name,
     address: { urls, fingerprints: tls.fingerprints },
     stateFolder,
+    ledger,
     isUnhurried,
     secrets,
     now,
@@ -176,7 +201,7 @@ export function createConnection(
     closeAfter(work) {
       awaited = work;
     },
-    close: () => withTimeout(CLOSE_MS, awaited).then(() => sender.close()),
+    close: () => Promise.all([withTimeout(CLOSE_MS, awaited), blockingRequests.close()]).then(() => sender.close()),
   };
 }
 

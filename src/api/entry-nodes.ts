@@ -26,10 +26,14 @@ export interface ApiRequest {
   readonly pathAndQuery: AllowedPath;
   readonly authorization: string;
   readonly signal: AbortSignal;
+  /** Replaces the configured timeout, in milliseconds. */
+  readonly listenMs?: number;
 }
 
-interface Result {
+export interface Result {
   readonly blame: Blame;
+  /** What came of the last attempt. */
+  readonly received: SendResult | undefined;
   /** The cluster's response, or an error if the target node or service hangs or no entry node is usable. */
   readonly response: HostResponse | TransportError | ApiError;
 }
@@ -80,9 +84,10 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
   /** The API closes idle connections and retires workers without warning, so a dropped request is sent once more. */
   async function sendAgain(index: number, request: ApiRequest): Promise<SendResult> {
     const { timeouts = 1, isSentOnce = false } = request.route;
-    const first = await send(index, request, timeouts * timeoutMs);
+    const ms = request.listenMs === undefined ? timeouts * timeoutMs : request.listenMs / stretch;
+    const first = await send(index, request, ms);
     if (!isDropped(first) || isSentOnce) return first;
-    const again = await send(index, request, timeouts * timeoutMs);
+    const again = await send(index, request, ms);
     return again instanceof TransportError && isDropped(again) ? new TransportError('lost', `${again.message}, twice`) : again;
   }
 
@@ -181,17 +186,18 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
       return {
         index,
         blame: blamed,
+        received,
         response: received instanceof TransportError ? received : await withHost(received, index, request),
       };
     }
+    const failed = { blame: 'entry', received: failures.at(-1)?.received } as const;
     // If any entry node responded, return its error. Otherwise return an error that lists why each node failed.
     for (const { received, index } of failures)
-      if (!(received instanceof TransportError))
-        return { index, blame: 'entry', response: await withHost(received, index, request) };
+      if (!(received instanceof TransportError)) return { ...failed, index, response: await withHost(received, index, request) };
     const errors = failures.flatMap(({ index, received }) =>
       received instanceof TransportError ? [{ url: new URL(urls.url(index)), error: received }] : [],
     );
-    return { index: NO_INDEX, blame: 'entry', response: unreachableError(product, errors) };
+    return { ...failed, index: NO_INDEX, response: unreachableError(product, errors) };
   }
 
   /** An entry node that is cut off from most of the cluster still responds, so try another and use the one that sees more nodes. */

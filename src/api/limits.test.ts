@@ -72,10 +72,10 @@ test('a hanging node gets two requests and a check of its state, then none, then
 });
 
 test("a trial request that goes on in the background counts against its node's limit", async () => {
-  const cluster = clusterThat((path) => ({ ms: path.endsWith('/storage') ? 60_000 : 10 }));
+  const cluster = clusterThat((path) => ({ ms: path.endsWith('/dns') ? 60_000 : 10 }));
   for (const pause of [0, 10_000]) {
     await sleep(pause);
-    await outcome(cluster.call().get('/nodes/{node}/storage', { node: 'pve2' }));
+    await outcome(cluster.call().get('/nodes/{node}/dns', { node: 'pve2' }));
   }
   expect(cluster.load.now).toBe(1);
   expect(await peakOfScan(cluster)).toBe(3);
@@ -95,7 +95,7 @@ test.each([
 
 test('a request that is always dropped is sent only twice', async () => {
   const { asked, call } = clusterThat(() => ({ status: 596, reason: 'Broken pipe' }));
-  expect(await outcome(call().get('/cluster/config/qdevice', {}))).toBe('node-unreachable');
+  expect(await outcome(call().get('/cluster/config/totem', {}))).toBe('node-unreachable');
   expect(asked).toHaveLength(2);
 });
 

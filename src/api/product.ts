@@ -1,9 +1,11 @@
 import type { RedactionRules } from '../redact/endpoint-rules.ts';
 import type { Words } from '../words/phrase.ts';
-import type { Endpoints, Params, SegmentRules } from './allow-list.ts';
+import type { Endpoints, Params, Query, SegmentRules } from './allow-list.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import type { ApiError } from './errors.ts';
 import type { RawResponse } from './http-client.ts';
+import type { Raw } from './lenient.ts';
+import type { NodeLedger } from './node-ledger.ts';
 import type { Outage } from './outage.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
@@ -26,11 +28,11 @@ export interface Product<E extends Endpoints = Endpoints> {
   authorization(tokenId: string, secret: string): string;
   /** Explains a response whose status isn't 200. The token's secret has been removed from it. */
   toError(request: { readonly path: string; readonly params: Params }, response: HostResponse, release?: Release): ApiError;
-  routeOf(path: string, params: Params): Route;
+  routeOf(path: string, params: Params, query?: Query): Route;
   /** Set if the product is a cluster, whose nodes relay requests to each other. */
   readonly relay?: Relay;
   /** Creates a session's gate, if some requests would do harm in some states of the product. */
-  createGate?(now: () => number): Gate;
+  createGate?(context: GateContext): Gate;
 }
 
 /** A response, with the host that it came from: `pve1.example:8006`. */
@@ -46,8 +48,6 @@ export interface Route {
   readonly node?: string | undefined;
   /** Gives the request a queue of its own, as a node has, so that a part that hangs doesn't take the slots of the others. */
   readonly lane?: string | undefined;
-  /** Parts that tend to hang together, as in a sentence: `the storages of node pve1`. */
-  readonly group?: Words | undefined;
   /** The request's target, as in a sentence: `storage nfs on node pve1`. It can hang even if its host is healthy. */
   readonly part: Words;
   /** True if nearly every tool needs this part. */
@@ -56,6 +56,19 @@ export interface Route {
   readonly timeouts?: number;
   /** True if a second copy could do harm. Once it may have arrived, it is not repeated, at this URL or another. */
   readonly isSentOnce?: boolean;
+  /** Set if it can block one of its node's workers. It then needs a slot from the limiter. */
+  readonly blocking?: Blocking | undefined;
+}
+
+export interface Blocking {
+  /** What it can block on, as in a sentence: `LVM`. Other callers see this, so it names no object. */
+  readonly what: string;
+  /** True if the server ends the wait by itself. */
+  readonly isBounded: boolean;
+  /** The lowest rank gets the next slot. */
+  readonly rank: number;
+  /** Whether this response shows that an equal, earlier request can't hang any more. */
+  isProof(response: RawResponse): boolean;
 }
 
 /** How to tell which node of a cluster caused a failure. */
@@ -73,8 +86,35 @@ export interface Relay {
 
 /** Holds back requests that the product can't serve in its current state. */
 export interface Gate {
-  /** Rejects if the request must not be sent. `read` queries an endpoint without parameters. */
-  check(path: string, read: (path: string) => Promise<ApiResponse>): Promise<void>;
+  /** Rejects if the request must not be sent. A request that can block gets a clearance. */
+  check(request: GateRequest, read: GateReader): Promise<Clearance | undefined>;
   /** Is shown every successful response. */
   observe(path: string, body: string): void;
+}
+
+export interface GateRequest {
+  readonly path: string;
+  readonly params?: Params;
+  readonly query?: Query;
+}
+
+/** Accepts a response that is up to `maxAgeMs` old. With a clearance, the request skips the cache and the gate. */
+export type GateReader = (request: GateRequest, maxAgeMs?: number, clearance?: Clearance) => Promise<ApiResponse>;
+
+export interface GateContext {
+  readonly ledger: NodeLedger;
+  /** Reads on no call's behalf. */
+  readonly readAlone: GateReader;
+  now(): number;
+}
+
+/** What the gate tells the limiter about a request. */
+export interface Clearance {
+  /** The node that runs it. */
+  readonly node: string;
+  /** The names of the lost requests that the gate has taken into account. */
+  readonly despite: readonly string[];
+  /** Is recorded with the request. */
+  readonly detail?: Raw;
+  afterLoss?(): Promise<unknown>;
 }

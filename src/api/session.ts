@@ -4,8 +4,9 @@ import type { Scrubber } from '../redact/scrub-text.ts';
 import { allowedPath, endpointIn, type Params, type Query } from './allow-list.ts';
 import type { Connection } from './connection.ts';
 import { type ApiError, cancelledError, outOfTimeError } from './errors.ts';
+import { ClearanceExpired, SLOTS } from './limiter.ts';
 import { parseResponse } from './parse-response.ts';
-import type { HostResponse, Product } from './product.ts';
+import type { Clearance, GateReader, GateRequest, HostResponse, Product } from './product.ts';
 import type { Release } from './release.ts';
 import { createReleaseGate, releaseRequirements } from './release-gate.ts';
 import type { ApiResponse } from './response.ts';
@@ -14,17 +15,23 @@ import { createSharedRequests, type Patience } from './shared-requests.ts';
 
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
+/** The time limit for a read that the gate makes on no call's behalf, in milliseconds. */
+const ALONE_MS = 5_000;
 
 /** What a session needs from a tool call. */
 export interface Requester extends Patience {
   /** Called for every request sent on the call's behalf, but not for cache hits. */
   sent(path: string): void;
+  /** The call's failed reads of what the gate also reads, so that neither repeats the other's. */
+  readonly failures?: Map<string, unknown>;
   /** Lengthens the endpoint's own cache lifetime. */
   readonly memory?: Memory | undefined;
+  /** How long a request that can block is waited for, in milliseconds. It also applies to the one ahead in the queue. */
+  readonly patienceMs?: number | undefined;
 }
 
 /** For costly reads that needn't be fresh. */
-export interface Memory {
+interface Memory {
   /** A response up to this age is good enough, and a new one is kept this long. */
   readonly ms: number;
   /** Whether a failure is as costly to repeat as the read, and is remembered like a response. */
@@ -41,6 +48,7 @@ export interface Session {
   readonly name: string;
   readonly address: Connection['address'];
   readonly stateFolder: Connection['stateFolder'];
+  readonly ledger: Connection['ledger'];
   readonly isUnhurried: Connection['isUnhurried'];
   readonly closeAfter: Connection['closeAfter'];
   /** The API token ID: `user@realm!token`. */
@@ -82,13 +90,15 @@ export function createSession(
   health: HealthSettings = NO_HEALTH,
   suppliedBy?: string,
 ): Session {
-  const { product, name, now } = connection;
+  const { product, name, now, ledger } = connection;
   const authorization = product.authorization(tokenId, secret);
   const scrubber = connection.secrets.including(secret);
   const cache = createResponseCache(now);
   const share = createSharedRequests<ApiResponse>(now);
   const releases = createReleaseGate(product);
-  const gate = product.createGate?.(now);
+  const readAlone: GateReader = (...request) =>
+    gateReaderFor({ signal: new AbortController().signal, deadline: now() + ALONE_MS, sent: () => undefined })(...request);
+  const gate = product.createGate?.({ now, ledger, readAlone });
   let lastRefusal: { readonly error: ApiError; readonly until: number } | undefined;
   let unverifiedCaller = suppliedBy;
 
@@ -97,17 +107,39 @@ export function createSession(
     const pathAndQuery = allowedPath(product, path, params, query);
     const requirements = releaseRequirements(path, endpoint, query);
     if (requirements.length > 0) await releases.check(requirements, readerFor(requester));
-    const { cacheMs = 0, keepMs = 0 } = endpoint;
-    const cached = cache.find(pathAndQuery, Math.max(cacheMs, requester.memory?.ms ?? 0));
-    if (cached !== undefined) return cached;
-    if (requester.signal.aborted) throw cancelledError();
-    if (now() >= requester.deadline) throw outOfTimeError();
-    throwIfRefused();
-    await gate?.check(path, readerFor(requester));
+    const request = { path, params, query };
+    const findCached = (): ApiResponse | undefined =>
+      cache.find(pathAndQuery, Math.max(endpoint.cacheMs ?? 0, requester.memory?.ms ?? 0));
+    for (let losses = 0; ; losses += 1) {
+      const cached = findCached();
+      if (cached !== undefined) return cached;
+      if (requester.signal.aborted) throw cancelledError();
+      if (now() >= requester.deadline) throw outOfTimeError();
+      throwIfRefused();
+      if (requester.failures?.has(pathAndQuery)) throw requester.failures.get(pathAndQuery);
+      const clearance = await gate?.check(request, gateReaderFor(requester));
+      try {
+        return findCached() ?? (await send(request, requester, clearance));
+      } catch (thrown) {
+        if (thrown instanceof ClearanceExpired && losses < SLOTS) continue;
+        if (endpoint.keepMs !== undefined) requester.failures?.set(pathAndQuery, thrown);
+        throw thrown;
+      }
+    }
+  }
+
+  async function send(
+    { path, params = {}, query = {} }: GateRequest,
+    requester: Requester,
+    clearance?: Clearance,
+  ): Promise<ApiResponse> {
+    const pathAndQuery = allowedPath(product, path, params, query);
+    const { cacheMs = 0, keepMs = 0 } = endpointIn(product.endpoints, path);
+    const { patienceMs } = requester;
     return share(pathAndQuery, requester, async (signal) => {
       requester.sent(path);
-      const request = { path, params, pathAndQuery, authorization, signal };
-      const raw = await connection.send({ ...request, unverifiedCaller, throwIfRefused });
+      const request = { path, params, query, pathAndQuery, authorization, signal };
+      const raw = await connection.send({ ...request, clearance, patienceMs, unverifiedCaller, throwIfRefused });
       // A caller's token that has been revoked is unverified again.
       unverifiedCaller = raw.status === 401 ? suppliedBy : undefined;
       if (raw.status !== 200) throw noteFailure(request, raw, requester.memory);
@@ -119,7 +151,15 @@ export function createSession(
     });
   }
 
-  /** The gates judge the current state, so they don't accept remembered responses. */
+  function gateReaderFor(requester: Requester): GateReader {
+    return (request, ms = 0, clearance = undefined) => {
+      const own = { ...requester, memory: { ms, isLasting: () => false } };
+      const { path, params = {}, query = {} } = request;
+      return clearance === undefined ? get(path, params, query, own) : send(request, own, clearance);
+    };
+  }
+
+  /** The release gate judges the current state, so it doesn't accept remembered responses. */
   function readerFor(requester: Requester): (path: string) => Promise<ApiResponse> {
     return (path) => get(path, {}, {}, { ...requester, memory: undefined });
   }
@@ -148,6 +188,7 @@ export function createSession(
     name,
     address: connection.address,
     stateFolder: connection.stateFolder,
+    ledger,
     isUnhurried: connection.isUnhurried,
     closeAfter: connection.closeAfter,
     identity: tokenId,

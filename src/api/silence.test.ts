@@ -71,10 +71,10 @@ test('after 10 s, a recovered node is used by the next call, or by the call afte
 });
 
 test('a hanging component is recorded even if the entry node is slow to pass its check', async () => {
-  const session = sessionWith(answering((url) => (url.includes('/storage') ? 60_000 : 5_000)));
+  const session = sessionWith(answering((url) => (url.includes('/dns') ? 60_000 : 5_000)));
   const caller = { signal: new AbortController().signal, deadline: Date.now() + 60_000, sent: () => undefined };
   const ask = () =>
-    session.get('/nodes/{node}/storage', { node: 'pve2' }, {}, caller).then(
+    session.get('/nodes/{node}/dns', { node: 'pve2' }, {}, caller).then(
       () => 'answers',
       (error: unknown) => (error instanceof Error ? error.message : ''),
     );

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs';
+import { delimiter } from 'node:path';
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 import type { ConfigFlags } from '../config/flags.ts';
@@ -67,9 +68,12 @@ export async function openSettings(
 }
 
 function withStateFolder(settings: Settings): Settings {
-  const stateFolder = resolvePath(STATE_FOLDER, process.cwd());
+  // systemd sets this for a unit with StateDirectory=, whose user may have no home.
+  const [ofService] = process.env['STATE_DIRECTORY']?.split(delimiter) ?? [];
+  const stateFolder = ofService || resolvePath(STATE_FOLDER, process.cwd());
   return {
     ...settings,
+    clusters: new Map([...settings.clusters].map(([name, one]) => [name, { ...one, stateFolder }])),
     backupServers: new Map([...settings.backupServers].map(([name, one]) => [name, { ...one, stateFolder }])),
   };
 }

@@ -44,9 +44,19 @@ function readUpTo(maxMiB: number, descriptor: number): Buffer {
   throw new TooLarge(`is too large (over ${maxMiB} MiB)`);
 }
 
+/** A user without HOME or an entry in passwd, as in some containers, gets a home that holds no files and takes none. */
+export function homeFolder(): string {
+  const none = '/nonexistent';
+  try {
+    return homedir() || none;
+  } catch {
+    return none;
+  }
+}
+
 /** Expands `~/`, because clients start servers without a shell. Other relative paths are resolved against `base`. */
 export function resolvePath(path: string, base: string): string {
-  if (/^~[/\\]/.test(path)) return join(homedir(), path.slice(2));
+  if (/^~[/\\]/.test(path)) return join(homeFolder(), path.slice(2));
   return isAbsolute(path) ? path : resolve(base, path);
 }
 

@@ -185,6 +185,7 @@ export type CheckId =
   | 'PVE-N16'
   | 'PVE-N17'
   | 'PVE-N18'
+  | 'PVE-N19'
   | 'PVE-Q01'
   | 'PVE-Q02'
   | 'PVE-Q03'

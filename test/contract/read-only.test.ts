@@ -147,8 +147,8 @@ describe('T18 only GET can be sent', () => {
         (sourceOf.get(file) ?? '').replace(/\.exec\(/g, ''),
       ),
     );
-    // The audit log writes to a file that the administrator chooses, and the backup server's guard to its own folder.
-    const exceptions = ['server/audit-log.ts', 'pbs/api/pending-requests.ts'];
+    // The audit log writes to a file that the administrator chooses, and pending requests go into the state folder.
+    const exceptions = ['server/audit-log.ts', 'api/request-files.ts'];
     expect(wrong.map(named).filter((name) => !exceptions.includes(name))).toEqual([]);
   });
 

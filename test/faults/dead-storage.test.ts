@@ -2,13 +2,17 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { examine } from '../../src/analysis/health/examine.ts';
 import { selectChecks } from '../../src/analysis/health/select-checks.ts';
-import { ApiError } from '../../src/api/errors.ts';
+import { createConnection } from '../../src/api/connection.ts';
+import { createSession } from '../../src/api/session.ts';
+import { createCall } from '../../src/pve/api/call.ts';
 import { endpoints } from '../../src/pve/api/endpoints.ts';
+import { pve } from '../../src/pve/api/product.ts';
 import { routeOf } from '../../src/pve/api/routes.ts';
 import { parseInventory } from '../../src/pve/inventory/read-inventory.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
 import { scopeOf } from '../support/health-facts.ts';
-import { stubCall } from '../support/stub-call.ts';
+import { jobOf } from '../support/node-workers.ts';
+import { clusterAt } from '../support/small-server.ts';
 import { toolNamed } from '../support/tool-named.ts';
 
 beforeEach(() => void vi.useFakeTimers().setTimerTickMode('nextTimerAsync'));
@@ -34,15 +38,13 @@ function nodeWith(shared: Readonly<Record<string, State>>, msFor = (_path: strin
     ...rows.map((row) => ({ ...row, type: 'storage' })),
   ];
   const workers = { held: 0, most: 0 };
-  const call = stubCall(async (path, { storage }, query) => {
+  const call = callTo(async (path, storage, query) => {
     if (path.startsWith('/nodes') && msFor(path) > 0) await new Promise((resolve) => setTimeout(resolve, msFor(path)));
     const touches = /\/storage(?:\/\{storage\}\/(?:content|prunebackups))?$/.test(path) && path.startsWith('/nodes');
-    if (touches && states.some(([name, state]) => (storage ?? name) === name && (state === 'hangs' || state === 'known'))) {
+    if (touches && states.some(([name, state]) => (storage ?? name) === name && state === 'hangs')) {
       workers.held += 1;
       workers.most = Math.max(workers.most, workers.held);
-      await new Promise((resolve) => setTimeout(resolve, 10_000));
-      workers.held -= 1;
-      return new ApiError('timeout', 'no answer within 10 s');
+      await new Promise(() => undefined);
     }
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: PRIVILEGES };
     if (path === '/access/roles') return [{ roleid: 'Reader', privs: Object.keys(PRIVILEGES).join() }];
@@ -54,6 +56,22 @@ function nodeWith(shared: Readonly<Record<string, State>>, msFor = (_path: strin
   return { call, workers, base: { ...scopeOf([]).base, inventory: parseInventory(resources) } };
 }
 
+/** The requests pass the limiter. */
+function callTo(dataFor) {
+  async function get(url: string) {
+    const { template, path, query } = jobOf(url);
+    const data = await dataFor(template, /\/storage\/([^/]+)/.exec(path)?.[1], query);
+    return { status: 200, reason: '', contentType: '', body: JSON.stringify({ data }), serverTime: undefined };
+  }
+  const connection = createConnection(
+    pve,
+    clusterAt(['https://a:8006'], 10_000),
+    () => Date.now(),
+    () => ({ get }),
+  );
+  return createCall(createSession(connection, 'tester@pve!t', 'secret-of-the-test'));
+}
+
 const PRIVILEGES = { 'Sys.Audit': 1, 'VM.Audit': 1, 'Datastore.Audit': 1, 'VM.Config.Disk': 1 };
 
 test.each<[Record<string, State>, string[], number]>([
@@ -61,8 +79,8 @@ test.each<[Record<string, State>, string[], number]>([
   [{ nas: 'hangs' }, ['nas warning'], 1],
   [{ vms: 'hangs' }, ['vms critical'], 1],
   [{ vms: 'fails', nas: 'fine' }, ['vms critical'], 0],
-  [{ vms1: 'fine', vms2: 'hangs' }, ['vms2 critical'], 2],
-  [{ vms1: 'hangs', vms2: 'hangs', vms3: 'hangs' }, ['vms1 critical'], 2],
+  [{ vms1: 'fine', vms2: 'hangs' }, ['n1 critical'], 1],
+  [{ vms1: 'hangs', vms2: 'hangs', vms3: 'hangs' }, ['n1 critical'], 1],
   [{ nas: 'known', vms: 'fine' }, [], 0],
 ])('with %j a health check finds %j, and holds %i of the three workers', async (shared, found, held) => {
   const { call, workers, base } = nodeWith(shared);
@@ -72,18 +90,21 @@ test.each<[Record<string, State>, string[], number]>([
   expect(workers.most).toBe(held);
 });
 
-const slowList = (others: number) => (path: string) => (path === '/nodes/{node}/storage' ? 9_000 : others);
+const slowList =
+  (others: number, ms = 9_000) =>
+  (path: string) =>
+    path === '/nodes/{node}/storage' ? ms : others;
 
 test.each<[string, Record<string, State>, (path: string) => number, string[]]>([
-  ['everything is slow', { vms1: 'fine', vms2: 'fine' }, slowList(4_000), []],
+  ['everything is slow', { vms1: 'fine', vms2: 'fine' }, slowList(2_000, 15_000), []],
   ['nothing arrives in time', { vms: 'fine' }, () => 9_000, []],
   ['only the list is slow, and each storage answers', { vms1: 'fine', vms2: 'fine' }, slowList(10), []],
-  ['a storage hangs on a node that takes its time', { vms1: 'fine', vms2: 'hangs' }, () => 500, ['vms2']],
-])('if %s, a health check blames only what the responses leave in doubt', async (_, shared, msFor, blamed) => {
+  ['a storage hangs on a node that takes its time', { vms1: 'fine', vms2: 'hangs' }, () => 500, ['n1']],
+])('if %s, a health check blames only what the responses leave in doubt', async (name, shared, msFor, blamed) => {
   const { call, base } = nodeWith(shared, msFor);
   const { verdict, facts } = await examine(call, base, { checks: selectChecks({ area: ['storage'] }), isAboutAll: true });
   expect(verdict.findings.filter(({ check }) => check.id === 'PVE-S20').map(({ finding }) => finding.on.name)).toEqual(blamed);
-  expect(facts.silentStorages.omissions).toMatchObject([{ kind: 'timeout' }]);
+  expect(facts.silentStorages.omissions).toHaveLength(name.startsWith('only the list') ? 0 : 1);
 });
 
 test.each<[Record<string, State>, Record<string, string>]>([

@@ -5,7 +5,7 @@
 
 import { createLocalCluster, type DemoCluster, type LocalCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { FaultKind } from 'fake-proxmox/types.ts';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { fillPath } from '../../src/api/allow-list.ts';
 import { segments } from '../../src/pve/api/segments.ts';
@@ -32,6 +32,9 @@ beforeAll(async () => {
   examples = examplesFor(demo.world);
   for (const one of await attemptAll(ALL, true)) usual.set(named(one), one);
 });
+
+const opened: Harness[] = [];
+afterEach(() => Promise.all(opened.splice(0).map((harness) => harness.close())));
 
 interface Attempt {
   readonly tool: Tool;
@@ -64,7 +67,7 @@ async function attemptAll(tools: readonly Tool[], shared: boolean): Promise<Atte
       attempt(tool, tool.paged ? { limit: 1000, ...args } : args, shared ? common : await open()),
     ),
   );
-  await Promise.all([common, ...attempts.map(({ harness }) => harness)].map((harness) => harness.close()));
+  opened.push(common, ...attempts.map(({ harness }) => harness));
   return attempts;
 }
 

@@ -142,7 +142,8 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pvestatd-stopped',
     entries: ['pve1'],
-    culprit: /(?:usage data from pve2|^Problem: pve2 .* usage data and guest status) are (?:2|3)[.\d]* min old/m,
+    culprit:
+      /(?:usage data from pve2|^Problem: pve2 .* usage data and guest status) are (?:2|3)[.\d]* min old|pvestatd on pve2 has stopped reporting/m,
     lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
   },
   {
@@ -176,10 +177,10 @@ export const TABLE: readonly Row[] = [
   {
     outage: 'pmxcfs-restarted',
     entries: ['pve2'],
-    // The storage states are also unknown, so every storage is queried, including the offline one. So are the uptimes, so
+    // The storage states are also unknown, so no storage is listed. So are the uptimes, so
     // every node's tasks are searched for a reused VMID, including those of pve3. The restart has also wiped what pve1 reported.
     culprit:
-      /pve2 reports no status or usage data|disks of pve1 weren't all read, because pve1 reports no status or usage data|'pbs-offsite' is not online|pve3 \(node-unreachable\): The node is offline/,
+      /pve2 reports no status or usage data|pvestatd on \S+ has stopped reporting|pve3 \(node-unreachable\): The node is offline/,
     lines: [
       [...NODES, /\. 3 nodes, 2 online/],
       [...GUESTS, /35 guests: state unknown/],

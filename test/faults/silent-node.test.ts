@@ -37,7 +37,7 @@ it('guest and node states are read from the node itself', async () => {
 
 it("a node's answer says why its pools weren't read, and doesn't take its guests to use no memory", async () => {
   const text = await ask('get_node_status', { node: 'pve2' });
-  expect.soft(text).toMatch(/^Problem: pve2 .*pools and disks .*pve2 reports no status or usage data/m);
+  expect.soft(text).toMatch(/^Problem: pve2 .*Not read: pvestatd on pve2 has stopped reporting/m);
   expect.soft(text).not.toContain('mem_used_by');
 });
 

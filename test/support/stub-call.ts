@@ -1,5 +1,6 @@
 import type { Query } from '../../src/api/allow-list.ts';
 import { ApiError } from '../../src/api/errors.ts';
+import { createNodeLedger } from '../../src/api/node-ledger.ts';
 import { parseRelease } from '../../src/api/release.ts';
 import type { ApiResponse } from '../../src/api/response.ts';
 import { type Call, createCall } from '../../src/pve/api/call.ts';
@@ -26,6 +27,7 @@ export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
     product: pve,
     name: 'stub',
     address: { urls: [], fingerprints: [] },
+    ledger: createNodeLedger({ urls: ['stub'], tls: { fingerprints: [] } }, () => Date.now()),
     identity: 'tester@pve!t',
     key: 'stub',
     scrubber: createScrubber([]),

@@ -91,8 +91,6 @@ function failedTask(type: string, status: string, ...log: string[]) {
 afterEach(() => vi.useRealTimers());
 
 describe('a node', () => {
-  const SPARED = expect.objectContaining({ message: expect.stringContaining('pools and disks'), where: [{ node: 'n1' }] });
-
   test("a healthy one's answer is at most three lines longer than its headline, figures and services", async () => {
     const PLAIN_LINES = 17;
     const { text } = await ask({ guests: { 100: {} } }, {}, 'get_node_status', { node: 'n1' }, 'text');
@@ -181,22 +179,6 @@ describe('a node', () => {
     expect(await strainWith(240)).toHaveLength(1);
   });
 
-  test.each([
-    ['has stopped reporting', { status: 'unknown' }],
-    ['reports late', { uptime: STATUS.uptime - 120 }],
-  ])("whose pvestatd %s isn't asked for its pools, and the answer says so", async (_, figures) => {
-    const { structured, sent } = await ask({}, nodesWith(figures), 'get_node_status', { node: 'n1' });
-    expect(sent.filter((path) => path.includes('/disks/'))).toEqual([]);
-    expect(structured['problems']).toContainEqual(SPARED);
-  });
-
-  test("whose pvestatd reports late isn't asked for its disks either, although something is wrong", async () => {
-    const changes = { ...nodesWith({ uptime: STATUS.uptime - 120 }), '/nodes/n1/status': { ...STATUS, wait: 0.5 } };
-    const { sent } = await ask({}, changes, 'get_node_status', { node: 'n1' });
-    expect(sent).toContain('/nodes/n1/services');
-    expect(sent.filter((path) => path.includes('/disks/'))).toEqual([]);
-  });
-
   test('that is offline has a first line within the limit, and the rest in a note', async () => {
     const node = `n1-${'x'.repeat(50)}`;
     const guests = Object.fromEntries(
@@ -215,26 +197,6 @@ describe('a node', () => {
     );
     expect(headlineOf(text).length).toBeLessThanOrEqual(240);
     expect(text).toMatch(/^Note: .*no backup/im);
-  });
-
-  test('answers though its list of pools hangs, and is asked for no list until that one has come', async () => {
-    vi.useFakeTimers({ toFake: ['setTimeout'] });
-    let release = (_: unknown): void => undefined;
-    const cluster = open({}, { '/nodes/n1/disks/zfs': new Promise((resolve) => (release = resolve)) });
-    const lists = () => cluster.sent.filter((path) => path.includes('/disks/'));
-    const askAgain = () => askIn(cluster, 'get_node_status', { node: 'n1' });
-    const first = askAgain();
-    await vi.waitUntil(() => lists().length > 0);
-    await vi.advanceTimersByTimeAsync(7_000);
-    expect((await first).structured['problems']).toMatchObject([{ kind: 'timeout' }, SPARED]);
-    const second = askAgain();
-    await vi.advanceTimersByTimeAsync(7_000);
-    expect(lists()).toEqual(['/nodes/n1/disks/zfs']);
-    expect((await second).structured['problems']).toEqual([SPARED]);
-    release([]);
-    await vi.advanceTimersByTimeAsync(1);
-    await askAgain();
-    expect(lists()).toContain('/nodes/n1/disks/lvmthin');
   });
 });
 

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
+import { openWorkers } from '../../../test/support/node-workers.ts';
 import { headlineOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
 
 describe('list_storage_content', () => {
@@ -178,14 +179,16 @@ describe('list_storage_content', () => {
     expect(text).toContain('Needs: Datastore.Audit on /storage/local');
   });
 
-  test('a storage that hangs times out, and does not affect the others', async () => {
-    const slow = await openHarness({ cluster: { timeoutMs: 400 } });
-    slow.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/storage/nas-backup' });
-    const first = await slow.call('list_storage_content', { storage: 'nas-backup', node: 'pve1', content: 'backup' });
-    expect(first.text).toMatch(/no answer within 0\.4 s/);
-    const again = await slow.call('list_storage_content', { storage: 'nas-backup', node: 'pve1', content: 'backup' });
-    expect(again.text).toContain('did not respond');
-    expect(tableOf((await slow.call('list_storage_content', { storage: 'local', node: 'pve1' })).text).length).toBeGreaterThan(0);
-    await slow.close();
+  test('a storage that hangs times out, is not asked again, and leaves the others readable', async () => {
+    const lab = await openWorkers();
+    lab.hang(/nas-backup\/(?:content|prune)/);
+    const { call } = lab.start();
+    const list = async (storage) =>
+      (await lab.run(call('list_storage_content', { storage, node: 'pve1', content: 'backup' }))).structured;
+    expect((await list('nas-backup')).problems).toMatchObject([{ kind: 'timeout' }]);
+    await lab.pass(30);
+    expect((await list('nas-backup')).problems).toMatchObject([{ kind: 'timeout' }]);
+    expect((await list('local')).problems).toEqual([]);
+    expect(lab.count(/nas-backup\/(?:content|prune)/)).toBe(1);
   });
 });

@@ -1,14 +1,14 @@
 /** What this machine looks like: where clients keep their files, and how they can start this program. */
 import { existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, delimiter, isAbsolute, join } from 'node:path';
+import { homeFolder } from '../../config/read-file.ts';
 import type { Launch } from '../client-config.ts';
 import type { HostEnvironment } from './clients.ts';
 
 export function hostEnvironment(): HostEnvironment {
   return {
     platform: process.platform,
-    home: homedir(),
+    home: homeFolder(),
     cwd: process.cwd(),
     env: process.env,
     exists: existsSync,

@@ -324,9 +324,11 @@ describe("a pending request's file", () => {
   function pendingRequest() {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
     onTestFinished(() => void vi.useRealTimers());
-    const pending = openPendingRequests(readerOn(largeServer().newSession()), []);
-    const own = pending.add(['nas1']);
-    return { own, file: pending.fileOf(own.name) ?? '', states: () => pending.list().map(({ state }) => state) };
+    const { newSession } = largeServer();
+    const pending = openPendingRequests(readerOn(newSession()), []);
+    const own = pending.add({ stores: ['nas1'] }, Date.now());
+    const another = openPendingRequests(readerOn(newSession()), []);
+    return { own, file: pending.fileOf(own.name) ?? '', states: () => another.list().map(({ state }) => state) };
   }
 
   test.each([-60, 60])('is renewed while its process waits, after the clock has jumped by %i s', (seconds) => {

@@ -7,9 +7,10 @@ import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
+import { type Outcome, type OwnRequest, shownPath } from '../../api/request-files.ts';
 import { withTimeout } from '../../promises/with-timeout.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
-import { type Outcome, type OwnRequest, openPendingRequests, type PendingRequest } from './pending-requests.ts';
+import { openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
 import { canCount, judgeReaders } from './reader-count.ts';
 import { readRights } from './rights.ts';
@@ -81,7 +82,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       const earlier = list();
       if (earlier.length === 0) {
         // Each process writes before it looks again, so of two that come at once, at least one sees the other.
-        const own = pending.add(stores);
+        const own = pending.add({ stores }, call.now());
         if (list().every(({ name }) => name === own.name)) return own;
         own.end('answered');
       }
@@ -131,7 +132,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     const held = stores.filter((_, index) => readers[index] === 'unexplained');
     if (held.length === 0) return;
     throw new HeldBack(
-      `a request for ${subjectOf(held)} may hang, and ${RISK}. Check its disks. If they are only busy, make ${shown(call.session.stateFolder)} a folder that only this user can write to`,
+      `a request for ${subjectOf(held)} may hang, and ${RISK}. Check its disks. If they are only busy, make ${shownPath(call.session.stateFolder)} a folder that only this user can write to`,
     );
   });
 
@@ -153,15 +154,10 @@ function outcomeOf(error: ApiError): Outcome {
 }
 
 function blockText(stores: readonly string[], file: string | undefined): string {
-  const clear = file === undefined ? 'restart mcp-proxmox' : `delete ${shown(file)}`;
+  const clear = file === undefined ? 'restart mcp-proxmox' : `delete ${file}`;
   return `a request for ${subjectOf(stores)} is still unanswered, and ${RISK}. If this lasts, check its disks; once they respond or the server has restarted, ${clear}`;
 }
 
 function subjectOf(stores: readonly string[]): string {
   return stores.length === 0 ? 'another datastore' : `datastore ${inSentence(stores, 'or', 2)}`;
-}
-
-/** A caller over HTTP needn't learn the user's name. */
-function shown(path = ''): string {
-  return path.replace(/^.*(?=[/\\]\.local[/\\]state[/\\])/, '~');
 }

@@ -6,9 +6,8 @@ import { rowsOf, vmidOf } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
 import type { Session } from '../../api/session.ts';
 import { withEarlierLooks } from './earlier-looks.ts';
-import type { endpoints } from './endpoints.ts';
+import { type endpoints, isUnbounded } from './endpoints.ts';
 import { isAgentSilent } from './http-error.ts';
-import { sparingStorages } from './hung-storages.ts';
 import { pve } from './product.ts';
 import { createRights, type Rights } from './rights.ts';
 
@@ -55,7 +54,7 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
   /** Maps each guest that wasn't found to the node on which we looked for it. */
   const missing = new Map<number, string>();
 
-  const askOnce = sharingResponses({ ...base, get: withEarlierLooks(session, sparingStorages(session, base.get)) });
+  const askOnce = sharingResponses({ ...base, get: withEarlierLooks(session, base.get) });
   const get: Call['get'] = (path, params, query, options) =>
     askOnce(path, params, query, options).catch((thrown: unknown) => {
       const { vmid, node }: Params = params;
@@ -85,6 +84,16 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
     remembering: (ms) => remembering(call, ms),
   };
   return call;
+}
+
+/** How long an answer about something else waits for a node's pools and disks, in milliseconds. */
+const IMPATIENT_MS = 6_000;
+
+/** Returns the same call, except that it gives up early on requests without a bound, so that the answer isn't lost to them. */
+export function impatient<C extends Call>(call: C): C {
+  const get: Call['get'] = (path, params, query, options) =>
+    call.get(path, params, query, isUnbounded(path) ? { ...options, patienceMs: IMPATIENT_MS } : options);
+  return { ...call, get, remembering: (ms: number) => impatient(call.remembering(ms)) };
 }
 
 function remembering(call: Call, ms: number): RememberingCall {

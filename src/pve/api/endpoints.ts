@@ -6,7 +6,8 @@ import type { Privilege } from './privileges.ts';
  *
  * Source: facts from the API schema of releases 7.4 to 9.2.11. Left out on purpose: endpoints that write, send a request
  * elsewhere, open a console, read files from guests, or return documents full of secrets (`/report`, snapshot `config`,
- * `agent/file-read`, `scan/*`, ...). So is `/syslog`, which blocks one of pvedaemon's workers while it counts its lines.
+ * `agent/file-read`, `scan/*`, ...). So is `/syslog`, which blocks one of pvedaemon's workers while it counts its lines, and the
+ * mappings' `check-node`, with which pveproxy itself can hang on a mount.
  */
 
 /** Privilege required by the endpoint itself; `on` is an ACL path and may contain path parameters. */
@@ -26,11 +27,35 @@ export interface Need {
  */
 type Cost = 'kvstore' | 'file' | 'proxied' | 'shells-out' | 'slow';
 
+/**
+ * What a worker of pvedaemon or pveproxy can wait for. The root disk and the cluster file system aren't listed: without them, the
+ * node has no API anyway.
+ * - `storage`: the one in the path, with its server or the programs of its type
+ * - `storages`: the state of all storages of the node, as pvestatd reads it
+ * - `disk`: smartctl
+ * - `container`: its monitor and its root file system
+ * - `vm`: its QEMU monitor or its guest agent
+ * - `service`: systemd or corosync-qdevice
+ */
+export type Resource = 'storage' | 'storages' | 'lvm' | 'zfs' | 'disk' | 'ceph' | 'container' | 'vm' | 'service';
+
+interface Wait {
+  readonly on: readonly Resource[];
+  readonly isBounded: boolean;
+}
+
+/** Proxmox VE ends the wait after some seconds. */
+const bounded = (...on: readonly Resource[]): Wait => ({ on, isBounded: true });
+/** A timeout that kills a program is no bound: the worker waits for the program to end, and one that waits for a disk doesn't. */
+const unbounded = (...on: readonly Resource[]): Wait => ({ on, isBounded: false });
+
 export interface EndpointSpec extends Endpoint {
   readonly needs: Need | 'any-user';
   /** The privilege required before 9.0, if different. */
   readonly needsBefore9?: Need;
   readonly cost: Cost;
+  /** All that its handler can wait for, going by Proxmox's source. The limiter keeps a worker free only if this is right. */
+  readonly blocks: Wait | 'nothing';
   /** Locks the cluster file system: without quorum, the request blocks one of the node's few workers for 10 s, then fails. */
   readonly locks?: true;
   /**
@@ -45,190 +70,247 @@ const AGENT = { on: '/vms/{vmid}', any: ['VM.GuestAgent.Audit', 'VM.GuestAgent.U
 const AGENT_BEFORE_9 = { on: '/vms/{vmid}', any: ['VM.Monitor'] } as const;
 
 export const endpoints = {
-  '/version': { needs: 'any-user', cost: 'kvstore', cacheMs: 300_000 },
+  '/version': { needs: 'any-user', cost: 'kvstore', blocks: 'nothing', cacheMs: 300_000 },
   // Don't cache permissions for longer than the resource lists, because stale permissions could make an incomplete list look
   // complete.
   '/access/permissions': {
     query: { path: 'text', userid: 'text' },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     cacheMs: 2_000,
     rows: 'Sys.Audit on /access for other users, otherwise refused',
   },
-  '/access/acl': { needs: 'any-user', cost: 'file', cacheMs: 10_000, rows: 'Sys.Audit on /access' },
-  '/access/users': { query: { full: 'bool' }, needs: 'any-user', cost: 'file', rows: 'Sys.Audit on /access/groups' },
-  '/access/users/{userid}': { needs: { on: '/access/groups', any: ['Sys.Audit', 'User.Modify'] }, cost: 'file', cacheMs: 10_000 },
-  '/access/groups': { needs: 'any-user', cost: 'file', rows: 'Sys.Audit on /access/groups' },
-  '/access/roles': { needs: 'any-user', cost: 'file', cacheMs: 300_000 },
-  '/access/domains': { needs: 'any-user', cost: 'file' },
-  '/access/tfa': { needs: 'any-user', cost: 'file', locks: true, rows: 'Sys.Audit on /access/groups' },
+  '/access/acl': { needs: 'any-user', cost: 'file', blocks: 'nothing', cacheMs: 10_000, rows: 'Sys.Audit on /access' },
+  '/access/users': {
+    query: { full: 'bool' },
+    needs: 'any-user',
+    cost: 'file',
+    blocks: 'nothing',
+    rows: 'Sys.Audit on /access/groups',
+  },
+  '/access/users/{userid}': {
+    needs: { on: '/access/groups', any: ['Sys.Audit', 'User.Modify'] },
+    cost: 'file',
+    blocks: 'nothing',
+    cacheMs: 10_000,
+  },
+  '/access/groups': { needs: 'any-user', cost: 'file', blocks: 'nothing', rows: 'Sys.Audit on /access/groups' },
+  '/access/roles': { needs: 'any-user', cost: 'file', blocks: 'nothing', cacheMs: 300_000 },
+  '/access/domains': { needs: 'any-user', cost: 'file', blocks: 'nothing' },
+  '/access/tfa': { needs: 'any-user', cost: 'file', blocks: 'nothing', locks: true, rows: 'Sys.Audit on /access/groups' },
   '/cluster/resources': {
     needs: 'any-user',
     cost: 'kvstore',
+    blocks: 'nothing',
     cacheMs: 2_000,
     keepMs: 600_000,
     // It must show a guest that has moved meanwhile.
     isReadAnew: true,
     rows: 'VM.Audit on /vms/{vmid}, Datastore.Audit on /storage/{storage}, Pool.Audit on /pool/{pool}; node metrics: Sys.Audit on /nodes/{node}',
   },
-  '/cluster/status': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'kvstore', cacheMs: 2_000 },
-  '/cluster/tasks': { needs: 'any-user', cost: 'kvstore', rows: "Sys.Audit on / for other users' tasks" },
-  '/cluster/options': { needs: 'any-user', cost: 'file' },
-  '/cluster/nextid': { query: { vmid: 'int' }, needs: 'any-user', cost: 'file' },
+  '/cluster/status': {
+    needs: { on: '/', all: ['Sys.Audit'] },
+    cost: 'kvstore',
+    blocks: 'nothing',
+    keepMs: 20_000,
+    cacheMs: 2_000,
+  },
+  '/cluster/tasks': { needs: 'any-user', cost: 'kvstore', blocks: 'nothing', rows: "Sys.Audit on / for other users' tasks" },
+  '/cluster/options': { needs: 'any-user', cost: 'file', blocks: 'nothing' },
+  '/cluster/nextid': { query: { vmid: 'int' }, needs: 'any-user', cost: 'file', blocks: 'nothing' },
   '/cluster/log': {
     query: { max: 'int' },
     needs: 'any-user',
     cost: 'kvstore',
+    blocks: 'nothing',
     rows: 'Sys.Syslog on / for entries by other users',
   },
-  '/cluster/backup': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/backup/{id}/included_volumes': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/replication': { needs: 'any-user', cost: 'file', rows: 'VM.Audit on /vms/{vmid}' },
-  '/cluster/jobs/realm-sync': { needs: { on: '/', all: ['Sys.Audit'] }, since: '8.0', cost: 'file' },
-  '/cluster/config/nodes': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/config/totem': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/config/qdevice': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/cluster/ha/groups': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/ha/rules': { needs: { on: '/', all: ['Sys.Audit'] }, since: '9.0', cost: 'file' },
-  '/cluster/ha/status/current': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', cacheMs: 2_000 },
-  '/cluster/firewall/options': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/rules': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/groups': { needs: 'any-user', cost: 'file' },
-  '/cluster/firewall/groups/{group}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/aliases': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/ipset': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/ipset/{name}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/firewall/macros': { needs: 'any-user', cost: 'file', cacheMs: 600_000 },
+  '/cluster/backup': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/backup/{id}/included_volumes': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/replication': { needs: 'any-user', cost: 'file', blocks: 'nothing', rows: 'VM.Audit on /vms/{vmid}' },
+  '/cluster/jobs/realm-sync': { needs: { on: '/', all: ['Sys.Audit'] }, since: '8.0', cost: 'file', blocks: 'nothing' },
+  '/cluster/config/nodes': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/config/totem': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/config/qdevice': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied', blocks: unbounded('service') },
+  '/cluster/ha/groups': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/ha/rules': { needs: { on: '/', all: ['Sys.Audit'] }, since: '9.0', cost: 'file', blocks: 'nothing' },
+  '/cluster/ha/status/current': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing', cacheMs: 2_000 },
+  '/cluster/firewall/options': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/rules': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/groups': { needs: 'any-user', cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/groups/{group}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/aliases': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/ipset': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/ipset/{name}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/firewall/macros': { needs: 'any-user', cost: 'file', blocks: 'nothing', cacheMs: 600_000 },
   '/cluster/sdn/zones': {
     query: { pending: 'bool', running: 'bool' },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}',
   },
   '/cluster/sdn/vnets': {
     query: { pending: 'bool', running: 'bool' },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}/{vnet}',
   },
   '/cluster/sdn/vnets/{vnet}/subnets': {
     query: { pending: 'bool', running: 'bool' },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}/{vnet}, otherwise refused',
   },
   '/cluster/sdn/vnets/{vnet}/firewall/options': {
     needs: 'any-user',
     since: '8.3',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}/{vnet}, otherwise refused',
   },
   '/cluster/sdn/vnets/{vnet}/firewall/rules': {
     needs: 'any-user',
     since: '8.3',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}/{vnet}, otherwise refused',
   },
   '/cluster/sdn/controllers': {
     query: { pending: 'bool', running: 'bool' },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/controllers/{controller}',
   },
-  '/cluster/sdn/ipams': { needs: 'any-user', cost: 'file', rows: 'SDN.Audit on /sdn/ipams/{ipam}' },
+  '/cluster/sdn/ipams': { needs: 'any-user', cost: 'file', blocks: 'nothing', rows: 'SDN.Audit on /sdn/ipams/{ipam}' },
   '/cluster/sdn/ipams/{ipam}/status': {
     needs: 'any-user',
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/zones/{zone}/{vnet}',
   },
-  '/cluster/sdn/dns': { needs: 'any-user', cost: 'file', rows: 'SDN.Audit on /sdn/dns/{dns}' },
+  '/cluster/sdn/dns': { needs: 'any-user', cost: 'file', blocks: 'nothing', rows: 'SDN.Audit on /sdn/dns/{dns}' },
   '/cluster/sdn/fabrics/all': {
     query: { pending: 'bool', running: 'bool' },
     needs: 'any-user',
     since: '9.0',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'SDN.Audit on /sdn/fabrics/{fabric}',
   },
   '/cluster/mapping/pci': {
-    query: { 'check-node': 'text' },
     needs: 'any-user',
     since: '8.0',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'Mapping.Audit on /mapping/pci',
   },
   '/cluster/mapping/usb': {
-    query: { 'check-node': 'text' },
     needs: 'any-user',
     since: '8.0',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'Mapping.Audit on /mapping/usb',
   },
   '/cluster/mapping/dir': {
-    query: { 'check-node': 'text' },
     needs: 'any-user',
     since: '8.4',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'Mapping.Audit on /mapping/dir',
   },
-  '/cluster/metrics/server': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
-  '/cluster/metrics/server/{id}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file' },
+  '/cluster/metrics/server': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/metrics/server/{id}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'file', blocks: 'nothing' },
   '/cluster/notifications/targets': {
     needs: { on: '/mapping/notifications', any: ['Mapping.Audit'] },
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
   },
   '/cluster/notifications/matchers': {
     needs: { on: '/mapping/notifications', any: ['Mapping.Audit'] },
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
   },
   '/cluster/notifications/endpoints/webhook': {
     needs: { on: '/mapping/notifications', all: ['Mapping.Audit'] },
     since: '8.3',
     cost: 'file',
+    blocks: 'nothing',
   },
   '/cluster/notifications/endpoints/smtp': {
     needs: { on: '/mapping/notifications', any: ['Mapping.Audit'] },
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
   },
   '/cluster/notifications/endpoints/gotify': {
     needs: { on: '/mapping/notifications', all: ['Mapping.Audit'] },
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
   },
   '/cluster/notifications/endpoints/sendmail': {
     needs: { on: '/mapping/notifications', any: ['Mapping.Audit'] },
     since: '8.1',
     cost: 'file',
+    blocks: 'nothing',
   },
-  '/cluster/acme/plugins': { needs: { on: '/', all: ['Sys.Modify'] }, cost: 'file' },
-  '/cluster/acme/account': { needs: 'any-user', cost: 'file' },
-  '/cluster/acme/directories': { needs: 'any-user', cost: 'file' },
+  '/cluster/acme/plugins': { needs: { on: '/', all: ['Sys.Modify'] }, cost: 'file', blocks: 'nothing' },
+  '/cluster/acme/account': { needs: 'any-user', cost: 'file', blocks: 'nothing' },
+  '/cluster/acme/directories': { needs: 'any-user', cost: 'file', blocks: 'nothing' },
   '/cluster/qemu/custom-cpu-models': {
     needs: 'any-user',
     since: '9.2',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'Mapping.Audit on /mapping/cpu/{model}',
   },
-  '/cluster/ceph/status': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/cluster/ceph/flags': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'slow' },
+  '/cluster/ceph/status': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+    keepMs: 20_000,
+  },
+  '/cluster/ceph/flags': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
   '/cluster/ceph/metadata': {
     query: { scope: ['all', 'versions'] },
     needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
     cost: 'slow',
+    blocks: bounded('ceph'),
   },
-  '/nodes/{node}/status': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/services': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'shells-out' },
-  '/nodes/{node}/subscription': { needs: 'any-user', cost: 'proxied' },
-  '/nodes/{node}/dns': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/version': { needs: 'any-user', cost: 'proxied', cacheMs: 300_000 },
+  '/nodes/{node}/status': {
+    needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
+    cost: 'proxied',
+    blocks: 'nothing',
+    cacheMs: 2_000,
+    keepMs: 20_000,
+  },
+  '/nodes/{node}/services': {
+    needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
+    cost: 'shells-out',
+    blocks: unbounded('service'),
+    keepMs: 20_000,
+  },
+  '/nodes/{node}/subscription': { needs: 'any-user', cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/dns': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/version': { needs: 'any-user', cost: 'proxied', blocks: 'nothing', cacheMs: 300_000 },
   // Its readers time the request.
-  '/nodes/{node}/time': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', isReadAnew: true },
-  '/nodes/{node}/hosts': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/netstat': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/config': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied' },
+  '/nodes/{node}/time': {
+    needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
+    cost: 'proxied',
+    blocks: 'nothing',
+    isReadAnew: true,
+  },
+  '/nodes/{node}/hosts': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/netstat': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/config': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/network': {
     query: {
       type: [
@@ -250,6 +332,7 @@ export const endpoints = {
     },
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: 'bridges: SDN.Audit on /sdn/zones/localnetwork',
   },
   '/nodes/{node}/tasks': {
@@ -266,150 +349,272 @@ export const endpoints = {
     },
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: "Sys.Audit on /nodes/{node} for other users' tasks",
   },
   '/nodes/{node}/tasks/{upid}/status': {
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: "Sys.Audit on /nodes/{node} for other users' tasks, otherwise refused",
   },
   '/nodes/{node}/tasks/{upid}/log': {
     query: { start: 'int', limit: 'int' },
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: "Sys.Audit on /nodes/{node} for other users' tasks, otherwise refused",
   },
   '/nodes/{node}/rrddata': {
     query: { timeframe: ['hour', 'day', 'week', 'month', 'year', 'decade'], cf: ['AVERAGE', 'MAX'] },
     needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
     cost: 'file',
+    blocks: 'nothing',
   },
   '/nodes/{node}/qemu/{vmid}/config': {
     query: { snapshot: 'text', current: 'bool' },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/nodes/{node}/lxc/{vmid}/config': {
     query: { snapshot: 'text', current: 'bool' },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/qemu/{vmid}/pending': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/lxc/{vmid}/pending': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/qemu/{vmid}/status/current': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/lxc/{vmid}/status/current': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
+  '/nodes/{node}/qemu/{vmid}/pending': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/lxc/{vmid}/pending': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/qemu/{vmid}/status/current': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'proxied',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/lxc/{vmid}/status/current': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'proxied',
+    blocks: unbounded('container'),
+  },
   '/nodes/{node}/qemu/{vmid}/feature': {
     query: { feature: ['snapshot', 'clone', 'copy'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/nodes/{node}/lxc/{vmid}/feature': {
     query: { feature: ['snapshot', 'clone', 'copy'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/qemu/{vmid}/snapshot': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/lxc/{vmid}/snapshot': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
+  '/nodes/{node}/qemu/{vmid}/snapshot': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/lxc/{vmid}/snapshot': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/qemu/{vmid}/rrddata': {
     query: { timeframe: ['hour', 'day', 'week', 'month', 'year'], cf: ['AVERAGE', 'MAX'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'file',
+    blocks: 'nothing',
   },
   '/nodes/{node}/lxc/{vmid}/rrddata': {
     query: { timeframe: ['hour', 'day', 'week', 'month', 'year'], cf: ['AVERAGE', 'MAX'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'file',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/qemu/{vmid}/cloudinit': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
+  '/nodes/{node}/qemu/{vmid}/cloudinit': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/qemu/{vmid}/cloudinit/dump': {
     // Only the `network` dump is allowed. The others (`user` and `meta`) could expose the password and SSH keys.
     query: { type: ['network'] },
     needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/lxc/{vmid}/interfaces': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, since: '8.1', cost: 'proxied' },
-  '/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-osinfo': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-host-name': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-users': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-timezone': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-time': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/get-vcpus': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/qemu/{vmid}/agent/info': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow' },
-  '/nodes/{node}/firewall/options': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/firewall/rules': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
+  '/nodes/{node}/lxc/{vmid}/interfaces': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    since: '8.1',
+    cost: 'proxied',
+    blocks: unbounded('container'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-osinfo': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-host-name': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-users': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-timezone': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/get-time': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
+  '/nodes/{node}/qemu/{vmid}/agent/get-vcpus': {
+    needs: AGENT,
+    needsBefore9: AGENT_BEFORE_9,
+    cost: 'slow',
+    blocks: bounded('vm'),
+  },
+  '/nodes/{node}/qemu/{vmid}/agent/info': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
+  '/nodes/{node}/firewall/options': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/firewall/rules': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/firewall/log': {
     query: { start: 'int', limit: 'int', since: 'int', until: 'int' },
     needs: { on: '/nodes/{node}', all: ['Sys.Syslog'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/qemu/{vmid}/firewall/options': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/qemu/{vmid}/firewall/rules': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/qemu/{vmid}/firewall/aliases': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/qemu/{vmid}/firewall/ipset': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/qemu/{vmid}/firewall/ipset/{name}': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
+  '/nodes/{node}/qemu/{vmid}/firewall/options': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'proxied',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/qemu/{vmid}/firewall/rules': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/qemu/{vmid}/firewall/aliases': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/qemu/{vmid}/firewall/ipset': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/qemu/{vmid}/firewall/ipset/{name}': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
   '/nodes/{node}/qemu/{vmid}/firewall/log': {
     query: { start: 'int', limit: 'int', since: 'int', until: 'int' },
     needs: { on: '/vms/{vmid}', all: ['VM.Console'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/lxc/{vmid}/firewall/options': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/lxc/{vmid}/firewall/rules': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/lxc/{vmid}/firewall/aliases': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/lxc/{vmid}/firewall/ipset': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
-  '/nodes/{node}/lxc/{vmid}/firewall/ipset/{name}': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file' },
+  '/nodes/{node}/lxc/{vmid}/firewall/options': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'proxied',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/lxc/{vmid}/firewall/rules': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/nodes/{node}/lxc/{vmid}/firewall/aliases': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/lxc/{vmid}/firewall/ipset': { needs: { on: '/vms/{vmid}', all: ['VM.Audit'] }, cost: 'file', blocks: 'nothing' },
+  '/nodes/{node}/lxc/{vmid}/firewall/ipset/{name}': {
+    needs: { on: '/vms/{vmid}', all: ['VM.Audit'] },
+    cost: 'file',
+    blocks: 'nothing',
+  },
   '/nodes/{node}/lxc/{vmid}/firewall/log': {
     query: { start: 'int', limit: 'int', since: 'int', until: 'int' },
     needs: { on: '/vms/{vmid}', all: ['VM.Console'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/nodes/{node}/vzdump/defaults': {
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: 'Datastore.Audit on the default storage, otherwise refused',
   },
   '/nodes/{node}/storage': {
     needs: 'any-user',
     rows: 'Datastore.Audit on /storage/{storage}',
     cost: 'slow',
+    blocks: unbounded('storages'),
   },
   '/nodes/{node}/storage/{storage}/content': {
     query: { content: 'text', vmid: 'int' },
     needs: { on: '/storage/{storage}', any: ['Datastore.Audit', 'Datastore.AllocateSpace'] },
     cost: 'slow',
+    blocks: unbounded('storage'),
     rows: 'backups: Datastore.AllocateSpace on /storage/{storage} and VM.Backup on /vms/{vmid}; disks: VM.Config.Disk on /vms/{vmid}; snippets: Datastore.Allocate on /storage/{storage}',
   },
   '/nodes/{node}/storage/{storage}/prunebackups': {
     query: { 'prune-backups': ['keep-all=1'], type: ['qemu', 'lxc'], vmid: 'int' },
     needs: { on: '/storage/{storage}', any: ['Datastore.Audit', 'Datastore.AllocateSpace'] },
     cost: 'slow',
+    blocks: unbounded('storage'),
   },
   '/nodes/{node}/storage/{storage}/rrddata': {
     query: { timeframe: ['hour', 'day', 'week', 'month', 'year'], cf: ['AVERAGE', 'MAX'] },
     needs: { on: '/storage/{storage}', any: ['Datastore.Audit', 'Datastore.AllocateSpace'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/nodes/{node}/disks/list': {
     query: { skipsmart: 'bool', 'include-partitions': 'bool', type: ['unused', 'journal_disks'] },
     needs: { on: '/nodes/{node}', any: ['Sys.Audit'] },
     cost: 'shells-out',
+    blocks: unbounded('lvm', 'zfs', 'disk'),
     cacheMs: 60_000,
   },
   '/nodes/{node}/disks/smart': {
     query: { disk: 'text', healthonly: 'bool' },
     needs: { on: '/', all: ['Sys.Audit'] },
     cost: 'slow',
+    blocks: unbounded('disk'),
   },
-  '/nodes/{node}/disks/lvm': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out', cacheMs: 60_000 },
-  '/nodes/{node}/disks/lvmthin': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out', cacheMs: 60_000 },
-  '/nodes/{node}/disks/zfs': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out', cacheMs: 60_000 },
-  '/nodes/{node}/disks/zfs/{name}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out' },
-  '/nodes/{node}/disks/directory': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out', cacheMs: 60_000 },
+  '/nodes/{node}/disks/lvm': {
+    needs: { on: '/', all: ['Sys.Audit'] },
+    cost: 'shells-out',
+    blocks: unbounded('lvm'),
+    cacheMs: 60_000,
+  },
+  '/nodes/{node}/disks/lvmthin': {
+    needs: { on: '/', all: ['Sys.Audit'] },
+    cost: 'shells-out',
+    blocks: unbounded('lvm'),
+    cacheMs: 60_000,
+  },
+  '/nodes/{node}/disks/zfs': {
+    needs: { on: '/', all: ['Sys.Audit'] },
+    cost: 'shells-out',
+    blocks: unbounded('zfs'),
+    cacheMs: 60_000,
+  },
+  '/nodes/{node}/disks/zfs/{name}': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'shells-out', blocks: unbounded('zfs') },
+  '/nodes/{node}/disks/directory': {
+    needs: { on: '/', all: ['Sys.Audit'] },
+    cost: 'shells-out',
+    blocks: 'nothing',
+    cacheMs: 60_000,
+  },
   '/nodes/{node}/replication': {
     query: { guest: 'int' },
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     locks: true,
     rows: 'VM.Audit on /vms/{vmid}',
   },
@@ -417,29 +622,38 @@ export const endpoints = {
     query: { start: 'int', limit: 'int' },
     needs: 'any-user',
     cost: 'proxied',
+    blocks: 'nothing',
     rows: 'VM.Audit on /vms/{vmid} or Sys.Audit on /nodes/{node}, otherwise refused',
   },
   '/nodes/{node}/hardware/pci': {
     query: { 'pci-class-blacklist': 'text', verbose: 'bool' },
     needs: { on: '/', any: ['Sys.Audit', 'Sys.Modify'] },
     cost: 'shells-out',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/hardware/usb': { needs: { on: '/', all: ['Sys.Modify'] }, cost: 'shells-out' },
+  '/nodes/{node}/hardware/usb': { needs: { on: '/', all: ['Sys.Modify'] }, cost: 'shells-out', blocks: 'nothing' },
   '/nodes/{node}/hardware/pci/{pci-id-or-mapping}/mdev': {
     needs: { on: '/', any: ['Sys.Audit', 'Sys.Modify'] },
     since: '8.0',
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/nodes/{node}/capabilities/qemu/cpu': {
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'custom models: Mapping.Audit on /mapping/cpu/{model} or Sys.Audit on /nodes',
   },
-  '/nodes/{node}/capabilities/qemu/machines': { needs: 'any-user', cost: 'proxied' },
-  '/nodes/{node}/apt/versions': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'slow', cacheMs: 60_000 },
-  '/nodes/{node}/apt/update': { needs: { on: '/nodes/{node}', all: ['Sys.Modify'] }, cost: 'slow' },
-  '/nodes/{node}/apt/repositories': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/certificates/info': { needs: 'any-user', cost: 'proxied' },
+  '/nodes/{node}/capabilities/qemu/machines': { needs: 'any-user', cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/apt/versions': {
+    needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
+    cost: 'slow',
+    blocks: 'nothing',
+    cacheMs: 60_000,
+  },
+  '/nodes/{node}/apt/update': { needs: { on: '/nodes/{node}', all: ['Sys.Modify'] }, cost: 'slow', blocks: 'nothing' },
+  '/nodes/{node}/apt/repositories': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/certificates/info': { needs: 'any-user', cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/journal': {
     // Its pages are large, and would push out all other responses.
     isReadAnew: true,
@@ -454,39 +668,65 @@ export const endpoints = {
     },
     needs: { on: '/nodes/{node}', all: ['Sys.Syslog'] },
     cost: 'slow',
+    blocks: 'nothing',
   },
-  '/nodes/{node}/ceph/status': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/osd': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/pool': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/mon': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/mgr': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/mds': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/fs': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/rules': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/crush': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/cfg/raw': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'proxied' },
-  '/nodes/{node}/ceph/cfg/db': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow' },
-  '/nodes/{node}/ceph/osd/{osdid}/metadata': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'slow' },
+  '/nodes/{node}/ceph/status': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+  },
+  '/nodes/{node}/ceph/osd': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
+  '/nodes/{node}/ceph/pool': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+    keepMs: 20_000,
+  },
+  '/nodes/{node}/ceph/mon': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
+  '/nodes/{node}/ceph/mgr': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
+  '/nodes/{node}/ceph/mds': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
+  '/nodes/{node}/ceph/fs': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
+  '/nodes/{node}/ceph/rules': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+  },
+  '/nodes/{node}/ceph/crush': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+  },
+  '/nodes/{node}/ceph/cfg/raw': { needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] }, cost: 'proxied', blocks: 'nothing' },
+  '/nodes/{node}/ceph/cfg/db': {
+    needs: { on: '/', any: ['Sys.Audit', 'Datastore.Audit'] },
+    cost: 'slow',
+    blocks: bounded('ceph'),
+  },
+  '/nodes/{node}/ceph/osd/{osdid}/metadata': { needs: { on: '/', all: ['Sys.Audit'] }, cost: 'slow', blocks: bounded('ceph') },
   '/nodes/{node}/ceph/osd/{osdid}/lv-info': {
     query: { type: ['block', 'db', 'wal'] },
     needs: { on: '/', all: ['Sys.Audit'] },
     cost: 'shells-out',
+    blocks: unbounded('lvm'),
   },
   '/nodes/{node}/ceph/log': {
     query: { start: 'int', limit: 'int' },
     needs: { on: '/nodes/{node}', all: ['Sys.Syslog'] },
     cost: 'proxied',
+    blocks: 'nothing',
   },
   '/pools': {
     query: { poolid: { type: 'text', since: '8.1' }, type: { type: ['qemu', 'lxc', 'storage'], since: '8.1' } },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
     rows: 'Pool.Audit on /pool/{pool}',
   },
   '/pools/{poolid}': {
     query: { type: ['qemu', 'lxc', 'storage'] },
     needs: { on: '/pool/{poolid}', all: ['Pool.Audit'] },
     cost: 'file',
+    blocks: 'nothing',
   },
   '/storage': {
     query: {
@@ -509,6 +749,8 @@ export const endpoints = {
     },
     needs: 'any-user',
     cost: 'file',
+    blocks: 'nothing',
+    keepMs: 20_000,
     cacheMs: 2_000,
     rows: 'Datastore.Audit on /storage/{storage}',
   },
@@ -527,6 +769,11 @@ export function isEndpoint(path: string): path is EndpointPath {
 export function isRelayed(path: string): boolean {
   const { cost } = endpointSpec(path);
   return path.includes('{node}') && cost !== 'file' && cost !== 'kvstore';
+}
+
+export function isUnbounded(path: string): boolean {
+  const { blocks } = endpointSpec(path);
+  return blocks !== 'nothing' && !blocks.isBounded;
 }
 
 export function endpointSpec(path: string): EndpointSpec {

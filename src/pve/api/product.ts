@@ -1,6 +1,7 @@
 import { rowsOf, textOf } from '../../api/lenient.ts';
 import type { Product } from '../../api/product.ts';
 import { endpoints } from './endpoints.ts';
+import { createHangGate } from './hang-gate.ts';
 import { errorFromResponse } from './http-error.ts';
 import { cutOffNode, silentNode } from './outages.ts';
 import { createQuorumGate, nodeVisibility } from './quorum.ts';
@@ -18,7 +19,11 @@ export const pve: Product<typeof endpoints> = {
   authorization: (tokenId, secret) => `PVEAPIToken=${tokenId}=${secret}`,
   toError: ({ path, params }, response, release) => errorFromResponse(path, params, response, release),
   routeOf,
-  createGate: createQuorumGate,
+  createGate(context) {
+    const quorum = createQuorumGate(context.now);
+    const checkForHangs = createHangGate(context);
+    return { ...quorum, check: (request, read) => quorum.check(request, read).then(() => checkForHangs(request, read)) };
+  },
   relay: {
     livenessPath: '/nodes/{node}/subscription',
     entryName: {

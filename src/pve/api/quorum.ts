@@ -15,13 +15,13 @@ export function createQuorumGate(now: () => number): Gate {
     observe(path, body) {
       if (path === '/cluster/resources') quorateUntil = isMajority(nodeVisibility(body)) ? now() + MAJORITY_MS : 0;
     },
-    async check(path, read) {
-      if (endpointSpec(path).locks !== true || now() < quorateUntil) return;
-      const status = await read('/cluster/status').catch((thrown: unknown) => {
+    async check({ path }, read) {
+      if (endpointSpec(path).locks !== true || now() < quorateUntil) return undefined;
+      const status = await read({ path: '/cluster/status' }).catch((thrown: unknown) => {
         if (toApiError(thrown).kind === 'cancelled') throw thrown;
         return undefined;
       });
-      if (quorateIn(status?.data) !== false) return;
+      if (quorateIn(status?.data) !== false) return undefined;
       throw new ApiError('upstream', 'The cluster has no quorum, and without it this read would only wait for a lock.', {
         broken: NO_QUORUM,
       });

@@ -1,27 +1,26 @@
-import { type Params, withoutPlaceholders } from '../../api/allow-list.ts';
+import { type Params, type Query, withoutPlaceholders } from '../../api/allow-list.ts';
 import type { Route } from '../../api/product.ts';
 import { phrase, variable, type Words } from '../../words/phrase.ts';
+import { blockingOf, resourcesOf } from './blocking.ts';
 import { isRelayed } from './endpoints.ts';
 
+/** A node waits up to 12 s for a share whose server is gone, and then says which one it is. */
+const STORAGES_TIMEOUTS = 1.3;
+
 /** Names the node and the part of it that must be working for a request to succeed. */
-export function routeOf(path: string, params: Params): Route {
+export function routeOf(path: string, params: Params, query: Query = {}): Route {
+  const blocking = blockingOf({ path, query });
+  const timeouts = resourcesOf({ path }).includes('storages') ? STORAGES_TIMEOUTS : 1;
+  return { ...targetOf(path, params), blocking, timeouts, isSentOnce: blocking?.isBounded === false };
+}
+
+function targetOf(path: string, params: Params): Route {
   // If Ceph hangs, so do all of its endpoints.
   const isCeph = path.includes('/ceph/');
   if (path === '/cluster/resources') return { part: path, isVital: true };
   if (!isRelayed(path)) return { part: isCeph ? 'Ceph' : withoutPlaceholders(path) };
   const node = String(params['node']);
-  const group = groupOf(path, params);
-  const name = variable('node', node);
-  return {
-    node,
-    group: group && phrase`${group} of node ${name}`,
-    part: phrase`${isCeph ? 'Ceph' : partOf(path, params)} on node ${name}`,
-  };
-}
-
-function groupOf(path: string, { storage }: Params): string | undefined {
-  if (storage !== undefined) return 'the storages';
-  return path.includes('/disks/') ? 'the disks' : undefined;
+  return { node, part: phrase`${isCeph ? 'Ceph' : partOf(path, params)} on node ${variable('node', node)}` };
 }
 
 function partOf(path: string, { storage, vmid }: Params): Words {

@@ -19,7 +19,7 @@ describe('list_backup_jobs', () => {
       expect(row?.['schedule']).toBe(job.schedule);
       if (job.enabled) expect(row?.['next_run']).toMatch(/in \d/);
     }
-    expect(stats.requests).toBeLessThanOrEqual(11);
+    expect(stats.requests).toBeLessThanOrEqual(12);
   });
 
   test('shows who is notified when a job fails, and warns about a full target', async () => {

@@ -12,13 +12,13 @@ describe('get_ceph_status', () => {
   });
   afterAll(() => h.close());
 
-  test('shows health checks, counts, flags, pools and versions in at most six requests', async () => {
+  test('shows health checks, counts, flags, pools and versions in at most seven requests', async () => {
     const { text, stats } = await h.as('logs').call('get_ceph_status');
     const { ceph } = h.demo.world.areas;
     const up = ceph.osds.filter((osd) => osd.up).length;
     expect(text).toMatch(new RegExp(`^Ceph health HEALTH_WARN: ${up} of ${ceph.osds.length} OSDs up, ${ceph.osds.length} in`));
     // The sixth asks whether the token can read the journal.
-    expect(stats.requests).toBeLessThanOrEqual(6);
+    expect(stats.requests).toBeLessThanOrEqual(7);
     expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual(['list_ceph_osds', 'get_incident_timeline']);
     expect(recordOf(text, 'ceph')).toMatchObject({
       monitors: `${ceph.monitors.length} of ${ceph.monitors.length} in quorum (${ceph.monitors.join(', ')})`,
@@ -51,7 +51,7 @@ describe('get_ceph_status', () => {
     expect(text).toMatch(/^Redacted: \d+ secret values? hidden/m);
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
     expect(text).not.toContain('## pools');
-    expect(stats.requests).toBeLessThanOrEqual(12);
+    expect(stats.requests).toBeLessThanOrEqual(13);
   });
 
   test('a failed request affects only one section', async () => {

@@ -1,7 +1,7 @@
 /** Lays guests' live status over the inventory, which is only pvestatd's copy of it. */
 
+import { isOverdue } from '../api/metrics-age.ts';
 import { HALTED } from '../inventory/guest-state.ts';
-import { isOverdue } from '../inventory/metrics-age.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import type { GuestStatus } from './read-guest-status.ts';
 

@@ -26,9 +26,9 @@ describe('list_node_disks', () => {
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
       `"Node pve1: 6 disks; thin pool pve/data 96% full (metadata); ZFS pool tank DEGRADED"`,
     );
-    // The inventory, five lists, the ZFS pool's details, the storages and the token's rights, then one for each guest.
+    // The inventory, the node's status, five lists, the ZFS pool's details, the storages and the token's rights, then one for each guest.
     const configs = h.demo.requests.filter((r) => r.path.endsWith('/config'));
-    expect(stats.requests - configs.length).toBe(11);
+    expect(stats.requests - configs.length).toBe(12);
     expect(new Set(configs.map((r) => r.path.split('/')[2]))).toEqual(new Set(['pve1']));
   });
 

@@ -24,7 +24,7 @@ import { derive } from '../../collections/derive.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { onlyWith, phrase, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
-import { metricsAge, type UptimeSample } from './metrics-age.ts';
+import { metricsAge, type UptimeSample } from '../api/metrics-age.ts';
 import { isReachable, type NodeState, nodeState, stateText, storageStatus } from './node-state.ts';
 
 export type GuestType = 'qemu' | 'lxc';

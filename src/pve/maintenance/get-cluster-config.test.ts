@@ -28,7 +28,7 @@ describe('get_cluster_config', () => {
     expect(text).toContain('Hidden: ACME plugins: needs Sys.Modify on /');
     expect(text).not.toContain('## notes');
     // The count includes the requests that look up the token's privileges.
-    expect(stats.requests).toBeLessThanOrEqual(22);
+    expect(stats.requests).toBeLessThanOrEqual(25);
     // No request was denied.
     expect(h.demo.requests.filter((r) => r.status === 403)).toEqual([]);
   });

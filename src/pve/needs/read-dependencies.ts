@@ -1,7 +1,7 @@
 /** Reads what a guest, a task, a storage or a node rests on. It lists no storage, and wakes no disk. */
 
 import { attempt, attemptReading, deniedAsHidden, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
-import type { Call } from '../api/call.ts';
+import { type Call, impatient } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { readThinPools, readVolumeGroups } from '../nodes/read-lvm.ts';
 import { readNodeNetwork } from '../nodes/read-node-network.ts';
@@ -9,7 +9,6 @@ import { readZfsPools, type ZfsPool } from '../nodes/read-zfs.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
 import { type Dependency, dependenciesOf, type NodeParts, neededStorages, serversToReach } from './dependencies.ts';
 import type { Needs } from './needs.ts';
-import { sparingWorkers } from './spare-workers.ts';
 
 export interface Dependencies {
   readonly list: readonly Dependency[];
@@ -24,7 +23,7 @@ export async function readDependencies(call: Call, inventory: Inventory, needs: 
   if (!isOnline(inventory.nodes, node)) return withGaps({ list: dependenciesOf(needs, known), parts: known }, defined);
   const usesNetwork = bridges.length > 0 || serversToReach(needs, known).length > 0;
   const [pools, network] = await Promise.all([
-    readPools(sparingWorkers(call, inventory), needs, known),
+    readPools(impatient(call), needs, known),
     usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
   ]);
   const parts = { ...known, ...pools.data, network: network.data };

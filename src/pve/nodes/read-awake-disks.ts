@@ -1,8 +1,8 @@
-/** Reads the health of the disks that never sleep. Proxmox VE runs smartctl without `-n standby`, which spins a hard disk up. */
+/** Reads the health of disks. Proxmox VE runs smartctl without `-n standby`, which spins a hard disk up. */
 
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Disk, readDisks } from './read-disks.ts';
 import { isUnreadable, lifeLeftOf, MAX_SMART, readSmart, type Smart } from './read-smart.ts';
@@ -21,9 +21,33 @@ export function canSleep({ type, use }: Disk): boolean {
 export async function readAwakeDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
   const disks = await readDisks(call, node, false);
   const awake = disks.filter((disk) => !canSleep(disk));
+  const { data, ...gaps } = await withHealthOf(call, node, disks, awake.slice(0, MAX_SMART));
+  return withGaps(
+    data,
+    gaps,
+    truncationGaps(awake.length > MAX_SMART, `SMART was not read for ${awake.length - MAX_SMART} disks on ${node}`),
+  );
+}
+
+/** A list with health runs smartctl on one disk after the other, and must be done before the node's proxy gives up after 30 s. */
+const MOST_IN_ONE_LIST = { disks: 4, sleeping: 2 };
+
+/** Lists all disks of a node with their health, which wakes them. Many disks get a request each, so that none takes long. */
+export async function readAllDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
+  const disks = await readDisks(call, node, false);
+  const areFew = disks.length <= MOST_IN_ONE_LIST.disks && disks.filter(canSleep).length <= MOST_IN_ONE_LIST.sleeping;
+  return areFew ? complete(await readDisks(call, node, true)) : withHealthOf(call, node, disks, disks);
+}
+
+async function withHealthOf(
+  call: Call,
+  node: string,
+  disks: readonly Disk[],
+  asked: readonly Disk[],
+): Promise<Reading<readonly CheckedDisk[]>> {
   const out = await fanOut(
     call,
-    awake.slice(0, MAX_SMART),
+    asked,
     () => ({ node }),
     (disk) => withHealth(call, node, disk),
   );
@@ -31,7 +55,6 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
   return withGaps(
     disks.map((disk) => checked.get(disk) ?? { ...disk, smartSkipped: true }),
     out.gaps,
-    truncationGaps(awake.length > MAX_SMART, `SMART was not read for ${awake.length - MAX_SMART} disks on ${node}`),
   );
 }
 

@@ -9,6 +9,7 @@ import {
   withGaps,
 } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
+import { readAllDisks } from './read-awake-disks.ts';
 import { type Disk, type MountedDirectory, readDirectories, readDisks } from './read-disks.ts';
 import { readThinPools, readVolumeGroups, type ThinPool, type VolumeGroup } from './read-lvm.ts';
 import { MAX_SMART, readSmart } from './read-smart.ts';
@@ -49,7 +50,7 @@ export async function readNodeDisks(
     return { data, ...deniedAsHidden(gaps, WORDS[section]) };
   };
   const [disks, groups, thin, zfs, directories] = await Promise.all([
-    read('disks', async () => withSmart(call, node, await readDisks(call, node, health))),
+    read('disks', () => (health ? readDisksWithSmart(call, node) : readDisks(call, node, false).then(complete))),
     read('lvm', () => readVolumeGroups(call, node).then(complete)),
     read('lvmthin', () => readThinPools(call, node).then(complete)),
     read('zfs', () => readZfsPools(call, node)),
@@ -69,9 +70,15 @@ export async function readNodeDisks(
   };
 }
 
+async function readDisksWithSmart(call: Call, node: string): Promise<Reading<readonly Disk[]>> {
+  const listed = await readAllDisks(call, node);
+  const { data, ...gaps } = await withSmart(call, node, listed.data);
+  return withGaps(data, listed, gaps);
+}
+
 /** Adds the SMART values to the disks that have reported their health. The others have none. */
 export async function withSmart(call: Call, node: string, disks: readonly Disk[]): Promise<Reading<readonly Disk[]>> {
-  const asked = disks.filter((disk) => disk.health !== undefined);
+  const asked = disks.filter((disk) => disk.health !== undefined && disk.smart === undefined);
   const out = await fanOut(
     call,
     asked.slice(0, MAX_SMART),
@@ -80,7 +87,7 @@ export async function withSmart(call: Call, node: string, disks: readonly Disk[]
   );
   const found = new Map(out.results.map(({ item, data }) => [item, data]));
   return withGaps(
-    disks.map((disk) => ({ ...disk, smart: found.get(disk) })),
+    disks.map((disk) => ({ ...disk, smart: disk.smart ?? found.get(disk) })),
     out.gaps,
     truncationGaps(asked.length > MAX_SMART, `error counters were not read for ${asked.length - MAX_SMART} disks on ${node}`),
   );

@@ -3,13 +3,12 @@
 import { attempt, attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
-import type { Call } from '../api/call.ts';
+import { type Call, impatient } from '../api/call.ts';
 import { claimedDevices, hostPaths } from '../guests/claimed-devices.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { GuestNetwork } from '../guests/read-guest-network.ts';
 import type { GuestStatus } from '../guests/read-guest-status.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { sparingWorkers } from '../needs/spare-workers.ts';
 import { stackOf } from '../nodes/network-faults.ts';
 import { readDisks } from '../nodes/read-disks.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
@@ -49,7 +48,7 @@ export async function readGuestLines(
  * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.
  */
 export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFacts): Promise<Reading<LoggedGuest>> {
-  const { guest, inventory, config, live, network, needs } = known;
+  const { guest, config, live, network, needs } = known;
   const complaints = troubleIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
   const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
   const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
@@ -57,9 +56,7 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
   const namesDisk = troubleIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
   const [mappings, disks, links] = await Promise.all([
     isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
-    hasDiskById && namesDisk
-      ? attempt({ node: guest.node }, () => readDisks(sparingWorkers(call, inventory), guest.node, false))
-      : NOT_ASKED,
+    hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(impatient(call), guest.node, false)) : NOT_ASKED,
     readLinks(call, known),
   ]);
   const since = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE;

@@ -2,6 +2,7 @@ import { toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import type { Call } from '../api/call.ts';
 import type { QueryOf } from '../api/endpoints.ts';
+import { WouldHang } from '../api/hang-gate.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 
 const CONTENT = '/nodes/{node}/storage/{storage}/content';
@@ -16,7 +17,8 @@ export async function askStorage<T>(call: Call, where: Where, ask: (where: Where
   try {
     return await ask(where);
   } catch (thrown) {
-    const node = toApiError(thrown).broken === undefined ? undefined : await anotherNode(call, where);
+    const isOfNode = toApiError(thrown).broken !== undefined || (thrown instanceof WouldHang && thrown.sign === 'pvestatd');
+    const node = isOfNode ? await anotherNode(call, where) : undefined;
     if (node === undefined) throw thrown;
     return ask({ ...where, node });
   }

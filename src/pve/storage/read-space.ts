@@ -1,17 +1,24 @@
-import type { Params } from '../../api/allow-list.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
-import type { Call } from '../api/call.ts';
+import { type Call, createCall } from '../api/call.ts';
+import { WouldHang } from '../api/hang-gate.ts';
+import { overdueOn } from '../api/lost-requests.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import type { Storage } from './read-storage.ts';
-import { ALL_STORAGES, createStorageWatch, type StorageWatch } from './storage-watch.ts';
+
+/** A node that takes this many milliseconds to tell the time is slow as a whole. */
+const SLOW_NODE_MS = 1_500;
 
 /** A storage that the inventory calls available, as it does for about five minutes after a storage has stopped answering. */
 export interface SilentStorage {
   readonly node: string;
-  /** `inactive`: the node says that it can't reach the storage. `hangs`: the node didn't report on its storages in time. */
-  readonly how: 'inactive' | 'hangs';
+  /**
+   * - `inactive`: the node says that it can't reach the storage
+   * - `hangs`: the node didn't report on its storages in time
+   * - `unasked`: the node wasn't asked, because its pvestatd is stuck on something
+   */
+  readonly how: 'inactive' | 'hangs' | 'unasked';
   /** Never empty. If the node hangs, any of these may be the cause. */
   readonly suspects: readonly Storage[];
 }
@@ -37,7 +44,7 @@ export async function readFreeSpace(
  *
  * Source: GET /nodes/{node}/storage, one request per node involved (rows need Datastore.Audit).
  */
-export async function readLiveState(call: Call, storages: readonly Storage[], inventory: Inventory): Promise<Reading<LiveState>> {
+async function readLiveState(call: Call, storages: readonly Storage[], inventory: Inventory): Promise<Reading<LiveState>> {
   const online = new Set(onlineNodes(inventory));
   const available = storages.filter((s) => s.state === 'available');
   const nodes = new Set(available.flatMap((s) => (s.shared ? [] : s.nodes)));
@@ -49,7 +56,13 @@ export async function readLiveState(call: Call, storages: readonly Storage[], in
     nodes.add(node);
     return [{ storage, node }];
   });
-  const out = await eachNode(call, [...new Set(places.map(({ node }) => node))], readRows);
+  const stuck = new Set<string>();
+  const out = await eachNode(call, [...new Set(places.map(({ node }) => node))], (_, node) =>
+    readRows(call, node).catch((thrown: unknown) => {
+      if (thrown instanceof WouldHang && thrown.sign === 'pvestatd') stuck.add(node);
+      throw thrown;
+    }),
+  );
   const byNode = new Map(out.results.map(({ item, data }) => [item, data]));
   const free = new Map<Storage, number>();
   const silent: SilentStorage[] = [];
@@ -64,45 +77,32 @@ export async function readLiveState(call: Call, storages: readonly Storage[], in
     if (kind !== 'timeout' || broken !== undefined || node === undefined || hasDeadStorage(node, inventory)) continue;
     const here = available.filter((s) => s.nodes.includes(node));
     const shared = here.filter((s) => s.shared);
-    silent.push({ node, how: 'hangs', suspects: shared.length > 0 ? shared : here });
+    // The request may only have waited for its slot.
+    const hangs = overdueOn(call.session, node).some(
+      ({ resources, state }) => resources.includes('storages') && state !== 'left',
+    );
+    if (hangs) silent.push({ node, how: 'hangs', suspects: shared.length > 0 ? shared : here });
+    else if (stuck.has(node)) silent.push({ node, how: 'unasked', suspects: here });
   }
   return withGaps({ free, silent }, out.gaps);
 }
 
-/**
- * The same for a call that asks the nodes nothing else. A node that lists its storages too late is asked for the time, because no
- * storage is to blame if that is slow too.
- */
+/** The same, but no storage is blamed on a node that is slow as a whole. */
 export async function readVerifiedState(
   call: Call,
   storages: readonly Storage[],
   inventory: Inventory,
 ): Promise<Reading<LiveState>> {
-  const { watch, suspectsAmong } = createStorageWatch(call.now);
-  const get: Call['get'] = (path, params, query) => {
-    const { node }: Params = params;
-    return watch(String(node), ALL_STORAGES, () => call.get(path, params, query));
-  };
-  const { data, ...gaps } = await readLiveState({ ...call, get }, storages, inventory);
-  const late = data.silent.filter(({ how }) => how === 'hangs');
-  // Only the time that it takes counts, and the node's failure is among the gaps already.
-  const askTime = (node: string) =>
-    attempt({ node }, () => watch(node, undefined, () => call.get('/nodes/{node}/time', { node })));
-  await Promise.all(late.map(({ node }) => askTime(node)));
-  return withGaps({ ...data, silent: withLikelySuspects(data.silent, suspectsAmong) }, gaps);
+  const { data, ...gaps } = await readLiveState(call, storages, inventory);
+  const excused = await Promise.all(data.silent.map(({ node, how }) => how === 'hangs' && isSlow(call, node)));
+  return withGaps({ ...data, silent: data.silent.filter((_, index) => !excused[index]) }, gaps);
 }
 
-/** Drops the suspects that a call's other requests have cleared, and the nodes that have none left. */
-export function withLikelySuspects(
-  silent: readonly SilentStorage[],
-  suspectsAmong: StorageWatch['suspectsAmong'],
-): readonly SilentStorage[] {
-  return silent.flatMap((one) => {
-    if (one.how === 'inactive') return [one];
-    const names = one.suspects.map(({ storage }) => storage);
-    const left = suspectsAmong(one.node, names);
-    return left.length === 0 ? [] : [{ ...one, suspects: one.suspects.filter(({ storage }) => left.includes(storage)) }];
-  });
+/** It asks the session, because a health check that has waited for a storage sends nothing more. */
+async function isSlow({ session, signal }: Call, node: string): Promise<boolean> {
+  const call = createCall(session, { signal, budgetMs: SLOW_NODE_MS });
+  const { problems } = await attempt({ node }, () => call.get('/nodes/{node}/time', { node }));
+  return problems.some(({ kind }) => kind === 'timeout');
 }
 
 /** Whether the inventory already says that the node can't reach one of its shared storages. */
@@ -114,7 +114,7 @@ export function hasDeadStorage(node: string, { storages }: Inventory): boolean {
 export function withLiveState(storage: Storage, silent: readonly SilentStorage[]): Storage {
   const found = silent.find(({ suspects }) => suspects.includes(storage));
   if (found === undefined) return storage;
-  if (found.how === 'hangs') return { ...storage, state: 'unknown' };
+  if (found.how !== 'inactive') return { ...storage, state: 'unknown' };
   const unreachableFrom = [...storage.unreachableFrom, found.node];
   if (unreachableFrom.length < storage.nodes.length) return { ...storage, unreachableFrom };
   return { ...storage, state: 'inactive', unreachableFrom: [], used: undefined, total: undefined };

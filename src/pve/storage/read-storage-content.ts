@@ -39,8 +39,9 @@ export async function readStorageContent(
   // them.
   const wanted = content === undefined ? kinds : kinds.length > 0 && !kinds.includes(content) ? [] : [content];
   const others = wanted.filter((kind) => kind !== 'backup');
+  const seen = await Promise.all(others.map((kind) => canSeeAny(call, query, kind)));
   const [plain, backups] = await Promise.all([
-    others.length === 0 ? undefined : readPlain(call, { node, storage }, content, vmid),
+    seen.includes(true) ? readPlain(call, { node, storage }, content, vmid) : undefined,
     wanted.includes('backup') ? readStorageBackups(call, query) : undefined,
   ]);
   // The API returns ISO images and the like regardless of the vmid filter, although they don't belong to any guest.
@@ -103,6 +104,14 @@ function byKind(a: Volume, b: Volume): number {
 
 /** Storage types whose volumes are LUNs. These don't belong to a guest, so guest privileges aren't enough to list them. */
 const WITHOUT_OWNER: ReadonlySet<string> = new Set(['iscsi', 'iscsidirect']);
+
+/** The node lists the whole storage before it leaves out what the token can't see, so even an empty answer can hang. */
+async function canSeeAny({ rights }: Call, { storage, plugin = '', vmid }: BackupQuery, kind: string): Promise<boolean> {
+  if (await rights.has('Datastore.Allocate', `/storage/${storage}`)) return true;
+  if (kind === 'snippets' || WITHOUT_OWNER.has(plugin)) return false;
+  if (kind !== 'images' && kind !== 'rootdir') return true;
+  return vmid === undefined ? rights.hasWithin('VM.Config.Disk', '/vms') : rights.has('VM.Config.Disk', `/vms/${vmid}`);
+}
 
 async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, kinds: readonly string[]): Promise<Gaps> {
   const path = `/storage/${storage}`;

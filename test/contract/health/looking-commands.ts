@@ -41,6 +41,7 @@ pct listsnapshot *
 pct pending *
 pct status * --verbose
 proxmox-boot-tool kernel list
+ps -eo * --forest
 pve-firewall compile
 pve-firewall status
 pve*to* --full

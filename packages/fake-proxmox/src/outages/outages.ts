@@ -42,12 +42,12 @@ const TABLE = {
     broken: { pvedaemon: 'stopped' },
   },
   'pvestatd-stopped': {
-    what: 'pvestatd on pve2 stopped two minutes ago, so its metrics are stale',
+    what: 'pvestatd on pve2 stopped reporting two minutes ago, so its metrics are stale',
     on: 'pve2',
     broken: { pvestatd: 120 },
   },
   'metrics-missing': {
-    what: 'pvestatd on pve2 stopped six minutes ago, so pve2 shows as unknown, although it responds',
+    what: 'pvestatd on pve2 stopped reporting six minutes ago, so pve2 shows as unknown, although it responds',
     on: 'pve2',
     broken: { pvestatd: 360 },
   },

@@ -14,6 +14,7 @@ import { guestFileSystemChecks } from './guest-file-systems.ts';
 import { guestStartChecks } from './guest-starts.ts';
 import { guestChecks } from './guests.ts';
 import { haChecks } from './ha.ts';
+import { hangChecks } from './hangs.ts';
 import { journalChecks } from './journal.ts';
 import { networkChecks } from './network.ts';
 import { nodeAddressChecks } from './node-addresses.ts';
@@ -39,6 +40,7 @@ export const healthChecks: readonly Check[] = [
   ...nodeChecks,
   ...nodeServiceChecks,
   ...journalChecks,
+  ...hangChecks,
   ...versionChecks,
   ...certificateChecks,
   ...storageChecks,

@@ -26,7 +26,7 @@ function findingFor({ node, how, suspects }: SilentStorage): Finding {
   const holdDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
   const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   const names = suspects.map(({ storage, plugin }) => `${storage} (${plugin})`);
-  const hangs = `${node} didn't report the state of its storages in time, probably because of ${inSentence(names, 'or')}`;
+  const hangs = `${node} didn't report the state of its storages in time; any of them can be the cause, most likely ${inSentence(names, 'or')}`;
   return {
     on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
     fault: node,

@@ -11,6 +11,7 @@ import { fileSystemFacts } from './file-systems.ts';
 import { firewallFacts } from './firewall.ts';
 import { guestFacts } from './guests.ts';
 import { haFacts } from './ha.ts';
+import { hangFacts } from './hangs.ts';
 import { journalFacts } from './journal.ts';
 import { liveStatusFacts } from './live-status.ts';
 import { networkFacts } from './network.ts';
@@ -43,6 +44,7 @@ const FACTS = {
   ...fileSystemFacts,
   ...peerFacts,
   ...journalFacts,
+  ...hangFacts,
 };
 
 export type FactName = keyof typeof FACTS;

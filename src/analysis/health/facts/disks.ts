@@ -2,8 +2,7 @@
 
 import { type Gaps, mergeGaps, type Reading } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { type CheckedDisk, canSleep, readAwakeDisks } from '../../../pve/nodes/read-awake-disks.ts';
-import { readDisks } from '../../../pve/nodes/read-disks.ts';
+import { type CheckedDisk, canSleep, readAllDisks, readAwakeDisks } from '../../../pve/nodes/read-awake-disks.ts';
 import { readThinPools, readVolumeGroups } from '../../../pve/nodes/read-lvm.ts';
 import { withSmart } from '../../../pve/nodes/read-node-disks.ts';
 import { readZfsPools } from '../../../pve/nodes/read-zfs.ts';
@@ -57,7 +56,7 @@ function sparesDisks({ brief = false, subject }: ReadContext): boolean {
 
 async function readDiskHealth(context: ReadContext): Promise<Fact<PerNode<readonly CheckedDisk[]>>> {
   const nodes = nodesInScope(context);
-  if (!sparesDisks(context)) return askNodes(context, nodes, (node) => readDisks(context.call, node, true));
+  if (!sparesDisks(context)) return readNodes(context, nodes, readAllDisks);
   const { data, omissions } = await readNodes(context, nodes, readAwakeDisks);
   const spared = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
   if (spared.length === 0) return { data, omissions };

@@ -43,6 +43,7 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     objects: (nodes) => nodes.map((n) => ({ name: n.node, memory: shareOf(n.mem, n.maxMem), space: shareOf(n.disk, n.maxDisk) })),
   },
   nodeStatus: perNode(({ swap, load, cpus }) => ({ memory: [swap.used, swap.total], load: shareOf(load[2], cpus) })),
+  hangs: perNode(({ isStatdKnown }) => ({ state: isStatdKnown })),
   ioWait: perNode((mean) => ({ state: mean })),
   clocks: perNode(({ aheadOfEntry, timezone }) => ({ state: [aheadOfEntry, timezone] })),
   services: perNode((list) => ({

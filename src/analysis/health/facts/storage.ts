@@ -10,7 +10,7 @@ import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../../pve/met
 import { readSpaceOutlooks } from '../../../pve/metrics/read-space-outlooks.ts';
 import { byFileSystem, isOnRoot } from '../../../pve/storage/file-systems.ts';
 import { readGuestVolumes } from '../../../pve/storage/read-guest-volumes.ts';
-import { hasDeadStorage, readLiveState, type SilentStorage, withLikelySuspects } from '../../../pve/storage/read-space.ts';
+import { hasDeadStorage, readVerifiedState, type SilentStorage } from '../../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../../pve/storage/read-storage.ts';
 import { isDetachable } from '../../../pve/storage/storage-health.ts';
 import {
@@ -107,13 +107,17 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
   return readAbsences(call, [...ofJobs, ...others], base.inventory);
 }
 
-async function readSilentStorages({ call, base, node, suspectsAmong }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
+async function readSilentStorages({ call, base, node }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
   const { inventory } = base;
   // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
   const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
   const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
-  const { data, ...gaps } = await readLiveState(call, shared, inventory);
-  return withGaps(withLikelySuspects(data.silent, suspectsAmong), gaps, base.storages);
+  const { data, ...gaps } = await readVerifiedState(call, shared, inventory);
+  return withGaps(
+    data.silent.filter(({ how }) => how !== 'unasked'),
+    gaps,
+    base.storages,
+  );
 }
 
 /** It costs nothing while no container is full enough for a finding. */

@@ -84,8 +84,6 @@ export interface ReadContext extends HealthScope {
   currentBase(): Promise<HealthBase>;
   /** Returns the call with which to read another fact. */
   callFor(fact: FactEntry<unknown>): Call;
-  /** Those of these storages that can be why the node didn't list its storages, going by this health check's other requests. */
-  suspectsAmong(node: string, storages: readonly string[]): readonly string[];
 }
 
 export interface FactEntry<T> {

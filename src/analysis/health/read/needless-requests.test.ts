@@ -59,9 +59,9 @@ describe('smartctl', () => {
     expect(new Set(verdict.unchecked.map(({ skipped }) => skipped))).toEqual(new Set(['spared']));
   });
 
-  test('runs on every disk in a health check', async () => {
+  test('runs on every disk in a health check, in a request of its own', async () => {
     const { sent } = await run(CHECKS, answer);
-    expect(sent('/disks/list')).toEqual(['/nodes/{node}/disks/list']);
+    expect(sent('/disks/list')).toEqual(['/nodes/{node}/disks/list skipsmart']);
     expect(sent('/disks/smart')).toHaveLength(DISKS.length);
   });
 });

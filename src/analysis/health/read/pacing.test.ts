@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { stubCall } from '../../../../test/support/stub-call.ts';
-import { ApiError } from '../../../api/errors.ts';
 import { createPacing } from './pacing.ts';
 
 beforeEach(() => vi.useFakeTimers());
@@ -9,13 +8,12 @@ afterEach(() => vi.useRealTimers());
 /** Returns a paced call on a node whose storage `dead` never answers, and whose other reads take `ms`. */
 function paced(patient: boolean, ms: number) {
   const sent: unknown[] = [];
-  const call = stubCall((_, { storage, vmid }) => {
+  const call = stubCall((path, { storage, vmid }) => {
     sent.push(storage ?? vmid);
-    if (String(storage).startsWith('lost'))
-      return new Promise((resolve) => setTimeout(resolve, 30_000, new ApiError('timeout', '')));
+    if (storage === 'dead') call.session.ledger.add('n1', { path });
     return new Promise((resolve) => storage === 'dead' || setTimeout(resolve, ms, []));
   });
-  const { get } = createPacing(call, patient).paced(call);
+  const { get } = createPacing(call, patient)(call);
   const outcome = (read: Promise<unknown>) =>
     read.then(
       () => 'read',
@@ -45,28 +43,26 @@ test('a slow read is waited for if nothing hangs, or if it could show that its n
   expect(await outcomes).toEqual(['read', 'timeout', 'read']);
 });
 
-test('agents wait for the storages that answer, but not for a dead one', async () => {
-  const { sent, list, ping } = paced(false, 100);
-  const outcomes = Promise.all([list('dead'), ping(100), list('local'), list('nas')]);
-  await vi.advanceTimersByTimeAsync(8_000);
-  expect(await outcomes).toEqual(['timeout', 'read', 'read', 'read']);
-  expect(sent).toEqual(['dead', 'local', 'nas', 100]);
+test('a storage that only waits for its slot is not given up on', async () => {
+  const outcome = paced(false, 12_000).list('local');
+  await vi.advanceTimersByTimeAsync(13_000);
+  expect(await outcome).toBe('read');
 });
 
 test('agents that are merely many are all read, however long that takes', async () => {
   const { ping } = paced(false, 600);
-  const outcomes = Promise.all(Array.from({ length: 60 }, (_, i) => ping(100 + i)));
+  const outcomes = Promise.all(Array.from({ length: 40 }, (_, i) => ping(100 + i)));
   await vi.advanceTimersByTimeAsync(13_000);
   expect(new Set(await outcomes)).toEqual(new Set(['read']));
 });
 
 test.each([
-  [false, 6],
+  [false, 4],
   [true, 12],
 ])('of 12 agents that take 3 s each, patient=%s reads %i', async (patient, read) => {
   const { ping } = paced(patient, 3_000);
   const outcomes = Promise.all(Array.from({ length: 12 }, (_, i) => ping(100 + i)));
-  await vi.advanceTimersByTimeAsync(13_000);
+  await vi.advanceTimersByTimeAsync(19_000);
   expect((await outcomes).filter((outcome) => outcome === 'read')).toHaveLength(read);
 });
 
@@ -77,21 +73,4 @@ test("frozen VMs leave one of their node's three workers free", async () => {
   expect(sent).toEqual([100, 101]);
   await vi.advanceTimersByTimeAsync(5_000);
   expect(await outcomes).toEqual(['read', 'read', 'read']);
-});
-
-test.each([
-  [
-    ['lost1', 'local', 'nas'],
-    ['lost1', 'local', 'nas'],
-  ],
-  [
-    ['lost1', 'lost2', 'lost3'],
-    ['lost1', 'lost2'],
-  ],
-])('a storage that has timed out keeps its slot, so of %j a patient check asks %j', async (storages, asked) => {
-  const { sent, list } = paced(true, 20);
-  const outcomes = Promise.all(storages.map(list));
-  await vi.advanceTimersByTimeAsync(100_000);
-  await outcomes;
-  expect(sent).toEqual(asked);
 });

@@ -5,11 +5,13 @@ import { lateError, PATIENCE_MS } from '../../../api/in-time.ts';
 /** Once its patience has run out, the check goes on while responses arrive this often, so that a slow cluster is read in full. */
 const GRACE_MS = 1_000;
 
-interface Read {
+export interface Read {
   /** Empty for a cluster-wide read. */
   readonly node: string;
   /** What may hang, as the subject of a sentence. Undefined for other reads. */
   readonly hangs?: string | undefined;
+  /** Whether it is only waiting for its slot, so that it can't be what hangs. */
+  isQueued?(): boolean;
 }
 
 export type Wait = <T>(read: Read, send: () => Promise<T>) => Promise<T>;
@@ -35,7 +37,9 @@ export function createPatience(now: () => number): Wait {
 
   function look(): void {
     isWatching = false;
-    if (![...open.keys()].some(({ hangs }) => hangs !== undefined)) return;
+    const suspects = [...open.keys()].filter(({ hangs }) => hangs !== undefined);
+    if (suspects.length === 0) return;
+    if (suspects.every(({ isQueued }) => isQueued?.())) stallsAt = Math.max(stallsAt, now() + GRACE_MS);
     if (now() < stallsAt) {
       lookIn(stallsAt - now());
       return;

@@ -7,6 +7,7 @@ import { withLiveGuests } from '../../../pve/guests/live-guests.ts';
 import { discountStaleMembers } from '../../../pve/inventory/out-of-cluster.ts';
 import { guestCoverage, readInventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
+import { noticeRestarts } from '../facts/hangs.ts';
 import { readAgedInventory } from '../facts/nodes.ts';
 import type { Omission } from '../missing-data.ts';
 import { type FactEntry, type HealthBase, type HealthScope, RECENT_S, type ReadContext, withSources } from './define-fact.ts';
@@ -27,6 +28,7 @@ export async function readHealthBase(call: Call): Promise<HealthBase> {
     discountStaleMembers(call),
   ]);
   const inventory = await readInventory(call);
+  await noticeRestarts(call, inventory);
   // If the privileges can't be read, the requests themselves will show whether access is denied.
   return { inventory, guests, storages, seesCluster: seesCluster.data ?? true };
 }
@@ -129,11 +131,11 @@ function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName):
 
 /** Runs each read once, with a call that remembers responses for as long as its fact allows. */
 function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope, given: Partial<HealthFacts>) {
-  const { paced, suspectsAmong } = createPacing(call, scope.deep || call.session.isUnhurried, scope.base.inventory.storages);
+  const paced = createPacing(call, scope.deep || call.session.isUnhurried);
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();
-  const shared = { ...scope, wanted, once, callFor, suspectsAmong, currentBase: () => once(readCurrentBase) };
+  const shared = { ...scope, wanted, once, callFor, currentBase: () => once(readCurrentBase) };
   for (const name of FACT_NAMES) if (given[name] !== undefined) reads.set(entryOf(name).read, Promise.resolve(given[name]));
 
   function callFor(entry: FactEntry<unknown> | undefined): Call {

@@ -3,12 +3,11 @@
 import { attempt, NO_GAPS, type Reading, withGaps } from '../../../api/reading.ts';
 import { checkContext, type Judged } from '../../../findings/check.ts';
 import { groupsOf } from '../../../findings/groups.ts';
-import type { Call } from '../../../pve/api/call.ts';
+import { type Call, impatient } from '../../../pve/api/call.ts';
 import { assumingFullView } from '../../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
 import type { Dependency } from '../../../pve/needs/dependencies.ts';
 import { type Dependencies, readDependencies } from '../../../pve/needs/read-dependencies.ts';
-import { sparingWorkers } from '../../../pve/needs/spare-workers.ts';
 import type { Check } from '../checks/define-check.ts';
 import { FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../judge.ts';
@@ -49,7 +48,7 @@ export async function examineSubject(
   inventory: Inventory,
   subject: Subject,
 ): Promise<Reading<SubjectExamination>> {
-  const call = sparingWorkers(wholeCall, inventory);
+  const call = impatient(wholeCall);
   const [dependencies, { entries: acceptances }, sees] = await Promise.all([
     readDependencies(assumingFullView(wholeCall), inventory, subject.needs),
     readAcceptedEntries(call, inventory),

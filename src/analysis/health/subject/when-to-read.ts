@@ -49,6 +49,7 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     crashes: ofNode(IF_INFRASTRUCTURE),
     crashCauses: 'never',
     nodeStatus: onlyIf(withNode),
+    hangs: onlyIf(withNode),
     ioWait: onlyIf(withNode),
     cpuUse: onlyIf(withNode),
     zfsCaches: onlyIf(withNode),

@@ -1,0 +1,57 @@
+import { isoTime } from '../../../answer/units.ts';
+import { groupBy } from '../../../collections/group-by.ts';
+import { type Finding, onNode, related } from '../../../findings/finding.ts';
+import type { NodeHangs, UnansweredRequest } from '../facts/hangs.ts';
+import { type Check, defineCheck } from './define-check.ts';
+
+const REMARK = 'find the storage or disk that the waiting programs need, and make it respond again';
+
+export const hangChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-N19',
+    area: 'nodes',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: "Part of a node doesn't answer",
+    headline: 'Something hangs on <node>',
+    why: "each request that hangs holds one of the node's three API workers, and without a free one nobody can log in",
+    remark: REMARK,
+    command: 'ssh <node> ps -eo pid,stat,etime,comm --forest',
+    needs: ['hangs'],
+    judge: ({ hangs }, { now }) => [...hangs].flatMap(([node, own]) => [...ofStatd(node, own), ...ofRequests(node, own, now)]),
+  }),
+];
+
+function ofStatd(node: string, { stuck }: NodeHangs): readonly Finding[] {
+  if (stuck === undefined) return [];
+  const since = stuck.since === undefined ? 'for five minutes or more' : `since ${isoTime(stuck.since)}`;
+  const evidence = `pvestatd runs, but has reported nothing ${since}; a mount, LVM or ZFS probably hangs`;
+  return [{ on: onNode(node), fault: 'pvestatd', evidence }];
+}
+
+const OUTCOMES: Readonly<Record<UnansweredRequest['state'], string>> = {
+  pending: '; it may only be slow',
+  interrupted: '; the request was interrupted',
+  'too slow': '; it hangs, or needs more than the 30 s that Proxmox VE allows',
+  hangs: '',
+};
+
+function ofRequests(node: string, { requests, isShutOut, clearingStep }: NodeHangs, now: number): readonly Finding[] {
+  // A request and its retry are one fault.
+  return [...groupBy(requests, ({ resources }) => resources.join('+'))].map(([fault, same]): Finding => {
+    const [{ what, since }] = same;
+    const { state } = same.find((one) => one.state === 'hangs') ?? same[0];
+    return {
+      on: onNode(node),
+      fault,
+      faultTitle: what,
+      severity: state === 'hangs' || isShutOut ? 'warning' : 'info',
+      evidence: `no answer about ${what} since ${isoTime(since)}${OUTCOMES[state]}`,
+      lasted: now - since,
+      remark: state === 'pending' ? undefined : `${REMARK}; if this finding stays after that, ${clearingStep}`,
+      causedBy: related({ check: 'PVE-N19', node, fault: 'pvestatd' }, { check: 'PVE-S20', node }),
+    };
+  });
+}

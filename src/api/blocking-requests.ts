@@ -1,0 +1,93 @@
+/** Sends the requests that can block a worker. The node goes on with them when their caller stops waiting, so we go on listening. */
+import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
+import { phrase } from '../words/phrase.ts';
+import { isDropped, isGivenUp } from './blame.ts';
+import type { ApiRequest, EntryNodes, Result } from './entry-nodes.ts';
+import { ApiError, cancelledError, toApiError } from './errors.ts';
+import { type Claim, ClearanceExpired, createLimiter, WAIT_HINT } from './limiter.ts';
+import { isLost, type NodeLedger } from './node-ledger.ts';
+import type { Outcome, OwnRequest } from './request-files.ts';
+import { isUnsent, TransportError, timeoutError } from './transport-error.ts';
+
+/** A node's proxy gives up after 30 s and says so. If not even that has arrived by now, the connection is dead. */
+export const LISTEN_MS = 45_000;
+/** A reverse proxy that fails sooner than this hasn't passed the request on. */
+const REFUSED_MS = 1_000;
+
+export interface BlockingRequests {
+  /**
+   * Runs `work` once the node has a slot for it.
+   *
+   * @param work can send one request with `ask`
+   */
+  withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T>;
+  /** Sends no more, and waits for the requests that later processes would otherwise have to count as lost. */
+  close(): Promise<unknown>;
+}
+
+export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, now: () => number): BlockingRequests {
+  const acquire = createLimiter(ledger, now);
+  const recorded = new Set<Promise<unknown>>();
+  let isClosed = false;
+
+  async function withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T> {
+    const slot = await acquire(claim);
+    let isSent = false;
+    async function ask(request: ApiRequest): Promise<Result> {
+      if (isClosed) throw cancelledError();
+      isSent = true;
+      const listening = listen(request, claim, slot);
+      if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
+      void Promise.allSettled([listening]).then(() => recorded.delete(listening));
+      const result = await withTimeout(waitMs, listening);
+      if (result !== TIMED_OUT) return result;
+      const cause = timeoutError('timeout', waitMs);
+      if (claim.blocking.isBounded) return { blame: 'part', response: cause, received: cause };
+      throw new ApiError('timeout', phrase`${request.route.part}: ${cause.words}.`, { hint: WAIT_HINT, cause });
+    }
+    try {
+      return await work(ask);
+    } finally {
+      if (!isSent) slot.end('answered');
+    }
+  }
+
+  async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
+    const started = performance.now();
+    const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LISTEN_MS });
+    if (blocking.isBounded) return asked.finally(() => slot.end('answered'));
+    const result = await asked.catch((thrown: unknown) => {
+      // Unless the program is closing, the response was too large or malformed.
+      slot.end(toApiError(thrown).kind === 'cancelled' ? 'left' : 'answered');
+      throw thrown;
+    });
+    const { received } = result;
+    const isProof = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
+    if (isProof && clearance.despite.length > 0)
+      for (const earlier of ledger.list(clearance.node))
+        if (isLost(earlier) && earlier.detail['key'] === key) ledger.remove(earlier);
+    const outcome = outcomeOf(received, performance.now() - started);
+    slot.end(outcome);
+    const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
+    if (outcome === 'answered' || isNodeSilent) return result;
+    await clearance.afterLoss?.();
+    // The gate decides between a retry and an error that says what hangs.
+    throw new ClearanceExpired();
+  }
+
+  return {
+    withSlot,
+    close() {
+      isClosed = true;
+      return Promise.allSettled(recorded);
+    },
+  };
+}
+
+/** Only the node's proxy can show that a request hangs. Silence or a broken connection can be this machine's fault. */
+function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
+  if (received === undefined || isUnsent(received)) return 'answered';
+  if (isDropped(received)) return 'left';
+  if (!(received instanceof TransportError)) return isGivenUp(received) ? 'failed' : 'answered';
+  return received.phase === 'proxy' && waitedMs < REFUSED_MS ? 'answered' : 'left';
+}

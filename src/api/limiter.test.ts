@@ -1,0 +1,162 @@
+import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { openWorkers } from '../../test/support/node-workers.ts';
+
+const AGENT = 'qemu/{vmid}/agent/get-osinfo';
+const HELD_BACK = { kind: 'timeout', isUnsent: true };
+
+test('requests without a bound go one at a time, from all processes together', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/, 1_000);
+  const all = [lab.start(), lab.start({ role: 'auditor' })].flatMap(({ send }) => [send('disks/lvm'), send('disks/zfs')]);
+  expect(await lab.run(Promise.all(all))).toEqual(['read', 'read', 'read', 'read']);
+  expect([lab.peak, lab.files()]).toEqual([1, []]);
+});
+
+test('bounded requests go two at a time, from all processes together', async () => {
+  const lab = await openWorkers();
+  lab.hang(/agent/, 3_000);
+  await lab.run(Promise.all([lab.start(), lab.start(), lab.start()].map(({ send }) => send(AGENT, { vmid: 100 }))));
+  expect([lab.peak, lab.count(/agent/)]).toEqual([2, 3]);
+});
+
+test('a bounded request is never counted as lost', async () => {
+  const lab = await openWorkers();
+  lab.hang(/agent/, 40_000);
+  await lab.start().ask(AGENT, { vmid: 100 });
+  await lab.pass(25);
+  expect(lab.files()).toEqual([]);
+});
+
+test('a request that hangs holds up no other node', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  const { ask } = lab.start();
+  await ask('disks/lvm');
+  expect(await ask('disks/zfs')).toMatchObject(HELD_BACK);
+  expect(await ask('disks/lvm', { node: 'pve2' })).toBe('read');
+});
+
+test('a late answer frees the slot, and closing waits for it', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/lvm$/, 25_000);
+  const { ask, runtime } = lab.start();
+  expect(await ask('disks/lvm')).toMatchObject({ kind: 'timeout', isUnsent: false });
+  expect(lab.files()).toHaveLength(1);
+  await lab.run(runtime.close());
+  expect([lab.held(), lab.files()]).toEqual([0, []]);
+});
+
+test('a disk that spins up costs only its own data', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/zfs$/, 12_000);
+  const { send } = lab.start();
+  expect(await lab.run(Promise.all([send('disks/zfs'), send('disks/lvm')]))).toMatchObject([{ kind: 'timeout' }, 'read']);
+});
+
+test('with both slots lost, nothing that can block is sent, however much time passes', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  for (const path of ['disks/lvm', 'disks/zfs']) await Promise.all([lab.start().ask(path), lab.pass(35)]);
+  lab.skip(86_400);
+  const { ask } = lab.start();
+  for (const path of ['storage', 'services', 'ceph/osd']) expect(await ask(path)).toMatchObject(HELD_BACK);
+  expect(await ask(AGENT, { vmid: 100 })).toMatchObject(HELD_BACK);
+  expect(await ask('dns')).toBe('read');
+  expect(lab.held()).toBe(2);
+});
+
+describe('a lost request', () => {
+  async function lost(settings = {}) {
+    const lab = await openWorkers();
+    lab.hang(/disks\/lvm/);
+    const client = lab.start(settings);
+    await client.ask('disks/lvm');
+    await lab.pass(25);
+    return { lab, ...client };
+  }
+
+  test('counts for a process that uses another URL, but not on another machine with the same name', async () => {
+    const { lab } = await lost();
+    expect(await lab.start({ url: 'https://127.0.0.2:8006' }).ask('disks/lvm')).toMatchObject(HELD_BACK);
+    lab.recover();
+    lab.bootedAt -= 60_000;
+    expect(await lab.start({ url: 'https://127.0.0.2:8006' }).ask('disks/lvm')).toBe('read');
+    expect(lab.files()).toHaveLength(1);
+  });
+
+  test('ends when the owner deletes the file that the error names', async () => {
+    const { lab, ask } = await lost();
+    lab.recover();
+    const [file] = lab.files();
+    expect((await ask('disks/lvm')).message).toContain(file);
+    rmSync(file);
+    expect(await ask('disks/lvm')).toBe('read');
+  });
+
+  test.each([undefined, join(import.meta.filename, 'state')])(
+    'is remembered by its process if the folder is %s',
+    async (stateFolder) => {
+      const { lab, ask } = await lost({ stateFolder });
+      expect([await ask('disks/lvmthin'), await ask('disks/zfs')]).toMatchObject([HELD_BACK, 'read']);
+      expect([lab.held(), lab.files()]).toEqual([1, []]);
+    },
+  );
+
+  test('leaves no secret in its file', async () => {
+    const { lab } = await lost();
+    expect(readFileSync(lab.files()[0], 'utf8')).not.toContain(lab.demo.token('full').secret);
+  });
+});
+
+describe('a healthy node is read again, without an alarm', () => {
+  async function expectHealthy(lab) {
+    const { ask, call } = lab.start();
+    expect([await ask('disks/zfs'), await ask('disks/lvmthin')]).toEqual(['read', 'read']);
+    expect((await lab.run(call('check_health', { check: 'N19' }))).structured.findings).toEqual([]);
+    expect(lab.files()).toEqual([]);
+  }
+
+  test('after a process was killed with both slots in use', async () => {
+    const lab = await openWorkers();
+    lab.hang(/disks|agent/, 2_000);
+    const { send } = lab.start();
+    const busy = Promise.all([send('disks/lvm'), send('disks/list'), send(AGENT, { vmid: 100 })]);
+    await lab.pass(1);
+    const left = lab.files().map((file) => [file, readFileSync(file)] as const);
+    expect(left).toHaveLength(2);
+    await lab.run(busy);
+    for (const [file, text] of left) {
+      writeFileSync(file, text);
+      utimesSync(file, 0, Date.now() / 1000);
+    }
+    await expectHealthy(lab);
+  });
+
+  test.each(['reset', 'silent'] as const)('after the connection was %s under a request', async (fate) => {
+    const lab = await openWorkers();
+    lab.network = () => (lab.count(/disks/) > 0 ? fate : 'up');
+    const { ask } = lab.start();
+    for (const path of ['disks/lvm', 'disks/zfs', 'disks/lvm']) await Promise.all([ask(path), lab.pass(60)]);
+    expect(lab.count(/disks/)).toBe(1);
+    lab.network = () => 'up';
+    await expectHealthy(lab);
+  });
+
+  test('beside a damaged file', async () => {
+    const lab = await openWorkers();
+    writeFileSync(join(lab.stateFolder, 'node-request-00.json'), '{"sent');
+    expect(await lab.start().ask('disks/lvm')).toBe('read');
+  });
+});
+
+test.each([
+  [1, 'read'],
+  [9, expect.objectContaining(HELD_BACK)],
+])('a request whose connection breaks %i times is sent twice', async (times, outcome) => {
+  const lab = await openWorkers();
+  lab.network = ({ path }) => (path.includes('/disks/') && lab.count(/disks/) <= times ? 'reset' : 'up');
+  expect(await lab.start().ask('disks/lvm')).toEqual(outcome);
+  expect(lab.count(/disks/)).toBe(2);
+});

@@ -1,0 +1,290 @@
+import { describe, expect, test } from 'vitest';
+import { openWorkers } from '../../../test/support/node-workers.ts';
+import { createCall } from './call.ts';
+
+const CONTENT = 'storage/{storage}/content';
+const NAS = { storage: 'nas-backup' };
+const BLOCKING = /pve1\/(?:disks\/(?!directory)|storage(?:$|.*\/(?:content|prunebackups)))/;
+const signOf = (outcome) => outcome.sign ?? outcome;
+
+/** Returns a `change` for the responses of one endpoint. */
+function changing(end: string, change) {
+  return ({ template }, data) => (template.endsWith(end) ? change(data) : data);
+}
+
+const NAS_INACTIVE = changing('/resources', (rows) =>
+  rows.map((row) => (row.storage === NAS.storage ? { ...row, status: 'unknown' } : row)),
+);
+
+async function hangsIn(lab, client = lab.start()): Promise<string[]> {
+  const { structured } = await lab.run(client.call('check_health', { check: ['N19', 'S20'], node: 'pve1' }));
+  return structured.findings.map(({ id, severity }) => `${id} ${severity}`);
+}
+
+describe('while pvestatd has stalled', () => {
+  test.each([90, 600])('for %i s, nothing that it runs is asked for, and that is a finding', async (seconds) => {
+    const lab = await openWorkers();
+    lab.stalledAt = Date.now() - 1000 * seconds;
+    for (const [tool, args] of [
+      ['get_cluster_overview'],
+      ['get_node_status', { node: 'pve1' }],
+      ['list_storage'],
+      ['list_node_disks', { node: 'pve1' }],
+    ])
+      await lab.run(lab.start().call(tool, args));
+    expect(await hangsIn(lab)).toEqual(['PVE-N19 warning']);
+    expect(lab.count(BLOCKING)).toBe(0);
+  });
+
+  test('a shared storage is listed through another node', async () => {
+    const lab = await openWorkers();
+    lab.stalledAt = Date.now() - 90_000;
+    await lab.run(lab.start().call('list_storage_content', { ...NAS, node: 'pve1', content: 'backup' }));
+    expect([lab.count(BLOCKING), lab.count(/pve2.*content/)]).toEqual([0, 1]);
+  });
+
+  test('because it is stopped, everything is read', async () => {
+    const lab = await openWorkers();
+    lab.stalledAt = Date.now() - 600_000;
+    lab.change = changing('/services', (rows) =>
+      rows.map((row) => (row.service === 'pvestatd' ? { ...row, state: 'dead' } : row)),
+    );
+    expect(await lab.start().ask('disks/lvm')).toBe('read');
+    expect(await hangsIn(lab)).toEqual([]);
+  });
+});
+
+test('an inactive storage is not listed', async () => {
+  const lab = await openWorkers();
+  lab.change = NAS_INACTIVE;
+  expect(signOf(await lab.start().ask(CONTENT, NAS))).toBe('storage');
+});
+
+test.each([
+  ['auditor', 0],
+  ['full', 1],
+])('for the token %s, a storage that holds only disks is listed %i times', async (role, times) => {
+  const lab = await openWorkers();
+  await lab.run(lab.start({ role }).call('list_storage_content', { storage: 'local-lvm', node: 'pve1' }));
+  expect(lab.count(/content/)).toBe(times);
+});
+
+const withPgs = (pg: string, count: number) => ({
+  health: { checks: { PG_AVAILABILITY: { detail: [{ message: `pg ${pg} is stuck inactive for 8m` }] } } },
+  pgmap: {
+    pgs_by_state: [
+      { state_name: 'active+clean', count: 40 },
+      { state_name: 'undersized+peered', count },
+    ],
+  },
+});
+
+test.each([
+  ['its pool has inactive PGs', withPgs('6.0', 1), {}, 'storage'],
+  ['its data pool has', withPgs('7.0', 1), { 'data-pool': 'other' }, 'storage'],
+  ['only another pool has', withPgs('7.0', 1), {}, 'read'],
+  ["Ceph doesn't name all inactive PGs", withPgs('7.0', 80), {}, 'storage'],
+  ['the monitors have no quorum', new Error('got timeout'), {}, 'storage'],
+  ['it belongs to another Ceph', withPgs('6.0', 1), { monhost: '192.0.2.1' }, 'read'],
+])('an RBD storage, if %s', async (_, status, definition, outcome) => {
+  const lab = await openWorkers();
+  const { storage } = lab.demo.world.storages.find((one) => Object.values(one).includes('rbd'));
+  const responses = {
+    '/cluster/ceph/status': status,
+    '/storage': [{ storage, type: 'rbd', pool: 'fast', ...definition }],
+    '/nodes/{node}/ceph/pool': [
+      { pool: 6, pool_name: 'fast' },
+      { pool: 7, pool_name: 'other' },
+    ],
+  };
+  lab.change = ({ template }, data) => responses[template] ?? data;
+  expect(signOf(await lab.start().ask(CONTENT, { storage }))).toBe(outcome);
+});
+
+/** Loses a request in a command, which then exits. */
+async function lose(lab, path: string, params = {}): Promise<void> {
+  const { ask, runtime } = lab.start();
+  await ask(path, params);
+  await lab.run(runtime.close());
+}
+
+describe('after LVM has hung', () => {
+  async function hung({ stalls }) {
+    const lab = await openWorkers();
+    lab.hang(/disks\/(?:list|lvm)|local-lvm\/content/);
+    if (stalls) lab.stalledAt = Date.now();
+    await lose(lab, 'disks/lvm');
+    return lab;
+  }
+
+  test('all that needs LVM is held back, the rest is read, and that is a finding', async () => {
+    const lab = await hung({ stalls: false });
+    const { ask } = lab.start();
+    const held = [await ask('disks/list'), await ask('disks/lvmthin'), await ask(CONTENT, { storage: 'local-lvm' })];
+    expect(held.map(signOf)).toEqual(['lost request', 'lost request', 'lost request']);
+    expect([await ask('disks/zfs'), await ask(CONTENT, NAS)]).toEqual(['read', 'read']);
+    expect(await hangsIn(lab)).toEqual(['PVE-N19 warning']);
+  });
+
+  test('a month of daily commands costs no second worker', async () => {
+    const lab = await hung({ stalls: false });
+    for (let day = 0; day < 30; day += 1) {
+      lab.skip(86_400);
+      await lose(lab, 'disks/lvm');
+    }
+    expect(lab.held()).toBe(1);
+  });
+
+  test('with pvestatd, the second slot is kept, and all is read once that reports again', async () => {
+    const lab = await hung({ stalls: true });
+    expect(signOf(await lab.start().ask('disks/smart', {}, { disk: '/dev/sda' }))).toBe('pvestatd');
+    lab.recover();
+    expect(await lab.start().ask('disks/lvmthin')).toBe('read');
+    expect([await hangsIn(lab), lab.files()]).toEqual([[], []]);
+  });
+
+  test('with pvestatd, the recovery counts although nobody asked before it', async () => {
+    const lab = await hung({ stalls: true });
+    lab.recover();
+    lab.skip(86_400);
+    expect(await lab.start().ask('disks/lvm')).toBe('read');
+  });
+
+  test('a pvestatd that keeps recovering without it gets one retry, and never the last worker', async () => {
+    const lab = await hung({ stalls: true });
+    for (const ago of [undefined, 90, undefined, 90, undefined]) {
+      lab.skip(3_600);
+      lab.stalledAt = ago && Date.now() - 1000 * ago;
+      await lose(lab, 'disks/lvm');
+    }
+    expect(lab.peak).toBe(2);
+  });
+
+  const restart = (ago: number) => ({
+    node: 'pve1',
+    type: 'srvrestart',
+    id: 'pvedaemon',
+    status: 'OK',
+    starttime: Math.floor(Date.now() / 1000) - ago,
+  });
+
+  test.each([
+    ['a reboot', (lab) => (lab.bootedAt = Date.now() - 60_000), 'read'],
+    ['a restart of pvedaemon', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(60)])), 'read'],
+    ['a restart before the request', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(3_600)])), 'lost request'],
+  ])('and %s, the outcome is as expected', async (_, happen, outcome) => {
+    const lab = await hung({ stalls: false });
+    lab.recover();
+    lab.skip(600);
+    happen(lab);
+    expect(signOf(await lab.start().ask('disks/lvm'))).toBe(outcome);
+  });
+});
+
+describe('a listing that always takes 40 s', () => {
+  async function slow() {
+    const lab = await openWorkers();
+    lab.hang(/nas-backup\/(?:content|prunebackups)/, 40_000);
+    await lose(lab, CONTENT, NAS);
+    return lab;
+  }
+
+  test('is sent once, raises no alarm, and leaves the rest of the node readable', async () => {
+    const lab = await slow();
+    for (const seconds of [0, 86_400]) {
+      lab.skip(seconds);
+      const { ask } = lab.start();
+      expect(signOf(await ask('storage/{storage}/prunebackups', NAS))).toBe('lost request');
+      expect([await ask('storage'), await ask('disks/list'), await ask(CONTENT, { storage: 'local' })]).toEqual([
+        'read',
+        'read',
+        'read',
+      ]);
+      expect(await hangsIn(lab)).toEqual(['PVE-N19 info']);
+    }
+  });
+
+  test('holds back the other storages of its server', async () => {
+    const lab = await slow();
+    lab.change = ({ path }, data) => (path === '/storage' ? data.map((row) => ({ ...row, server: 'nas' })) : data);
+    expect(signOf(await lab.start().ask(CONTENT, { storage: 'local' }))).toBe('lost request');
+  });
+
+  test('is not retried because its storage was away much later', async () => {
+    const lab = await slow();
+    for (const change of [lab.change, NAS_INACTIVE, lab.change]) {
+      lab.skip(3_600);
+      lab.change = change;
+      await lose(lab, CONTENT, NAS);
+    }
+    expect(lab.count(/content/)).toBe(1);
+  });
+
+  test.each([
+    ['full', true],
+    ['scoped', false],
+  ])('is named to the token %s: %s', async (role, isNamed) => {
+    const lab = await slow();
+    const { structured } = await lab.run(lab.start({ role }).call('check_health', { check: 'N19' }));
+    expect(JSON.stringify(structured).includes(NAS.storage)).toBe(isNamed);
+  });
+});
+
+test.each([
+  ['it was seen inactive', NAS_INACTIVE],
+  [
+    'its history has a gap',
+    changing('{storage}/rrddata', () => [{ time: Date.now() / 1000 - 60 }, { time: Date.now() / 1000, total: 1 }]),
+  ],
+])('a mount that hung is read again when it is back, if %s', async (_, change) => {
+  const lab = await openWorkers();
+  lab.hang(/nas-backup\/content/);
+  await lose(lab, CONTENT, NAS);
+  lab.recover();
+  lab.skip(600);
+  const usual = lab.change;
+  lab.change = change;
+  await lab.start().ask('disks/lvm');
+  lab.change = usual;
+  expect([await lab.start().ask(CONTENT, NAS), lab.files()]).toEqual(['read', []]);
+});
+
+test("an error from before the mount doesn't show that an earlier listing has ended", async () => {
+  const lab = await openWorkers();
+  lab.network = ({ path }) => (path.endsWith('/content') && lab.count(/content/) === 1 ? 'reset' : 'up');
+  lab.change = changing('/content', () => new Error("storage 'nas-backup' is not online"));
+  await lab.start().ask(CONTENT, NAS);
+  expect([lab.count(/content/), lab.files().length]).toEqual([2, 1]);
+});
+
+test("in a report, a disk that hangs doesn't hide what an earlier look saw of another", async () => {
+  const lab = await openWorkers();
+  const { session } = lab.start({ isUnhurried: true });
+  const read = (disk: string) =>
+    createCall(session, { budgetMs: 300_000 }).get('/nodes/{node}/disks/smart', { node: 'pve1' }, { disk });
+  const look = async () => (await lab.run(Promise.allSettled(['/dev/sda', '/dev/sdb'].map(read)))).map(({ status }) => status);
+  expect(await look()).toEqual(['fulfilled', 'fulfilled']);
+  lab.takes = ({ query }) => (query.disk === '/dev/sda' ? Number.POSITIVE_INFINITY : 0);
+  expect([...(await look()), ...(await look())]).toEqual(['rejected', 'fulfilled', 'rejected', 'fulfilled']);
+  expect(lab.held()).toBe(1);
+});
+
+test("an answer about a node isn't lost to a list of pools that hangs", async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/zfs/);
+  const started = Date.now();
+  const { structured } = await lab.run(lab.start().call('get_node_status', { node: 'pve1' }));
+  expect(structured.problems).toContainEqual(expect.objectContaining({ kind: 'timeout' }));
+  expect(Date.now() - started).toBeLessThan(10_000);
+});
+
+test('a request that only waited for a worker costs one slot, until pvedaemon answers again', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks|hosts|services/);
+  const call = createCall(lab.start({ isUnhurried: true }).session, { budgetMs: 300_000 });
+  await lab.run(Promise.allSettled(['zfs', 'lvm'].map((list) => call.get(`/nodes/{node}/disks/${list}`, { node: 'pve1' }))));
+  await lose(lab, 'services');
+  expect(lab.files()).toHaveLength(1);
+  lab.recover();
+  expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
+});

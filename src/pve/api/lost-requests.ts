@@ -1,0 +1,141 @@
+/**
+ * Decides when a lost request gives its slot back. Time alone is no evidence: a daily report would take one worker a day.
+ *
+ * | what is seen | what follows |
+ * | --- | --- |
+ * | the node has rebooted, or pvedaemon has restarted | the slot is free |
+ * | the request was lost on our side, and nothing seems to hang | it is sent again, and an answer frees both slots |
+ * | something hung together with it, and has recovered | the same; if both slots are lost, its own is used for that |
+ */
+import { allowedPath } from '../../api/allow-list.ts';
+import { commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
+import { SLOTS } from '../../api/limiter.ts';
+import { isBounded, isLost, type NodeLedger } from '../../api/node-ledger.ts';
+import type { GateReader, GateRequest } from '../../api/product.ts';
+import type { RecordedRequest } from '../../api/request-files.ts';
+import type { Session } from '../../api/session.ts';
+import { resourcesOf } from './blocking.ts';
+import { endpoints, isEndpoint, type Resource } from './endpoints.ts';
+import { type NodeSigns, readDaemonRestart, wasAway, whyCephBlocks } from './node-signs.ts';
+import { segments } from './segments.ts';
+
+const LATE_MS = 5_500;
+/** pvestatd can report once more before it reaches what hangs. */
+const LAST_REPORT_MS = 12_000;
+/** A storage that has died is listed as available for five minutes. */
+const SIGNS_APPEAR_MS = 6 * 60_000;
+
+/** An unbounded request that is pending or lost. */
+export interface HeldRequest extends RecordedRequest {
+  /** Undefined if another release has recorded a request that this one doesn't know. */
+  readonly request: Required<GateRequest> | undefined;
+  readonly resources: readonly Resource[];
+  /** Whether something else was seen to hang with it. Undefined while that is open. */
+  readonly hasCompanion: boolean | undefined;
+}
+
+function heldOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
+  return ledger.list(node).flatMap((held) => {
+    const { hasCompanion } = held.detail;
+    if (isBounded(held)) return [];
+    const request = requestOf(held);
+    const resources = request === undefined ? [] : resourcesOf(request);
+    return [{ ...held, request, resources, hasCompanion: typeof hasCompanion === 'boolean' ? hasCompanion : undefined }];
+  });
+}
+
+export function lostOn(ledger: NodeLedger, node: string): readonly HeldRequest[] {
+  return heldOn(ledger, node).filter(isLost);
+}
+
+/** The lost requests, and a pending one that is late. */
+export function overdueOn({ ledger, now }: Pick<Session, 'ledger' | 'now'>, node: string): readonly HeldRequest[] {
+  return heldOn(ledger, node).filter((held) => isLost(held) || now() - held.sentAt >= LATE_MS);
+}
+
+function requestOf({ detail }: RecordedRequest): HeldRequest['request'] {
+  const path = textOf(detail['path']) ?? '';
+  const params = Object.fromEntries(Object.entries(rawOf(detail['params'])).map(([name, value]) => [name, String(value)]));
+  const query = Object.fromEntries(Object.entries(rawOf(detail['query'])).filter(hasPlainValue));
+  return isEndpoint(path) ? { path, params, query } : undefined;
+}
+
+function hasPlainValue(entry: [string, unknown]): entry is [string, string | number | boolean] {
+  return typeof entry[1] !== 'object';
+}
+
+export function isSameRequest({ detail }: RecordedRequest, { path, params, query }: GateRequest): boolean {
+  return detail['key'] === allowedPath({ endpoints, segments }, path, params, query);
+}
+
+/** A large storage can take longer to list than the node's proxy waits, and still be healthy. */
+export function isListing({ resources }: HeldRequest): boolean {
+  return resources.includes('storage');
+}
+
+/** Whether pvestatd stopped reporting when the request was sent. That shows sooner than an overdue report. */
+export function hasStalledWith({ state, sentAt }: HeldRequest, { reportedAt, at = 0 }: NodeSigns): boolean {
+  return (
+    state === 'failed' && reportedAt !== undefined && at - sentAt > 2 * LAST_REPORT_MS && reportedAt - sentAt < LAST_REPORT_MS
+  );
+}
+
+/** The step with which the owner says that these requests have ended. */
+export function clearingStep(ledger: NodeLedger, lost: readonly RecordedRequest[]): string {
+  const files = lost.map(({ name }) => ledger.fileOf(name));
+  return files.includes(undefined) ? 'restart mcp-proxmox' : `delete ${files.join(' and ')}`;
+}
+
+export interface Review {
+  readonly ledger: NodeLedger;
+  readonly read: GateReader;
+  readonly node: string;
+  readonly signs: NodeSigns;
+  readonly now: number;
+}
+
+/** Applies the evidence to a node's lost requests, and returns the one that should be sent again, if any. */
+export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
+  const { ledger, node, signs } = review;
+  const clear = new Set<string>();
+  for (const lost of lostOn(ledger, node)) {
+    if (hasRebooted(lost, signs) || (await readDaemonRestart(review.read, node)) > lost.sentAt) ledger.remove(lost);
+    else if (await noteCompanion(review, lost)) clear.add(lost.name);
+  }
+  const all = lostOn(ledger, node);
+  // A retry that has failed shows that the recovery meant nothing for this request.
+  const isDisproved = ({ detail }: HeldRequest): boolean =>
+    all.some((other) => other.detail['key'] === detail['key'] && other.hasCompanion === false);
+  const recovered = all.filter((lost) => clear.has(lost.name) && lost.hasCompanion === true && !isDisproved(lost));
+  const freed = all.length >= SLOTS ? recovered[0] : undefined;
+  if (freed !== undefined) ledger.remove(freed);
+  const [only, another] = all.filter((lost) => lost !== freed);
+  if (only === undefined || another !== undefined) return undefined;
+  const isInnocent = only.state === 'left' && clear.has(only.name);
+  return isInnocent || recovered.includes(only) ? only : undefined;
+}
+
+function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
+  if (uptime === undefined || at <= sentAt) return false;
+  return 1000 * uptime < at - sentAt || uptime < (numberOf(detail['uptime']) ?? 0);
+}
+
+/** Records whether something hangs together with the request. Returns true if nothing does now. */
+async function noteCompanion(review: Review, lost: HeldRequest): Promise<boolean> {
+  const { ledger, read, node, signs, now } = review;
+  const names = commaList(lost.detail['storages']);
+  const storages = signs.storages.filter(({ storage }) => names.includes(storage));
+  const ceph = isListing(lost) ? await Promise.all(storages.map((storage) => whyCephBlocks(read, node, storage))) : [];
+  const isStalled = signs.isStalled === true || (!isListing(lost) && hasStalledWith(lost, signs));
+  const hangs = isStalled || storages.some(({ isInactive }) => isInactive) || ceph.some((why) => why !== undefined);
+  // A token that sees less than the sender did can't tell that all is well.
+  const seesAll = storages.length === names.length && (signs.uptime !== undefined || lost.detail['uptime'] === undefined);
+  const isClear = !hangs && signs.isStalled === false && seesAll;
+  if (lost.hasCompanion !== undefined) return isClear;
+  if (hangs) ledger.amend(lost, { hasCompanion: true });
+  if (!isClear || lost.state === 'left') return isClear;
+  const absences = await Promise.all(names.map((storage) => wasAway(read, { node, storage }, lost.sentAt, now)));
+  if (absences.includes(true)) ledger.amend(lost, { hasCompanion: true });
+  else if (now - lost.sentAt > SIGNS_APPEAR_MS) ledger.amend(lost, { hasCompanion: false });
+  return true;
+}

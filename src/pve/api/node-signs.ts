@@ -1,0 +1,163 @@
+/** The signs that something hangs on a node, as far as they can be read without risking one of its workers. */
+import { type ApiError, lacksResponse, toApiError } from '../../api/errors.ts';
+import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
+import type { GateReader } from '../../api/product.ts';
+import type { ApiResponse } from '../../api/response.ts';
+import { derive } from '../../collections/derive.ts';
+import { isOverdue } from './metrics-age.ts';
+
+/** A sign is good for as long as an ordinary call lasts, in milliseconds. */
+export const SIGN_MS = 20_000;
+/** pvestatd waits about this many seconds in each round for a shared storage that it can't reach. */
+const UNREACHABLE_S = 10;
+
+export interface ListedStorage {
+  readonly storage: string;
+  readonly type: string | undefined;
+  readonly isInactive: boolean;
+}
+
+export interface NodeSigns {
+  /** When the node's status was read, in epoch milliseconds. */
+  readonly at: number | undefined;
+  /** In seconds. Undefined if the token can't see it. */
+  readonly uptime: number | undefined;
+  /** When pvestatd last reported, in epoch milliseconds, if that is known. */
+  readonly reportedAt: number | undefined;
+  /** True if pvestatd's report is overdue. Undefined if the cluster can't tell. */
+  readonly isStalled: boolean | undefined;
+  /** Those that the token can see. */
+  readonly storages: readonly ListedStorage[];
+}
+
+/** Throws if the node doesn't respond at all. */
+export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = SIGN_MS): Promise<NodeSigns> {
+  const [resources, status] = await Promise.all([
+    ifReadable(read({ path: '/cluster/resources' }, maxAgeMs)),
+    read({ path: '/nodes/{node}/status', params: { node } }, maxAgeMs).catch(throwIfNodeSilent),
+  ]);
+  const rows = resources === undefined ? [] : derive(resources, nodesAndStorages).filter((row) => row['node'] === node);
+  const own = rows.find(({ type }) => type === 'node') ?? {};
+  const isOnline = own['status'] === 'online';
+  const storages = rows.flatMap((row) => {
+    const storage = textOf(row['storage']);
+    if (storage === undefined) return [];
+    return [{ storage, type: textOf(row['plugintype']), isInactive: isOnline && row['status'] !== 'available' }];
+  });
+  const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(own['uptime'])];
+  const signs = { at: status?.at, uptime, storages, reportedAt: undefined };
+  // A node is `unknown` after five minutes without a report.
+  if (!isOnline) return { ...signs, isStalled: own['status'] === 'unknown' ? true : undefined };
+  if (resources === undefined || status === undefined || uptime === undefined || listedUptime === undefined)
+    return { ...signs, isStalled: false };
+  const reportedAt = status.at - 1000 * (uptime - listedUptime);
+  const excused = UNREACHABLE_S * rows.filter(({ shared, status }) => boolOf(shared) === true && status !== 'available').length;
+  return { ...signs, reportedAt, isStalled: isOverdue((resources.at - reportedAt) / 1000 - excused) };
+}
+
+function throwIfNodeSilent(thrown: unknown): undefined {
+  const { kind, broken } = toApiError(thrown);
+  if (kind === 'unreachable' || broken !== undefined) throw thrown;
+}
+
+function nodesAndStorages({ data }: ApiResponse): readonly Raw[] {
+  return rowsOf(data).filter(({ type }) => type === 'node' || type === 'storage');
+}
+
+/** A pvestatd that is stopped reports nothing either, but is no sign of a hang. Undefined if its state can't be read. */
+export async function isStatdStopped(read: GateReader, node: string): Promise<boolean | undefined> {
+  const services = await ifReadable(read({ path: '/nodes/{node}/services', params: { node } }, SIGN_MS));
+  const state = rowsOf(services?.data).find(({ service, name }) => (service ?? name) === 'pvestatd')?.['state'];
+  return state === undefined ? undefined : state !== 'running';
+}
+
+/** Sends a request that needs a worker of pvedaemon and nothing else. Returns the error if no response came. */
+export async function pingDaemon(read: GateReader, node: string): Promise<ApiError | undefined> {
+  const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }).catch((thrown: unknown) => toApiError(thrown));
+  return outcome instanceof Error && (lacksResponse(outcome) || outcome.broken !== undefined) ? outcome : undefined;
+}
+
+/** When pvedaemon was last restarted through the API, by our clock and in epoch milliseconds; 0 if no recent task shows that. */
+export async function readDaemonRestart(read: GateReader, node: string): Promise<number> {
+  const tasks = await ifReadable(read({ path: '/cluster/tasks' }, 2_000));
+  const own = rowsOf(tasks?.data).filter(
+    (task) => task['node'] === node && task['id'] === 'pvedaemon' && task['status'] === 'OK',
+  );
+  const restarts = own.filter(({ type }) => type === 'srvrestart' || type === 'srvreload');
+  return Math.max(0, ...restarts.map(({ starttime }) => 1000 * (numberOf(starttime) ?? 0) - (tasks?.clockOffset ?? 0)));
+}
+
+/** The name of the node that runs the requests without one in their path; empty if the token can't see it. */
+export async function readEntryNode(read: GateReader): Promise<string> {
+  const status = await ifReadable(read({ path: '/cluster/status' }, SIGN_MS));
+  return textOf(rowsOf(status?.data).find(({ local }) => boolOf(local) === true)?.['name']) ?? '';
+}
+
+export async function readDefinition(read: GateReader, storage: string): Promise<Raw | undefined> {
+  const definitions = await ifReadable(read({ path: '/storage' }, SIGN_MS));
+  return rowsOf(definitions?.data).find((row) => row['storage'] === storage);
+}
+
+/** Says why listing a storage would wait for Ceph, if it would. pvestatd asks only the monitors, and calls such a storage active. */
+export async function whyCephBlocks(
+  read: GateReader,
+  node: string,
+  { storage, type }: ListedStorage,
+): Promise<string | undefined> {
+  if (type !== 'rbd' && type !== 'cephfs') return undefined;
+  const definition = (await readDefinition(read, storage)) ?? {};
+  if (definition['monhost'] !== undefined) return undefined;
+  const status = await read({ path: '/cluster/ceph/status' }, SIGN_MS).catch((thrown: unknown) => toApiError(thrown));
+  if (status instanceof Error)
+    return status.kind === 'timeout' || /got timeout/.test(status.reason ?? '')
+      ? "Ceph's status couldn't be read in time"
+      : undefined;
+  const { count, pools } = inactivePgsIn(rawOf(status.data));
+  if (count === 0) return undefined;
+  const listed = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
+  const own = rowsOf(listed?.data).filter((pool) =>
+    type === 'rbd'
+      ? [definition['pool'] ?? 'rbd', definition['data-pool']].includes(pool['pool_name'])
+      : 'cephfs' in rawOf(pool['application_metadata']),
+  );
+  if (own.some(({ pool }) => pools.includes(String(pool)))) return 'its Ceph pool has inactive PGs';
+  // Ceph names only the first 50 PGs.
+  return own.length === 0 || pools.length < count ? 'Ceph has inactive PGs, which may be in its pool' : undefined;
+}
+
+/** `pools` has the pool's number for each PG that Ceph names. */
+function inactivePgsIn({ health, pgmap }: Raw): { readonly count: number; readonly pools: readonly string[] } {
+  const check = rawOf(rawOf(health)['checks'])['PG_AVAILABILITY'];
+  // Without this health check, PGs are only peering for a moment.
+  if (check === undefined) return { count: 0, pools: [] };
+  const pools = rowsOf(rawOf(check)['detail']).flatMap(({ message }) => /^pg (\d+)\./.exec(String(message))?.[1] ?? []);
+  const inactive = rowsOf(rawOf(pgmap)['pgs_by_state']).filter(({ state_name }) => !/^active\b/.test(String(state_name)));
+  const count = inactive.reduce((sum, row) => sum + (numberOf(row['count']) ?? 0), 0);
+  return { count: Math.max(1, count), pools };
+}
+
+/** Whether pvestatd got no figures from a storage at that time, and has got some since. The request doesn't touch the storage. */
+export async function wasAway(
+  read: GateReader,
+  params: { node: string; storage: string },
+  at: number,
+  now: number,
+): Promise<boolean> {
+  const hours = (now - at) / 3_600_000;
+  const timeframe = hours < 1 ? 'hour' : hours < 24 ? 'day' : 'week';
+  const path = '/nodes/{node}/storage/{storage}/rrddata';
+  const history = await ifReadable(read({ path, params, query: { timeframe } }, SIGN_MS));
+  const since = rowsOf(history?.data).filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));
+  const hasFigures = since.map(({ total }) => numberOf(total) !== undefined);
+  // The first step can have figures from before the outage.
+  const gap = hasFigures.slice(0, 2).indexOf(false);
+  return gap >= 0 && hasFigures.includes(true, gap);
+}
+
+/** A sign that can't be read shows nothing. The limiter still protects the node, and the readers of that data report the failure. */
+export function ifReadable<T>(reading: Promise<T>): Promise<T | undefined> {
+  return reading.catch((thrown: unknown) => {
+    if (toApiError(thrown).kind === 'cancelled') throw thrown;
+    return undefined;
+  });
+}
