@@ -183,9 +183,9 @@ describe('check_backup_coverage', () => {
       [...world.guests.values()].filter((g) => !g.template).length,
     );
     // 32 requests go to the backup server. The rest read the jobs and their volumes, the inventory, storage definitions, six backup
-    // storages, privileges, each node's backup tasks and the last ten task logs.
+    // storages, privileges, each node's status and backup tasks and the last ten task logs.
     // Up to 30 more find out when guests were created and how large their excluded volumes are.
-    expect(stats.requests - 32).toBeLessThanOrEqual(36 + 30);
+    expect(stats.requests - 32).toBeLessThanOrEqual(38 + 30);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 

@@ -606,8 +606,8 @@ describe('5 nodes and 500 guests', () => {
 
   test.each([
     // `besides` counts the requests that aren't per guest: the inventory, membership and privileges, the storage definitions, each node's
-    // thin pools, the privilege to list their volumes, and the SDN zones and VNets.
-    { check: ['S07', 'pve-g20'], perGuest: 1, besides: 8 + 1 + 5 + 3 + 3, finds: ['PVE-G20'] },
+    // status and thin pools, the privilege to list their volumes, and the SDN zones and VNets.
+    { check: ['S07', 'pve-g20'], perGuest: 1, besides: 8 + 1 + 10 + 3 + 3, finds: ['PVE-G20'] },
     // `besides` counts the requests that aren't per guest: the inventory, membership and privileges, the datacenter, node and VNet firewalls,
     // and the security groups.
     { check: ['F10'], perGuest: 2, besides: 8 + 2 + 10 + 25 + 31, finds: ['PVE-F10'] },
