@@ -2,6 +2,7 @@ import { checkBackupCoverage } from './analysis/backups/check-backup-coverage.ts
 import { getBackupServer } from './analysis/backups/servers/get-backup-server.ts';
 import { listBackupSnapshots } from './analysis/backups/servers/list-backup-snapshots.ts';
 import { getGuest } from './analysis/details/get-guest.ts';
+import { getGuestConfig } from './analysis/details/get-guest-config.ts';
 import { getHaStatus } from './analysis/details/get-ha-status.ts';
 import { getNodeStatus } from './analysis/details/get-node-status.ts';
 import { getTask } from './analysis/details/get-task.ts';
@@ -24,7 +25,6 @@ import { getCephStatus } from './pve/ceph/get-ceph-status.ts';
 import { listCephOsds } from './pve/ceph/list-ceph-osds.ts';
 import { explainFirewallPath } from './pve/firewall/explain-firewall-path.ts';
 import { getFirewallRules } from './pve/firewall/get-firewall-rules.ts';
-import { getGuestConfig } from './pve/guests/get-guest-config.ts';
 import { getGuestNetwork } from './pve/guests/get-guest-network.ts';
 import { getGuestStatus } from './pve/guests/get-guest-status.ts';
 import { listGuests } from './pve/guests/list-guests.ts';

@@ -39,7 +39,7 @@ export const SILENT = { mem: 1.2 * GIB, 'running-qemu': undefined, blockstat: un
 
 /** A live status with the last report and the last disk access so many seconds ago. */
 export function quietFor(report: number, disks: number): Row {
-  return { ballooninfo: { last_update: now() - report }, blockstat: { scsi0: { idle_time_ns: disks * 1e9 } } };
+  return { ballooninfo: { last_update: now() - report, total_mem: GIB }, blockstat: { scsi0: { idle_time_ns: disks * 1e9 } } };
 }
 
 const AGENT = {

@@ -53,16 +53,18 @@ export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefi
     .find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
 }
 
-/** Drops the backup that is being written right now, which looks like one that broke off. Expects the newest first. */
-function withoutRunning(copies: readonly BackupCopy[], lock: string | undefined, now: number): readonly BackupCopy[] {
+/** The backup that is being written right now, which looks like one that broke off. Expects the newest first. */
+export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
   const [newest] = copies;
-  if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return copies;
-  return now - (newest.time ?? 0) < DAY ? copies.slice(1) : copies;
+  if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
+  if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return undefined;
+  return now - (newest.time ?? 0) < DAY ? newest : undefined;
 }
 
 /** Expects one guest's backups, newest first, and its lock. */
 export function flawsIn(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
-  const copies = withoutRunning(all, lock, now);
+  const running = runningBackup(all, lock, now);
+  const copies = all.filter((copy) => copy !== running);
   const flawed = copies.flatMap((copy) => {
     const defect = defectOf(copy, now);
     return defect === undefined ? [] : [{ ...defect, copy }];

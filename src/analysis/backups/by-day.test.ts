@@ -48,13 +48,15 @@ test('today shows the current state of the guest', () => {
 });
 
 test('gives the most specific known reason', () => {
-  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], more), 'old', runs(0, ...own));
+  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], { ...more, runs: own }), 'old');
   expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
+  expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('failed at least 2 times');
+  expect(why({}, failed(1), failed(2))).toBe('failed 2 times');
   expect(why({}, ok(1), failed(2))).toMatchInlineSnapshot(`"never backed up by job nightly"`);
   expect(why({ targets: [] })).toMatchInlineSnapshot(`"not in any job"`);
   expect(why({ copies: [backup(0)], flaws: ['newest backup is unusable'] })).toMatchInlineSnapshot(`"newest backup is unusable"`);
   expect(why({ age: 9 * DAY })).toMatchInlineSnapshot(`"no recent backup from job nightly; the last backup is 9 d old"`);
   const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
   const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'most' } });
-  expect(reasonOf(incomplete, 'fresh', runs(0))).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
+  expect(reasonOf(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
 });

@@ -6,7 +6,7 @@ import { DAY } from '../../time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
 import type { BackupCopy } from './copy.ts';
 import type { GuestCoverage } from './coverage.ts';
-import { doubtsOn, issuesOf, loggedErrorsText } from './coverage-issues.ts';
+import { doubtsOn, failureStreak, issuesOf, loggedErrorsText } from './coverage-issues.ts';
 import { lossText } from './left-out.ts';
 import { siteOf } from './safety.ts';
 import { safetyIssues } from './safety-answer.ts';
@@ -36,7 +36,8 @@ const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none
  */
 export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, now: number): string {
   const made = (runs.byGuest.get(c.guest.vmid) ?? []).flatMap(({ time, ok }) => (ok ? [time] : []));
-  const times = [...c.good.flatMap(({ time }) => time ?? []), ...made];
+  const unconfirmed = c.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
+  const times = [...c.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))), ...made];
   const allowed = c.allowed ?? UNKNOWN_SCHEDULE;
   const known = runs.knownSince.get(c.guest.node) ?? Number.POSITIVE_INFINITY;
   return eachDay(now, (begin) => {
@@ -45,7 +46,7 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
     if (last >= begin) return 'b';
     if (end === now) return TODAY[today];
     if (end - last <= allowed) return 'f';
-    if (known > end - allowed || isUnread(begin, c.good)) return '?';
+    if (known > end - allowed || isUnread(begin, c.good) || madeOn(begin, unconfirmed).length > 0) return '?';
     return Number.isFinite(last) ? 'o' : 'n';
   });
 }
@@ -87,18 +88,15 @@ function isUnread(begin: number, copies: readonly BackupCopy[]): boolean {
 }
 
 /** Briefly explains why a guest has no fresh backup, or what its backup excludes. */
-export function reasonOf(c: GuestCoverage, today: Restorable, runs: BackupRuns): string | undefined {
+export function reasonOf(c: GuestCoverage, today: Restorable): string | undefined {
   if (c.state === 'incomplete') return lossText(c.leftOut);
   if (c.state === 'doubtful' || (c.isRecent && c.state === 'hidden'))
     return [...c.flaws, ...doubtsOn(c.judged)][0] ?? loggedErrorsText(c) ?? lossText(c.leftOut);
   if (c.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(c);
   if (today === 'fresh') return c.safety && [...c.flaws, ...safetyIssues(c.safety)][0];
-  const own = runs.byGuest.get(c.guest.vmid) ?? [];
-  const good = own.findIndex(({ ok }) => ok);
-  const failed = good < 0 ? own : own.slice(0, good);
-  const [last] = failed;
+  const { last, count, mayBeMore } = failureStreak(c);
   if (last !== undefined) {
-    const times = failed.length === 1 ? 'failed' : `failed ${failed.length} times`;
+    const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;
     return last.why === undefined ? times : `${times}: ${last.why}`;
   }
   if (c.targets?.length === 0) return 'not in any job';

@@ -23,6 +23,10 @@ export interface BackupCopy {
   readonly size: number | undefined;
   /** True if it is still being written, or broke off. */
   readonly unfinished?: boolean | undefined;
+  /** True if a running task is known to be writing it. */
+  readonly isBeingWritten?: boolean | undefined;
+  /** True if runs have failed, and the tasks don't show whether this one is complete. It then counts as doubtful too. */
+  readonly mayBeUnfinished?: boolean | undefined;
   /** True if the backup server can't read its manifest. It then counts as unfinished too. */
   readonly hasDamagedManifest?: boolean | undefined;
   readonly protected: boolean | undefined;

@@ -26,6 +26,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
     c.nearMiss && nearMissText(c.nearMiss, guest),
     lossText(c.leftOut),
+    c.running !== undefined && !c.isRecent && 'a new backup is running, and counts once it has finished',
     failedRunsText(c),
     unseenRunText(c),
     loggedErrorsText(c),
@@ -49,12 +50,18 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
   return issues.filter((issue) => typeof issue === 'string');
 }
 
-function failedRunsText({ runs }: GuestCoverage): string | undefined {
+/** A guest's latest runs, as far as they failed. Only the last days' runs are read, so the count can be cut off. */
+export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
   const worked = runs.findIndex(({ ok }) => ok);
   const failed = worked < 0 ? runs : runs.slice(0, worked);
-  const [last] = failed;
+  return { last: failed[0], count: failed.length, mayBeMore: worked < 0 && mayHaveMoreFailures };
+}
+
+function failedRunsText(c: GuestCoverage): string | undefined {
+  const { last, count, mayBeMore } = failureStreak(c);
   if (last === undefined) return undefined;
-  return `last ${failed.length === 1 ? 'run' : `${failed.length} runs`} failed${last.why === undefined ? '' : `: ${last.why}`}`;
+  const runs = count === 1 ? 'last run' : `${mayBeMore ? 'at least the ' : ''}last ${count} runs`;
+  return `${runs} failed${last.why === undefined ? '' : `: ${last.why}`}`;
 }
 
 /** A run that worked, where the storage can't show its backup. */
@@ -83,9 +90,10 @@ function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
 /** What casts doubt on a backup that has no defect of its own. */
 export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
   if (copy === undefined) return [];
-  const { storage, isDoubtful, verification, strandedOn } = copy;
+  const { storage, isDoubtful, mayBeUnfinished, verification, strandedOn } = copy;
   const doubts = [
-    isDoubtful && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
+    mayBeUnfinished && `its last backup on ${storage} may be unfinished: no task shows that it was completed`,
+    isDoubtful && !mayBeUnfinished && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
     verification === 'failed-elsewhere' && `its backup on ${storage} is a copy of one that failed verification: verify it too`,
     isUnchecked(copy) && `whether its backups on ${storage} failed verification was not read`,
     strandedOn && `its newest backup lies on the root file system of ${strandedOn}, where ${storage} isn't mounted`,
@@ -96,7 +104,7 @@ export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
 /** Names the best copy if that isn't the newest usable backup on the cluster's storages, which a row shows anyway. */
 export function betterCopyText({ best, good: [newest] }: GuestCoverage, now: number): string | undefined {
   const isShown = newest !== undefined && newest.isDoubtful !== true && (newest.time ?? 0) >= (best?.time ?? 0);
-  return best === undefined || isShown ? undefined : bestCopyText(best, now);
+  return best === undefined || best.mayBeUnfinished || isShown ? undefined : bestCopyText(best, now);
 }
 
 export function othersText(others: readonly BackupCopy[]): string | undefined {

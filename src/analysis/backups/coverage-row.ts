@@ -66,7 +66,7 @@ export function guestRow(
     days: runs && daysOf(c, today, runs, now),
     days_verified: runs && daysVerifiedOf(c, now),
     days_copies: runs && daysCopiesOf(c, now),
-    reason: runs && reasonOf(c, today, runs),
+    reason: runs && reasonOf(c, today),
     last_backup: last?.time,
     max_age: c.allowed,
     backup_storage: last?.storage,

@@ -8,7 +8,7 @@ import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { MINUTE } from '../../time/durations.ts';
 import { allowedAge } from '../../time/schedule.ts';
-import { flawOf, flawsOf } from './backup-flaws.ts';
+import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, otherNameOn } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
@@ -30,6 +30,8 @@ export interface BackupFacts extends BackupSearch {
   /** What backups leave out, by vmid. */
   readonly leftOut?: ReadonlyMap<number, LeftOut> | undefined;
   readonly runs?: RunsByGuest | undefined;
+  /** The nodes that may have had failed runs besides those. */
+  readonly withMoreFailures?: ReadonlySet<string> | undefined;
 }
 
 /** A job whose storage lacks a recent backup of a guest. */
@@ -63,8 +65,11 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly skippedPaths: readonly string[];
   /** Describes its backups that can't be relied on. */
   readonly flaws: readonly string[];
+  /** The backup that is being written, and doesn't count yet. */
+  readonly running: BackupCopy | undefined;
   /** Those that were read, newest first. */
   readonly runs: readonly GuestRun[];
+  readonly mayHaveMoreFailures: boolean;
   readonly lastRun: GuestRun | undefined;
   /** Its last successful run, if the backup that it made is gone. */
   readonly vanished: GuestRun | undefined;
@@ -116,7 +121,9 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       safety,
       skippedPaths: guest.type === 'lxc' ? skippedByAll(targets ?? []) : [],
       flaws: flawsOf(copies, guest.lock, now),
+      running: runningBackup(copies, guest.lock, now),
       runs,
+      mayHaveMoreFailures: facts.withMoreFailures?.has(guest.node) === true,
       lastRun: runs[0],
       vanished: vanishedRun(runs, copies, (storage) => isAllRead(guest, facts, storage)),
       ...evidence,

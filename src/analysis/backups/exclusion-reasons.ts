@@ -28,6 +28,7 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   const { guest, config, definitions, guestAddresses, vmids, room } = excluding;
   const { kind, storage, volume, size = 0 } = disk;
   const owner = ownerOf(volume) ?? guest.vmid;
+  if (disk.isSkipped) return `its jobs skip ${disk.mount}`;
   if (kind === 'bind') return 'no backup can include a bind mount';
   if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';

@@ -34,7 +34,7 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
       oldest: s.count > 1 ? s.oldest : undefined,
       protected: s.protectedCount === 0 ? undefined : s.protectedCount,
       newest_size: s.newest?.size,
-      verified: s.newest?.isDoubtful ? 'doubtful' : s.newest?.verification,
+      verified: s.newest?.isDoubtful && !s.newest.mayBeUnfinished ? 'doubtful' : s.newest?.verification,
       verified_elsewhere: s.newest?.isVerifiedHere === false || undefined,
     }));
 }
@@ -68,7 +68,7 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
   const newest = storages[0]?.newest;
   if (best === undefined) return undefined;
   if (newest === undefined) return bestCopyText(best, now);
-  if (newest.isDoubtful) return 'it is in doubt';
+  if (newest.isDoubtful) return newest.mayBeUnfinished ? 'it may be unfinished' : 'it is in doubt';
   return safety && describeSafety(safety, newest, now);
 }
 

@@ -10,7 +10,7 @@ import { type StorageDefinition, storageAt } from '../../pve/storage/read-storag
 import { dataPathOn } from '../../pve/storage-map/data-paths.ts';
 
 /** A volume that isn't in a guest's backups. */
-export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume' | 'size'>> {
+export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume' | 'size' | 'isSkipped'>> {
   /** The volume's configuration key, such as `scsi1` or `mp0`. */
   readonly key: string;
 }
@@ -89,6 +89,7 @@ function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definit
   const { kind, volume, mount = '', options, size } = disk;
   if (options.includes('ro=1')) return false;
   if (kind === 'disk') return size === undefined || size > Math.max(SCRATCH_BYTES, memory);
+  if (disk.isSkipped) return !isScratchPath(mount);
   if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;
   return !isOnServer && !SYSTEM_PATH.test(volume) && !VOLATILE_PATH.test(volume) && !VOLATILE_PATH.test(mount);
@@ -102,7 +103,7 @@ function bytesOf(disks: readonly GuestDisk[]): number {
 export function volumesText(volumes: readonly LeftOutVolume[]): string {
   const about = ({ kind, volume, size }: LeftOutVolume): string =>
     kind === 'bind' ? `bind mount ${volume}` : size === undefined ? 'size unknown' : formatBytes(size);
-  return volumes.map((volume) => `${volume.key} (${about(volume)})`).join(', ');
+  return volumes.map((volume) => `${volume.key} (${about(volume)}${volume.isSkipped ? ', exclude-path' : ''})`).join(', ');
 }
 
 /** Says what a restore would lose, if anything. */

@@ -78,8 +78,9 @@ export async function readCoveragePage(
     readPageFacts(call, inventory, guests, page, options),
   ]);
   const { facts, wanted, ...rest } = reading;
+  const { withMoreFailures } = latest.data;
   const judgedBy = (read: BackupRuns) =>
-    wanted.map(backupJudge({ ...facts, runs: withRefusedRuns(read, facts.jobs ?? [], wanted) }, options));
+    wanted.map(backupJudge({ ...facts, withMoreFailures, runs: withRefusedRuns(read, facts.jobs ?? [], wanted) }, options));
   const atFirst = judgedBy(latest.data);
   const newest = atFirst.flatMap(newestIfRecent);
   const further = await withRunsThatMade(call, latest.data, newest, MAX_FURTHER_LOGS);

@@ -4,6 +4,7 @@ import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api
 import type { Requirement } from '../../api/requirement.ts';
 import type { ServerGroup } from '../../pbs/survey/read-survey.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
 import { type Backup, readDryRun } from '../../pve/storage/read-backups.ts';
 import { readByGuest } from '../../pve/tool/guest-by-guest.ts';
@@ -148,7 +149,7 @@ export async function readServerBackups(
         quiet,
         places,
         (place) => place,
-        (place) => readDryRun(call, place),
+        async (place) => withCompletion(quiet, await readDryRun(call, place)),
       );
       if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
       return out;

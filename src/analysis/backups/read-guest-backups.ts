@@ -220,12 +220,13 @@ function placesListed(listing: ServerListing | undefined, { vmid }: Guest): read
 
 /** Expects the newest copy first. */
 export function summarize({ storage, node, copies }: PlacedCopies, now: number): StorageBackups {
+  const finished = copies.filter(({ unfinished }) => unfinished !== true);
   return {
     storage,
     node,
     count: countOfCopies(copies),
     newest: copies.find((copy) => flawOf(copy, now) === undefined),
-    oldest: copies.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,
+    oldest: finished.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,
     protectedCount: copies.filter((copy) => copy.protected === true).length,
   };
 }

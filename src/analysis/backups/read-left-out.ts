@@ -4,13 +4,14 @@ import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import { allJobsSkip, withSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
+import { isScratchPath, type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
 
 /** Maximum number of jobs whose volumes are read in one call. */
@@ -39,13 +40,21 @@ export async function readLeftOut(
     call,
     enabled.slice(0, MAX_JOBS),
     () => ({}),
-    async ({ id }) => parseIncludedVolumes((await call.get('/cluster/backup/{id}/included_volumes', { id })).data),
+    async ({ id }) => {
+      const { data } = await call.get('/cluster/backup/{id}/included_volumes', { id });
+      return { leftOut: parseIncludedVolumes(data), withMounts: guestsWithMounts(data) };
+    },
   );
-  const leftOut = new Map(opened.results.flatMap(({ data }) => [...data]));
+  const leftOut = new Map(opened.results.flatMap(({ data }) => [...data.leftOut]));
   const isSelectedBy = (some: readonly BackupJob[], guest: Guest): boolean => some.some((job) => jobSelects(job, guest));
   const answered = opened.results.map(({ item }) => item);
   const unread = guests.filter((guest) => jobs === undefined || (isSelectedBy(enabled, guest) && !isSelectedBy(answered, guest)));
-  for (const { vmid } of unread) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
+  // A job lists a volume as included even if it skips its path.
+  const withMounts = new Set(opened.results.flatMap(({ data }) => data.withMounts));
+  const unsure = guests
+    .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.has(vmid))
+    .filter((guest) => allJobsSkip(enabled, guest, (pattern) => !isScratchPath(pattern)));
+  for (const { vmid } of [...unread, ...unsure]) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
   const wanted = guests.filter(({ vmid, node }) => leftOut.has(vmid) && isOnline(nodes, node));
   const configs = await fanOut(
     call,
@@ -53,7 +62,7 @@ export async function readLeftOut(
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readRunningConfig(call, guest),
   );
-  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
+  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: withSkippedVolumes(data, item, enabled) }));
   for (const [vmid, known] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, known);
   return withGaps(
     leftOut,
@@ -81,6 +90,11 @@ export async function readLeftOutOf(
   });
   const { data: inside } = await readExcludedFileSystems(call, doubtful);
   return new Map(guests.map(({ guest, config }) => [guest.vmid, leftOutOf(guest, config, definitions, inside.get(guest.vmid))]));
+}
+
+function guestsWithMounts(data: unknown): readonly number[] {
+  const volumes = rowsOf(rawOf(data)['children']).flatMap((guest) => rowsOf(guest['children']));
+  return volumes.flatMap(({ id }) => vmidOf(/^(\d+):mp/.exec(textOf(id) ?? '')?.[1]) ?? []);
 }
 
 /** Parses a job's volumes into what it leaves out, for the guests where it leaves out any. */

@@ -3,6 +3,7 @@ import { textOf } from '../../api/lenient.ts';
 import { attemptReading, type Problem, type Reading, withGaps } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { readStorageBackups } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageLocation } from './backup-locations.ts';
@@ -47,7 +48,8 @@ export async function readLocations(
 }
 
 async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<Reading<readonly BackupCopy[]>> {
-  const reading = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
+  const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
+  const reading = { ...listed, data: await withCompletion(call, listed.data) };
   if (reading.data.some(({ verification }) => verification === 'failed')) return withInheritedResults(call, place, reading);
   if (place.isUnmounted !== true) return reading;
   return { ...reading, data: reading.data.map((backup) => ({ ...backup, strandedOn: place.node })) };

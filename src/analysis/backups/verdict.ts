@@ -13,7 +13,7 @@ import type { LeftOut } from './left-out.ts';
  * - `no-usable-backup-found`: in an enabled job, but no good backup is visible; there may be one on a storage that wasn't read
  * - `no-job`: not in any enabled job
  * - `stale`: the last good backup is too old for a job whose storage is neither hidden nor unreachable
- * - `doubtful`: its recent backups may share data that is known to be damaged, or an error in the newest one's log bears on it
+ * - `doubtful`: its recent backups may be unfinished or share damaged data, or an error in the newest one's log bears on it
  * - `incomplete`: the backup is recent enough, but some of the guest's data is on volumes that it leaves out
  * - `unreachable`: currently unknown because the job's storage or its node isn't responding
  * - `hidden`: unknown because a privilege is missing, something wasn't read, or the backups may be another cluster's
@@ -104,6 +104,7 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
   const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
   if (mayBeOthers(evidence, judged, freshSince)) return unknown('hidden', allowed);
+  if (fresh.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknown('doubtful', allowed);
   if (fresh.every(({ isDoubtful }) => isDoubtful)) return { ...recent, state: 'doubtful' };
   if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recent, state: 'doubtful' };
   if (leftOut.loss !== 'nothing') return { ...recent, state: 'incomplete' };
@@ -129,6 +130,7 @@ function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
     // The API can't show whether the file that a run wrote outside the storages is still there.
     return dump === undefined ? notRecent('no-job', evidence, allowed) : { ...unknown('no-job', undefined), isRecent: true };
   }
+  if (judged.mayBeUnfinished) return unknown('no-job', undefined);
   if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknown('no-job', undefined);
   return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
 }

@@ -2,7 +2,9 @@
 
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
 import { highPressure } from '../../pve/guests/get-guest-status.ts';
+import { describeBalloon } from '../../pve/guests/guest-memory.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { mayRunWithoutDisks } from '../../pve/guests/signs-of-life.ts';
 import { isClockOff } from '../../time/clock-tolerance.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Symptom } from '../health/subject/subject.ts';
@@ -17,11 +19,6 @@ const HEAVY_PRESSURE = 0.25;
 /** Kerberos refuses a clock that is further off. */
 const FAR_OFF = 5 * MINUTE;
 
-/** The inventory measures a VM's memory against its maximum, so one that the balloon starves seems to have plenty. */
-export function balloonOf(live: GuestStatus | undefined): number | undefined {
-  return live?.balloon !== undefined && live.balloon < (live.maxMem ?? 0) ? live.balloon : undefined;
-}
-
 /** The memory that a VM sees, if that is far less than it was given. */
 export function memorySeen(live: GuestStatus | undefined): number | undefined {
   const { memSeen, balloon: given = 0, maxMem = given } = live ?? {};
@@ -31,7 +28,12 @@ export function memorySeen(live: GuestStatus | undefined): number | undefined {
 }
 
 /** What a VM has read and written since its start or its last migration, if that is less than a boot takes. */
-export function littleDiskTraffic({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): number | undefined {
+export function littleDiskTraffic({
+  live,
+  agent,
+  config,
+}: Pick<GuestDetails, 'live' | 'agent'> & Partial<GuestDetails>): number | undefined {
+  if (config !== undefined && mayRunWithoutDisks(config)) return undefined;
   const { diskRead, diskWrite, uptime = 0 } = live ?? {};
   if (agent === undefined || agent.state === 'responding' || diskRead === undefined || diskWrite === undefined) return undefined;
   return uptime >= BOOT_TAKES && diskRead + diskWrite < BOOT_BYTES ? diskRead + diskWrite : undefined;
@@ -46,7 +48,7 @@ export interface Figure {
 
 /** For the first line. The guest's record has each of them too. */
 export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly Figure[] {
-  const balloon = balloonOf(live);
+  const balloon = live && describeBalloon(live);
   const seen = memorySeen(live);
   const waits = live && highPressure(live);
   const ahead = agent?.clockAhead ?? 0;
@@ -58,7 +60,7 @@ export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'age
   const figures: readonly (Figure | false | 0 | undefined)[] = [
     isClockOff(ahead) && { text: clock, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' },
     seen && ofMemory(`it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`),
-    balloon && ofMemory(`ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live?.maxMem ?? 0)}`),
+    balloon !== undefined && ofMemory(balloon),
     waitsFor('memory', waits?.pressure_memory, 'self-evident'),
     waitsFor('IO', waits?.pressure_io, 'infrastructure'),
     waitsFor('CPU', waits?.pressure_cpu, 'self-evident'),

@@ -18,7 +18,7 @@ import {
   text,
   time,
 } from '../../answer/spec.ts';
-import { nicColumns } from '../../pve/guests/get-guest-config.ts';
+import { nicColumns } from '../../pve/guests/config-rows.ts';
 import { backupColumns } from '../backups/guest-backups-answer.ts';
 import { safetyColumns } from '../backups/safety-answer.ts';
 import { dependencyColumns, findingsTable } from '../health/subject/show-findings.ts';
@@ -91,6 +91,8 @@ export const guestOutput = {
     memory_seen: bytes('only if it is far less than it was given'),
     disk_traffic: bytes('since its start; only if it is less than a boot takes'),
     addresses: list('only with several guests'),
+    swapped_in: bytes('by a VM, since it booted'),
+    swapped_out: bytes(),
   }),
   options: entries('other settings, as in its configuration'),
   disks: table({

@@ -2,11 +2,10 @@ import { shareOf } from '../../answer/units.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { type FirewallOptions, guestFilters, levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
 import { defaultsOf } from '../../pve/guests/config-defaults.ts';
-import { isTelling, otherEntries } from '../../pve/guests/config-rows.ts';
-import { diskRow, nicRow, pendingRow } from '../../pve/guests/get-guest-config.ts';
+import { diskRow, isTelling, nicRow, otherEntries, pendingRow } from '../../pve/guests/config-rows.ts';
 import { highPressure } from '../../pve/guests/get-guest-status.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
-import { memoryShare } from '../../pve/guests/guest-memory.ts';
+import { balloonOf, memoryShare } from '../../pve/guests/guest-memory.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -18,7 +17,7 @@ import { isOpen } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { longestPause } from '../../time/schedule.ts';
-import { balloonOf, littleDiskTraffic, memorySeen } from './guest-figures.ts';
+import { littleDiskTraffic, memorySeen } from './guest-figures.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 import type { Inherited } from './read-guest-inherited.ts';
 
@@ -49,6 +48,8 @@ export function guestRow(target: Guest, details: GuestDetails, inherited: Inheri
     memory_seen: memorySeen(details.live),
     disk_traffic: littleDiskTraffic(details),
     balloon_min: summary?.balloonMin,
+    swapped_in: details.live?.swappedIn,
+    swapped_out: details.live?.swappedOut,
     swap: summary?.swap,
     swap_used: (shareOf(details.live?.swap, details.live?.maxSwap) ?? 0) >= FULL_SWAP ? details.live?.swap : undefined,
     ...(details.live && highPressure(details.live)),

@@ -14,6 +14,7 @@ import {
 } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
+import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
@@ -241,13 +242,13 @@ function kindRows({ storage: id }: Storage, volumes: readonly PlacedVolume[]): r
   });
 }
 
-function readLocation(
+async function readLocation(
   call: Call,
   { node: at, storage: s }: StorageLocation,
   { content, vmid: of }: Filters,
   { guests }: Inventory,
 ) {
-  return readStorageContent(call, {
+  const listed = await readStorageContent(call, {
     node: at,
     storage: s.storage,
     plugin: s.plugin,
@@ -256,6 +257,9 @@ function readLocation(
     vmid: of,
     type: of === undefined ? undefined : guests.find((g) => g.vmid === of)?.type,
   });
+  const backups = listed.data.flatMap(({ backup }) => backup ?? []);
+  const marked = new Map((await withCompletion(call, backups)).map((backup) => [backup.volid, backup]));
+  return { ...listed, data: listed.data.map((volume): Volume => ({ ...volume, backup: marked.get(volume.volid) })) };
 }
 
 /** Counts the volumes, and says that the count is partial if some content is hidden or couldn't be read. */

@@ -1,5 +1,6 @@
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import { type FirewallOptions, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { hasCloudInit, readCloudInitNetwork } from '../../pve/guests/read-cloud-init.ts';
@@ -123,7 +124,8 @@ export async function readGuestDetails(
   const tasksRead = isWanted('tasks') ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
   const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
-  const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, guest.type);
+  const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);
+  const { data: config, ...jobs } = parsed === undefined ? NOT_ASKED : await readSkippedVolumes(call, parsed, guest);
   // The pending configuration lacks a container's raw lxc.* lines.
   const hasRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
   const rawRead = readIf(hasRawLines, () => readGuestConfig(call, guest, { current: true }));
@@ -172,6 +174,7 @@ export async function readGuestDetails(
     },
     ...mergeGaps(
       pending,
+      jobs,
       snapshots,
       possible,
       cloudInit,

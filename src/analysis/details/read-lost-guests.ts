@@ -5,6 +5,7 @@ import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { type GuestVolumes, readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
 import { flawOf } from '../backups/backup-flaws.ts';
+import { bestCopy } from '../backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../backups/copy.ts';
 import { readClusterBackups, readServerBackups, withSnapshots } from '../backups/read-coverage.ts';
 
@@ -47,7 +48,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
   const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
-    backup: copiesOf(guest).own.find((backup) => flawOf(backup, call.now() / 1000) === undefined),
+    backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
     unasked: everywhere.data.byGuest.length > 0 && (!server.asked.has(guest.vmid) || server.failed.has(guest.vmid)),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),

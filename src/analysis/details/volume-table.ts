@@ -73,6 +73,8 @@ function toRow(v: Volume, guest: string | undefined, use: VolumeUse) {
   const used = useText(use, v);
   const flags = [
     ...(used === undefined ? [] : [isOrphan(use) ? `orphaned: ${used}` : used]),
+    ...(v.backup?.unfinished === true ? ['unfinished'] : []),
+    ...(v.backup?.mayBeUnfinished === true ? ['may be unfinished'] : []),
     ...(v.backup?.protected === true ? ['protected'] : []),
     ...(v.parent === undefined ? [] : [`clone of ${v.parent}`]),
   ];

@@ -10,11 +10,13 @@ import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
 import { readFreeSpace } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
+import { storageLabel } from '../../pve/storage/read-storage.ts';
 import type { FailoverVerdict } from './capacity.ts';
 import { quorumWithout } from './fencing.ts';
 import { type Model, memoryNote } from './model.ts';
 import { type Candidate, candidatesFor, type Space, spacesFor, type Wish, worstFailover } from './new-guest.ts';
 import { readPlacement } from './read-placement.ts';
+import { readStoppedPools } from './read-stopped-pools.ts';
 
 const MAX_SPACES = 12;
 
@@ -73,7 +75,14 @@ export async function newGuestAnswer(
     nodeCoverage(call, inventory),
   ]);
   const model = placement.data;
-  const spaces = disk === undefined ? [] : spacesFor(disk, storages, free.data);
+  const roomy = spacesFor(disk ?? 0, storages, free.data).flatMap(({ storage, fits }) => (fits ? [storage] : []));
+  const pools = await Promise.all(
+    roomy.map(async (on) => ({ on, ...(await readStoppedPools(call, inventory, on.nodes[0] ?? '', [on.storage])) })),
+  );
+  const stopped = pools.filter(({ data }) => data.length > 0);
+  const writable = new Map(free.data);
+  for (const { on } of stopped) writable.set(on, 0);
+  const spaces = disk === undefined ? [] : spacesFor(disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
   const candidates = candidatesFor(model, hosts, wish, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
@@ -91,8 +100,9 @@ export async function newGuestAnswer(
       candidate_storages: storageRows?.slice(0, MAX_SPACES),
     },
     inExport: { candidate_storages: storageRows },
-    gaps: mergeGaps(figures, guests, placement, free),
+    gaps: mergeGaps(figures, guests, placement, free, ...pools),
     notes: [
+      ...stopped.map(({ on, data }) => `Nothing fits on ${storageLabel(on)}: ${shortList(data)} takes no writes.`),
       ...(wish.memory === undefined ? [] : [memoryNote(model)]),
       ...(disk === undefined
         ? []

@@ -23,6 +23,7 @@ import { configuredGuests, memoryNote } from './model.ts';
 import { type BootChecks, byCheckAndObject } from './next-boot.ts';
 import { readPlacementOf } from './read-placement.ts';
 import { readMissingImages } from './read-start-facts.ts';
+import { readStoppedPools } from './read-stopped-pools.ts';
 import { ACTIONS, type Action, guestsWithDisksOn, type Reboot, rebootOf, type ShutdownPolicy, type Step } from './reboot.ts';
 import { detailsOf } from './verdict.ts';
 
@@ -95,12 +96,14 @@ export async function readReboot(
   const policy = options.data === undefined || model.ha === undefined ? undefined : isPolicy(named) ? named : 'conditional';
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
   const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
+  const used = configuredGuests(model, running).flatMap(({ config }) => config.disks.flatMap(({ storage }) => storage ?? []));
+  const pools = await readStoppedPools(call, inventory, node, used);
   const report = {
-    ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, ...checked.data }),
+    ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, stoppedPools: pools.data, ...checked.data }),
     tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
     hasNetworkChanges: network.data?.data.pending !== undefined,
   };
-  return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, checked);
+  return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, pools, checked);
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {
@@ -178,6 +181,7 @@ function dangersOf(reboot: Reboot): string[] {
   if (harms.length > 0) parts.push(`at boot: ${titlesOf(harms)}`);
   if (undecided.length > 0) parts.push(`unknown what HA does with ${vmidsOf(undecided)}`);
   if (unread.length > 0) parts.push(`${vmidsOf(unread)} not checked`);
+  for (const pool of reboot.stoppedPools) parts.push(`${pool} takes no writes, so its guests may not come back`);
   if (reboot.isCutShort) parts.push('some checks for the next start are incomplete');
   if (!model.facts.allGuests) parts.push('some guests may be hidden');
   return parts;

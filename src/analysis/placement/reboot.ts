@@ -62,6 +62,8 @@ export interface RebootFacts extends BootFacts {
   /** Undefined if it wasn't read. */
   readonly policy: ShutdownPolicy | undefined;
   readonly pending: ReadonlyMap<number, readonly PendingChange[]>;
+  /** The pools beneath its running guests that take no writes. */
+  readonly stoppedPools?: readonly string[];
 }
 
 export interface Reboot extends ClusterWithoutNode {
@@ -75,6 +77,7 @@ export interface Reboot extends ClusterWithoutNode {
   readonly unread: readonly Guest[];
   readonly findings: readonly BootFinding[];
   readonly isCutShort: boolean;
+  readonly stoppedPools: readonly string[];
 }
 
 type Plan = Pick<Step, 'action' | 'to' | 'obstacles' | 'isHaActing'>;
@@ -101,6 +104,7 @@ export function rebootOf(facts: RebootFacts): Reboot {
     stalled: guestsWithDisksOn(model, others, lostStorages),
     unread: running.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
     findings: bootFindings(model, node, starting, facts),
+    stoppedPools: facts.stoppedPools ?? [],
     isCutShort: facts.isCutShort === true,
   };
   return { ...reboot, verdict: verdictFor(reboot) };
@@ -117,6 +121,7 @@ function verdictFor(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   if (steps.some(({ staysOff }) => staysOff !== undefined)) return 'no';
   if (findings.some(({ isHarmful }) => isHarmful)) return 'no';
   if (quorum === 'unknown' || ceph !== undefined || stalled.length > 0) return 'unknown';
+  if (reboot.stoppedPools.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';
   return 'yes';

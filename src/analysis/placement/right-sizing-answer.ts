@@ -4,13 +4,14 @@ import { bytes, int, list, number, percent, type RowOf, text } from '../../answe
 import { counted, formatDuration } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory, onlineNodes, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { gridOf } from '../../pve/metrics/metrics-digest.ts';
-import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
+import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { PageRequest } from '../../pve/tool/define-tool.ts';
-import { type GuestScan, readByGuest, remainingGuests, resumePoint } from '../../pve/tool/guest-by-guest.ts';
-import { sizingOf } from './right-sizing.ts';
+import { readByGuest, remainingGuests, resumePoint } from '../../pve/tool/guest-by-guest.ts';
+import { type Sizing, sizingOf, smallerMemory } from './right-sizing.ts';
 
 /** Maximum number of guests to right-size per call, since a week of history is read for each. */
 const MAX_SIZED = 150;
@@ -34,14 +35,14 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
   const chosen = inventory.guests.filter((g) => isActive(g) && online.has(g.node) && (onNode === undefined || g.node === onNode));
   const rest = remainingGuests(chosen, page.after, SIZING) ?? [];
   const continued = page.after !== undefined;
-  const [scan, guests] = await Promise.all([readGuestHistories(call, rest, MAX_SIZED), guestCoverage(call)]);
-  const looked = scan.results.map(({ guest, data }) => ({
-    guest,
-    sizing: sizingOf({ type: guest.type, cores: guest.maxCpu, memory: guest.maxMem }, data),
-  }));
+  const [scan, guests] = await Promise.all([
+    readByGuest(call, rest, (guest) => readSizing(call, guest), { most: MAX_SIZED }),
+    guestCoverage(call),
+  ]);
+  const looked = scan.results.map(({ guest, data }) => ({ guest, ...data }));
   const wrong = looked.filter((s) => s.sizing.advice.length > 0);
   // Half an hour from 9.0 on, three hours before.
-  const step = Math.max(0, ...scan.results.map(({ data }) => gridOf(data).step));
+  const step = Math.max(0, ...looked.map((s) => s.step));
   const tooNew = looked.filter((s) => s.sizing.days < 3).length;
   const rows = wrong.map(
     ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
@@ -76,11 +77,15 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
 }
 
 /**
- * Reads a week of metrics for each guest, with one request per guest.
+ * Reads a week of a guest's metrics, and the live status of a VM that seems to have too much memory.
  *
- * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata?timeframe=week.
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata?timeframe=week, and .../status/current.
  */
-function readGuestHistories(call: Call, guests: readonly Guest[], most: number): Promise<GuestScan<Guest, readonly Point[]>> {
-  const read = ({ node, vmid, type }: Guest) => readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
-  return readByGuest(call, guests, read, { most });
+async function readSizing(call: Call, guest: Guest): Promise<{ readonly sizing: Sizing; readonly step: number }> {
+  const { node, vmid, type, maxCpu: cores, maxMem: memory } = guest;
+  const points = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
+  const { memMost } = sizingOf({ type, cores, memory }, points);
+  const seemsOversized = type === 'qemu' && smallerMemory(memory, memMost) !== undefined;
+  const live = seemsOversized ? await readGuestStatus(call, guest) : undefined;
+  return { sizing: sizingOf({ type, cores, memory, live }, points), step: gridOf(points).step };
 }

@@ -1,3 +1,5 @@
+import { balloonOf, describeBalloon, swapsHeavily } from '../../pve/guests/guest-memory.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { quantile } from '../../pve/metrics/shape/samples.ts';
 import { DAY } from '../../time/durations.ts';
@@ -18,6 +20,8 @@ export interface SizedGuest {
   readonly cores: number | undefined;
   /** In bytes. */
   readonly memory: number | undefined;
+  /** Only a VM's live status shows its balloon and its swapping. */
+  readonly live?: GuestStatus | undefined;
 }
 
 const GIB = 2 ** 30;
@@ -60,12 +64,27 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
 }
 
 function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
-  const { memory, type } = guest;
+  const { memory, type, live } = guest;
   if (memory === undefined || most === undefined) return [];
   // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
   if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
+  const enough = smallerMemory(memory, most);
+  if (enough === undefined) return [];
+  if (live === undefined || showsNeed(most * memory, live))
+    return [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
+  const balloon = describeBalloon(live);
+  return balloon !== undefined && swapsHeavily(live) ? [`needs more memory: ${balloon}`] : [];
+}
+
+/** The bytes that would do for a guest by its history, if that is at most half of what it has. */
+export function smallerMemory(memory = 0, most = 0): number | undefined {
   const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
-  return memory >= 2 * GIB && most > 0 && enough <= memory / 2
-    ? [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`]
-    : [];
+  return memory >= 2 * GIB && most > 0 && enough <= memory / 2 ? enough : undefined;
+}
+
+/** Whether a VM's peak, in bytes, is what it needed and not just what it was allowed. The balloon may have let go since. */
+function showsNeed(peak: number, live: GuestStatus): boolean {
+  const isCapped = peak * HEADROOM > (balloonOf(live) ?? Number.POSITIVE_INFINITY);
+  const isBalloonUnknown = live.isGuessed && live.balloonMin !== undefined;
+  return !isCapped && !isBalloonUnknown && (live.swappedOut ?? 0) < peak;
 }

@@ -98,12 +98,15 @@ export function syncEndText(end: SyncEnd): string {
   return `${end.remote === undefined ? '' : `${end.remote}:`}${placeText(end)}`;
 }
 
-/** Whether the scheduler starts the job. */
+/** Whether the job does its work on a schedule. */
 export function isScheduled(job: Job): boolean {
   return job.schedule !== undefined && !job.disabled && !isIdle(job);
 }
 
-/** A prune job without any keep option, as the dialog for a new datastore makes it, keeps everything and is never started. */
+/**
+ * A prune job without any keep option, as the dialog for a new datastore makes it, removes nothing. Release 4.2.3 runs it and logs a
+ * warning; 4.2.0 never starts it.
+ */
 export function isIdle(job: Job): boolean {
   return job.kind === 'prune' && job.keep.length === 0;
 }

@@ -7,7 +7,7 @@ import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inven
 import { taskExcerpt } from '../tasks/failure-reason.ts';
 import { keepsTasksOf } from '../tasks/read-kept-since.ts';
 import { readTaskLogForSearch } from '../tasks/read-task-log.ts';
-import { hasSucceeded, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { hasSucceeded, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { isVague, linesOfBackup } from '../tasks/task-failure.ts';
 import {
   type BackupLog,
@@ -18,8 +18,7 @@ import {
   readBackupLog,
   runsByGuest,
 } from './read-backup-log.ts';
-
-const PER_NODE = 500;
+import { historyQuery } from './read-last-runs.ts';
 
 /** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
@@ -29,6 +28,8 @@ export interface BackupRuns {
   readonly logs: readonly BackupLog[];
   /** The runs whose logs would have mattered, but weren't read, or only in part. */
   readonly unread: readonly Task[];
+  /** The nodes that may have had failed runs besides those in `byGuest`. */
+  readonly withMoreFailures: ReadonlySet<string>;
   /**
    * For each node, the time from which its run history is complete, in seconds since the epoch. A node is omitted if this is
    * uncertain.
@@ -54,8 +55,9 @@ export interface RunsQuery {
  */
 export async function readBackupRuns(call: Call, inventory: Inventory, query: RunsQuery): Promise<Reading<BackupRuns>> {
   const { since, byDay, vmids } = query;
-  const { data, ...gaps } = await readTasks(call, inventory, { type: 'vzdump', since, perNode: PER_NODE });
-  const ended = data.tasks.filter((task) => task.state !== 'running');
+  const { data, ...gaps } = await readTasks(call, inventory, { ...historyQuery(call), completeSince: since });
+  const ended = data.tasks.filter((task) => task.state !== 'running' && ranSince(task, since));
+  const isCut = data.more && data.tasks.every((task) => ranSince(task, since));
   const relevant = worthReading(ended, vmids);
   const out = await fanOut(
     call,
@@ -79,11 +81,15 @@ export async function readBackupRuns(call: Call, inventory: Inventory, query: Ru
   const reach = await eachNode(call, nodes, async (_, node) => {
     // Without this privilege, the list has only the token's own runs.
     if (!(await call.rights.has('Sys.Audit', `/nodes/${node}`))) return undefined;
-    return !lost.has(node) && !data.more && (await keepsTasksOf(call, node, since)) ? since : oldest.get(node);
+    return !lost.has(node) && !isCut && (await keepsTasksOf(call, node, since)) ? since : oldest.get(node);
   });
   const knownSince = new Map(reach.results.flatMap(({ item, data: time }) => (time === undefined ? [] : [[item, time]])));
   const unread = relevant.filter((task) => logOf.get(task)?.isWhole !== true);
-  return withGaps({ byGuest: runsByGuest(ended, logs), tasks: ended, logs, knownSince, unread }, gaps, out.gaps, reach.gaps);
+  const missed = [...unread, ...data.tasks.filter((task) => !ranSince(task, since))].filter((task) => !hasSucceeded(task));
+  const shortened = [...data.keptSince].flatMap(([node, time]) => (isCut || time !== undefined ? [node] : []));
+  const withMoreFailures = new Set([...missed.map(({ node }) => node), ...shortened]);
+  const runs = { byGuest: runsByGuest(ended, logs), tasks: ended, logs, knownSince, unread, withMoreFailures };
+  return withGaps(runs, gaps, out.gaps, reach.gaps);
 }
 
 /**

@@ -14,7 +14,7 @@ import { jobSelects } from './job-coverage.ts';
 import { commandIn, type GuestRun, type RunsByGuest, readBackupLog } from './read-backup-log.ts';
 import type { BackupRuns } from './read-backup-runs.ts';
 import { type BackupJob, targetOf } from './read-jobs.ts';
-import { readBackupTasks } from './read-last-runs.ts';
+import { readBackupHistory } from './read-last-runs.ts';
 
 /** Maximum number of logs that are read to learn whether a job has succeeded since an old failure. */
 const MAX_LATER_RUNS = 6;
@@ -25,6 +25,8 @@ export interface FailedRuns {
   readonly last: Task;
   /** Number of consecutive failed runs, including the latest. */
   readonly count: number;
+  /** True if the task list doesn't reach back to the run before them. */
+  readonly mayBeMore?: boolean;
   /** When the first of these failed runs began, in seconds since the epoch. */
   readonly since: number;
   /** Guests that the last run did not back up. */
@@ -55,8 +57,8 @@ export async function readFailedRuns(
   node: string,
   logs: number,
 ): Promise<Reading<readonly FailedRuns[]>> {
-  const { data: tasks, ...gaps } = await readBackupTasks(call, inventory, node);
-  const scheduled = tasks.filter(isScheduled);
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, node);
+  const scheduled = history.tasks.filter(isScheduled);
   const isRecent = ({ start = 0 }: Task, job: BackupJob): boolean => job.enabled && call.now() / 1000 - start <= allowedAge(job);
   const latest = latestPerTimeOfDay(scheduled);
   const successesSince = (last: Task) => latest.filter((task) => hasSucceeded(task) && newestTaskFirst(task, last) < 0);
@@ -85,11 +87,13 @@ export async function readFailedRuns(
       const stands = isRecent(last, job) || (hasGuestsHere(job) && !(await mayHaveRun(call, job, successesSince(last), jobs)));
       if (!stands) return undefined;
       const missed = guests.filter(({ result }) => result !== 'ok');
+      const since = row.at(-1)?.start ?? 0;
       return {
         job,
         last,
         count: row.length,
-        since: row.at(-1)?.start ?? 0,
+        mayBeMore: row.length === own.length && since - allowedAge(job) < history.since,
+        since,
         guests: missed,
         isOneFault: failedAsOne(guests),
         isWhole,

@@ -7,7 +7,7 @@ import { DAY } from '../../time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
-import { newestTaskFirst, ranSince, readTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { newestTaskFirst, ranSince, readTasks, type Task, type TaskQuery, taskVmid } from '../tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../tasks/streaks.ts';
 import { type BackupLog, mayHaveMade, mayHold, type RunsByGuest, readBackupLog, runsByGuest } from './read-backup-log.ts';
 
@@ -31,24 +31,37 @@ export interface LastRunsQuery {
   readonly logs: number;
 }
 
+/** The request stays the same all day, so that its readers share the response. */
+export function historyQuery(call: Call): TaskQuery & { readonly since: number } {
+  const today = Math.floor(call.now() / 1000 / DAY) * DAY;
+  return { type: 'vzdump', since: today - BACKUP_HISTORY, perNode: PER_NODE };
+}
+
+interface BackupHistory {
+  readonly tasks: readonly Task[];
+  /** How far back the list reaches, in seconds since the epoch. */
+  readonly since: number;
+}
+
 /**
- * Lists a node's ended backup tasks, newest first. The request stays the same all day, so that its readers share the response.
+ * Lists a node's backup tasks, newest first.
  *
  * Source: GET /nodes/{node}/tasks?typefilter=vzdump.
  */
-export async function readBackupTasks(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Task[]>> {
-  const today = Math.floor(call.now() / 1000 / DAY) * DAY;
+export async function readBackupHistory(call: Call, inventory: Inventory, node: string): Promise<Reading<BackupHistory>> {
+  const query = historyQuery(call);
   // The older runs only say for how long a job has been failing.
-  const period = { since: today - BACKUP_HISTORY, completeSince: today + DAY - UNKNOWN_SCHEDULE };
-  const { data, ...gaps } = await readTasks(call, inventory, { node, type: 'vzdump', ...period, perNode: PER_NODE });
-  return { data: data.tasks.filter(({ state }) => state !== 'running'), ...gaps };
+  const completeSince = query.since + BACKUP_HISTORY + DAY - UNKNOWN_SCHEDULE;
+  const { data, ...gaps } = await readTasks(call, inventory, { ...query, node, completeSince });
+  const cutAt = data.more ? data.tasks.at(-1)?.start : data.keptSince.get(node);
+  return { data: { tasks: data.tasks, since: cutAt ?? query.since }, ...gaps };
 }
 
 /** Reads the last runs of the past eight days. Takes one request for each node, and usually one for each job. */
 export async function readLastRuns(call: Call, inventory: Inventory, query: LastRunsQuery): Promise<Reading<LastRuns>> {
   const { nodes, vmids } = query;
-  const lists = await Promise.all(nodes.map((node) => readBackupTasks(call, inventory, node)));
-  const perNode = lists.map(({ data }) => recentOf(data, call.now() / 1000, vmids));
+  const lists = await Promise.all(nodes.map((node) => readBackupHistory(call, inventory, node)));
+  const perNode = lists.map(({ data }) => recentOf(data.tasks, call.now() / 1000, vmids));
   const wanted = perNode.map(lastOfEachJob);
   const out = await fanOut(
     call,
@@ -78,8 +91,8 @@ export async function readLastRunOf(
 ): Promise<Reading<LastRuns>> {
   const { node, vmid } = guest;
   const now = call.now() / 1000;
-  const listed = await readBackupTasks(call, inventory, node);
-  const tasks = recentOf(listed.data, now, [vmid]);
+  const listed = await readBackupHistory(call, inventory, node);
+  const tasks = recentOf(listed.data.tasks, now, [vmid]);
   const wanted = lastOfEachJob(tasks);
   const makers = newest === undefined ? [] : tasks.filter((task) => mayHaveMade(task, guest, newest));
   const chosen = new Set([...wanted.slice(0, maxLogs), ...makers.slice(0, maxLogs)]);

@@ -1,10 +1,14 @@
 /** Divides a guest's options between the summary and the remaining entries of get_guest_config. */
 
 import type { Cell } from '../../answer/spec.ts';
+import { bool, int, number, text } from '../../answer/spec.ts';
 import { propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { defaultController, defaultCpuType, defaultsOf } from './config-defaults.ts';
+import type { GuestDisk } from './guest-disks.ts';
+import type { GuestNic } from './guest-nics.ts';
 import { type GuestConfig, isDiskOrNicKey, summarizeConfig } from './read-guest-config.ts';
+import type { PendingChange } from './read-pending.ts';
 
 /** Keys that are already in the `config` record or not worth showing (`digest` is only useful for writes). */
 const SUMMARIZED: ReadonlySet<string> = new Set(
@@ -65,4 +69,54 @@ export function otherEntries(config: GuestConfig): readonly (readonly [string, C
     rest[key] = before === undefined ? value : [...(Array.isArray(before) ? before : [String(before)]), value];
   }
   return Object.entries(rest);
+}
+
+/** Columns of the interface table; `nicRow` builds the rows. */
+export const nicColumns = {
+  nic: text(),
+  model: text(),
+  name: text(),
+  mac: text(),
+  bridge: text(),
+  vlan: int(),
+  trunks: text(),
+  firewall: bool(),
+  rate: number('MB/s'),
+  mtu: int(),
+  link: text(),
+  ip: text(),
+  gateway: text(),
+  ip6: text(),
+  gateway6: text(),
+};
+
+export function diskRow(disk: GuestDisk) {
+  return {
+    ...disk,
+    volume: disk.storage === undefined ? disk.volume : disk.volume.slice(disk.storage.length + 1),
+    clone_of: disk.cloneOf,
+    options: nonEmpty(disk.isSkipped ? [...disk.options, "skipped by its jobs' exclude-path"] : disk.options),
+  };
+}
+
+export function nicRow(nic: GuestNic) {
+  return {
+    ...nic,
+    nic: nic.key,
+    link: nic.linkDown ? 'down' : undefined,
+  };
+}
+
+export function pendingRow(change: PendingChange, applies: string) {
+  return {
+    key: change.key,
+    now: withUnit(change.key, change.now) ?? '(not set)',
+    after: change.deleted ? '(removed)' : withUnit(change.key, change.after),
+    applies,
+  };
+}
+
+/** Adds the unit to memory sizes, which the configuration gives as a bare number of MiB. */
+function withUnit(key: string, value: string | undefined): string | undefined {
+  return value !== undefined && /^(?:memory|balloon|swap)$/.test(key) && /^\d+$/.test(value) ? `${value} MiB` : value;
 }

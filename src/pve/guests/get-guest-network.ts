@@ -5,7 +5,7 @@ import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest } from '../tool/params.ts';
 import { sdnSteps } from '../tool/steps.ts';
-import { nicColumns, nicRow } from './get-guest-config.ts';
+import { nicColumns, nicRow } from './config-rows.ts';
 import { guestTitle } from './guest-text.ts';
 import { cloudInitNotes } from './read-cloud-init.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from './read-guest-network.ts';

@@ -1,5 +1,5 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
-import { counted, shareOf } from '../../answer/units.ts';
+import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { see, type Words } from '../../words/phrase.ts';
@@ -9,12 +9,13 @@ import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '.
 import { resolveGuest } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guest } from '../tool/params.ts';
-import { describeHostMemory, memoryShare } from './guest-memory.ts';
+import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from './guest-memory.ts';
 import { cpuNotes, guestTitle, stateInWords } from './guest-text.ts';
 import { ageOfCopy, withLiveGuests, withLiveStatus } from './live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from './read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from './read-guest-status.ts';
 import { readPending } from './read-pending.ts';
+import { silenceOf } from './signs-of-life.ts';
 
 const LEFT_OUT_OF_SEVERAL = 'Ask for one guest to see its traffic, disk I/O, swap, balloon and versions.';
 
@@ -62,6 +63,8 @@ export const getGuestStatus = defineTool({
       pool: text(),
       tags: list(),
       pending_changes: list('keys that change at the next start'),
+      swapped_in: bytes('by a VM, since it booted'),
+      swapped_out: bytes(),
     }),
   },
   nodeOf: (args) => args.node,
@@ -102,17 +105,21 @@ export const getGuestStatus = defineTool({
     const isStale = ageOfCopy(inventory, target, status.data) !== undefined;
     const current = withLiveStatus(isStale ? { ...target, cpu: undefined } : target, status.data);
     const isSilent = current.vitals?.isMonitorSilent === true;
+    const silence = silenceOf(current, inventory.clockAhead);
+    const isStill = silence?.areDisksStill === true && !silence.isFromBoot;
     const state = [
       describeState(current),
       ...(isSilent
         ? [`QEMU didn't answer its monitor${isFrozen(current) ? ' and uses no CPU' : ''}, so its state is unconfirmed`]
         : []),
+      ...(isStill ? [`its balloon driver last reported ${formatDuration(silence.seconds)} ago, and its disks are idle`] : []),
+      describeBalloon(status.data),
       ...describeHostMemory(current, call.session.health.thresholds),
       ...(changes.length === 0 ? [] : [counted(changes.length, 'pending change')]),
     ];
-    const isDown = (current.status !== 'running' || isSilent) && !current.template;
+    const isDown = (current.status !== 'running' || isSilent || isStill) && !current.template;
     return {
-      headline: `${guestTitle(current)}: ${state.join('; ')}`,
+      headline: `${guestTitle(current)}: ${state.filter(Boolean).join('; ')}`,
       sections: {
         status: {
           ...(isMultiGuest ? shortRow : statusRow)(status.data, current),
@@ -126,7 +133,10 @@ export const getGuestStatus = defineTool({
         isStale ? reportGaps(withLiveGuests(inventory, new Map([[target.vmid, status.data]])), new Set([target.node])) : NO_GAPS,
       ),
       notes: [...notes, ...cpuNotes(target, config), ...(isMultiGuest ? [LEFT_OUT_OF_SEVERAL] : [])],
-      next: isDown && !isMultiGuest ? [see('get_guest', `vmid=${target.vmid} shows why it isn't running`)] : [],
+      next:
+        isDown && !isMultiGuest
+          ? [see('get_guest', `vmid=${target.vmid} shows ${isStill ? 'whether it has crashed' : "why it isn't running"}`)]
+          : [],
     };
   },
 });
@@ -175,7 +185,7 @@ function statusRow(status: GuestStatus, guest: Guest) {
     qmp_status: status.qmpStatus === status.status ? undefined : status.qmpStatus,
     cpu: guest.cpu,
     mem: memoryShare(status),
-    mem_used: status.mem,
+    mem_used: memoryUsed(status),
     memory: status.maxMem,
     mem_reported_by:
       status.memFromGuest === undefined
@@ -184,8 +194,10 @@ function statusRow(status: GuestStatus, guest: Guest) {
           ? 'the guest (balloon driver)'
           : 'the host (includes guest caches)',
     mem_on_host: status.memHost,
-    balloon: status.balloon === status.maxMem ? undefined : status.balloon,
+    balloon: balloonOf(status),
     balloon_min: status.balloonMin,
+    swapped_in: status.swappedIn,
+    swapped_out: status.swappedOut,
     swap_used: status.swap,
     swap: status.maxSwap,
     disk: shareOf(status.disk, status.maxDisk),

@@ -19,6 +19,8 @@ export interface GuestDisk {
   readonly mount: string | undefined;
   /** Whether the volume is included in backups; undefined if not applicable (CD-ROM drives, unused volumes). */
   readonly backup: boolean | undefined;
+  /** Set if only its jobs' `exclude-path` leaves it out. */
+  readonly isSkipped?: true;
   /** Vmid of the template on which this linked clone is based. */
   readonly cloneOf: number | undefined;
   /** Other options, `key=value`, sorted. */

@@ -1,7 +1,9 @@
-import { formatPercent, shareOf } from '../../answer/units.ts';
+import { formatBytes, formatPercent, shareOf } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
+import { DAY } from '../../time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
+import type { GuestStatus } from './read-guest-status.ts';
 
 /**
  * Whether a VM's memory usage is what it takes on the host, with its cache and QEMU's overhead. Proxmox VE falls back on that figure
@@ -13,10 +15,40 @@ export function showsHostMemory({ type, mem, maxMem, memHost, isGuessed, vitals 
   return mem === memHost || (maxMem !== undefined && mem > maxMem);
 }
 
-/** The share of its memory that a guest uses. The host's figure includes QEMU's overhead, which is no part of that memory. */
-export function memoryShare({ mem, maxMem }: Pick<Guest, 'mem' | 'maxMem'>): number | undefined {
-  const share = shareOf(mem, maxMem);
+/** The inventory has only the first two figures, so there a VM that the balloon starves seems to have plenty. */
+type Memory = Pick<Guest, 'mem' | 'maxMem' | 'balloon' | 'memSeen'>;
+
+/** The bytes that the balloon leaves a VM, if it has taken any. */
+export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number | undefined {
+  return balloon !== undefined && balloon < maxMem ? balloon : undefined;
+}
+
+/** Linux takes the balloon's pages off its total. Windows keeps them in it, and counts them as used. */
+export function memoryUsed(memory: Memory): number | undefined {
+  const { mem, memSeen = 0 } = memory;
+  const inBalloon = Math.max(0, memSeen - (balloonOf(memory) ?? memSeen));
+  return mem && Math.max(0, mem - inBalloon);
+}
+
+/** The share that a guest uses of the memory it has now. The host's figure includes QEMU's overhead, which is no part of that. */
+export function memoryShare(memory: Memory): number | undefined {
+  const share = shareOf(memoryUsed(memory), balloonOf(memory) ?? memory.maxMem);
   return share && Math.min(1, share);
+}
+
+/** Idle pages end up in swap anyway. A VM that lacks memory swaps out all that it has, day after day. */
+export function swapsHeavily(live: Guest | GuestStatus): boolean {
+  const { swappedOut = 0, uptime = 0, maxMem = Number.POSITIVE_INFINITY } = live;
+  return swappedOut >= (balloonOf(live) ?? maxMem) * Math.max(1, uptime / DAY);
+}
+
+/** `ballooning leaves it 2 GiB of its 8 GiB, of which it uses 85%; it has swapped out 84 GiB` */
+export function describeBalloon(live: GuestStatus): string | undefined {
+  const balloon = balloonOf(live);
+  if (balloon === undefined) return undefined;
+  const use = live.memFromGuest ? `, of which it uses ${formatPercent(memoryShare(live) ?? 0)}` : '';
+  const swap = swapsHeavily(live) ? `; it has swapped out ${formatBytes(live.swappedOut ?? 0)}` : '';
+  return `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live.maxMem ?? 0)}${use}${swap}`;
 }
 
 /** Explains a VM's memory usage if it is the host's figure, and high enough to look like a shortage. */

@@ -32,6 +32,9 @@ export interface GuestStatus {
   readonly balloon: number | undefined;
   /** The memory that the guest's own system has, in bytes, if its balloon driver reports it. */
   readonly memSeen: number | undefined;
+  /** What a VM's system has swapped since it booted, in bytes; undefined if nothing, or if no balloon driver reports it. */
+  readonly swappedIn: number | undefined;
+  readonly swappedOut: number | undefined;
   /** Minimum memory with ballooning, in bytes. */
   readonly balloonMin: number | undefined;
   readonly swap: number | undefined;
@@ -90,13 +93,15 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0): Gu
   const live = status === 'running';
   const whileLive = (value: unknown): number | undefined => (live ? numberOf(value) : undefined);
   const balloon = rawOf(row['ballooninfo']);
+  const memSeen = whileLive(positive(balloon['total_mem']));
   const ha = rawOf(row['ha']);
   return {
     name: cleaned(row['name']),
     status,
     qmpStatus: type === 'qemu' ? textOf(row['qmpstatus']) : undefined,
     readAt,
-    reportedAt: whileLive(positive(balloon['last_update'])),
+    // Without its service, Windows' driver sends one empty report at each boot, so its silence means nothing.
+    reportedAt: memSeen && positive(balloon['last_update']),
     disksIdle: idleTimeOf(rawOf(row['blockstat'])),
     isGuessed: type === 'qemu' && row['qmpstatus'] === 'running' && FROM_MONITOR.every((key) => row[key] === undefined),
     cpus: numberOf(row['cpus']),
@@ -105,7 +110,9 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0): Gu
     memHost: type === 'qemu' ? whileLive(row['memhost']) : undefined,
     memFromGuest: type === 'qemu' && live ? numberOf(balloon['free_mem']) !== undefined : undefined,
     balloon: whileLive(balloon['actual'] ?? row['balloon']),
-    memSeen: whileLive(positive(balloon['total_mem'])),
+    memSeen,
+    swappedIn: whileLive(positive(balloon['mem_swapped_in'])),
+    swappedOut: whileLive(positive(balloon['mem_swapped_out'])),
     balloonMin: numberOf(row['balloon_min']),
     swap: whileLive(row['swap']),
     maxSwap: numberOf(row['maxswap']),
@@ -129,8 +136,11 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0): Gu
   };
 }
 
+/** A disk that was never read or written says nothing about the guest. */
 function idleTimeOf(disks: Raw): number | undefined {
-  const nanoseconds = Object.values(disks).flatMap((disk) => numberOf(rawOf(disk)['idle_time_ns']) ?? []);
+  const isUsed = (disk: Raw): boolean => numberOf(disk['rd_bytes']) !== 0 || numberOf(disk['wr_bytes']) !== 0;
+  const used = Object.values(disks).map(rawOf).filter(isUsed);
+  const nanoseconds = used.flatMap((disk) => numberOf(disk['idle_time_ns']) ?? []);
   return nanoseconds.length === 0 ? undefined : Math.min(...nanoseconds) / 1e9;
 }
 

@@ -61,6 +61,10 @@ export interface Guest {
   readonly uptime: number | undefined;
   /** True if pvestatd seems to have had no answer from QEMU. It then lists "running", and the host's view of the memory. */
   readonly isGuessed?: true | undefined;
+  /** In bytes, and only from a VM's live status: what the balloon leaves it, what its system sees, and what that has swapped out. */
+  readonly balloon?: number | undefined;
+  readonly memSeen?: number | undefined;
+  readonly swappedOut?: number | undefined;
   /** Only set if the guest's live status was read. */
   readonly vitals?: Vitals | undefined;
 }

@@ -19,6 +19,10 @@ export interface Backup {
   readonly size: number | undefined;
   /** PBS only: true if it is still being written, or broke off. */
   readonly unfinished?: boolean | undefined;
+  /** A dry run shows none of these, nor `unfinished`: `withCompletion` takes them from the tasks. */
+  readonly isBeingWritten?: boolean | undefined;
+  readonly mayBeUnfinished?: boolean | undefined;
+  readonly isDoubtful?: boolean | undefined;
   readonly format: string | undefined;
   readonly protected: boolean | undefined;
   readonly encrypted: boolean | undefined;

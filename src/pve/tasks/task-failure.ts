@@ -17,8 +17,10 @@ export interface GuestOutcome {
   readonly vmid: number;
   readonly result: 'ok' | 'failed' | 'unfinished';
   readonly why: string | undefined;
-  /** Set if the backup was made, and only removing older ones failed. */
+  /** Set if the backup was written whole, although its run didn't get through the later steps, such as pruning or a hook. */
   readonly isSaved?: true;
+  /** The time of the snapshot that it began on a backup server, in seconds since the epoch. */
+  readonly snapshotTime?: number;
   /** For how many seconds a backup that was made suspended or stopped the guest, if that was a minute or more. */
   readonly downtime?: number;
   /** The mode in which a backup was made, if it interrupts a running guest. It can differ from the job's. */
@@ -87,21 +89,45 @@ export function backupOutcomes(lines: readonly LogLine[]): readonly GuestOutcome
   const outcomes = new Map<number, GuestOutcome>();
   /** Where the lines about the current guest begin. */
   let first = 0;
+  let last: BackupStep | undefined;
   for (const [at, { text }] of lines.entries()) {
     const mark = backupStepOf(text);
     if (mark === undefined) continue;
+    const own = lines.slice(first, at);
     const { vmid, step, failure } = mark;
     if (step === 'started') outcomes.set(vmid, { vmid, result: 'unfinished', why: undefined });
     else if (step === 'finished')
-      outcomes.set(vmid, { vmid, result: 'ok', why: undefined, ...interruptionIn(lines.slice(first, at)) });
+      outcomes.set(vmid, { vmid, result: 'ok', why: undefined, ...snapshotIn(own), ...interruptionIn(own) });
     else {
       const ending = failure.endsWith(':') ? `${failure} ${messageOf(lines[at + 1]?.text ?? '')}` : failure;
-      const why = guestReason(lines.slice(first, at), ending);
-      outcomes.set(vmid, { vmid, result: 'failed', why, ...(/ - error pruning backups\b/.test(failure) && { isSaved: true }) });
+      const why = guestReason(own, ending);
+      outcomes.set(vmid, { vmid, result: 'failed', why, ...progressIn(own, failure) });
     }
     first = at + 1;
+    last = mark;
   }
+  if (last?.step === 'started')
+    outcomes.set(last.vmid, { vmid: last.vmid, result: 'unfinished', why: undefined, ...progressIn(lines.slice(first), '') });
   return [...outcomes.values()].sort((a, b) => a.vmid - b.vmid);
+}
+
+const SNAPSHOT_BEGUN = /^INFO: creating Proxmox Backup Server archive '\w+\/\d+\/([^']+)'/;
+/** QEMU and the backup client sum up only once the server has accepted the snapshot. A progress of 100% comes before that. */
+const SNAPSHOT_ACCEPTED = /^INFO: (?:transferred .* seconds|backup was done incrementally|Duration: |End Time: )/;
+const LATER_STEP = /^INFO: (?:archive file size|adding notes to backup|marking backup as protected|prune older backups)/;
+const LATER_FAILURE = / - (?:error pruning backups|unable to set protected flag|command '.* backup-end)\b/;
+
+function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
+  const [time] = ofGuest.flatMap(({ text }) => SNAPSHOT_BEGUN.exec(text)?.[1] ?? []);
+  return time === undefined ? {} : { snapshotTime: Date.parse(time) / 1000 };
+}
+
+/** How far a backup came that has failed or hasn't ended. */
+function progressIn(ofGuest: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
+  const begun = ofGuest.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
+  const isAccepted = begun >= 0 && ofGuest.slice(begun).some(({ text }) => SNAPSHOT_ACCEPTED.test(text));
+  const isSaved = isAccepted || LATER_FAILURE.test(failure) || ofGuest.some(({ text }) => LATER_STEP.test(text));
+  return { ...snapshotIn(ofGuest), ...(isSaved && { isSaved }) };
 }
 
 /** Whether a run failed on each of several guests in the same way. That is one fault, such as a full storage, and not one each. */

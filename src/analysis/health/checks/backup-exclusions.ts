@@ -4,6 +4,7 @@ import { overSsh } from '../../../findings/advice.ts';
 import { type Change, type Finding, onGuest } from '../../../findings/finding.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { targetOf } from '../../../pve/backups/read-jobs.ts';
+import { withSkippedVolumes } from '../../../pve/backups/skipped-volumes.ts';
 import type { GuestDisk } from '../../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../../pve/guests/read-agent.ts';
 import type { PendingChange } from '../../../pve/guests/read-pending.ts';
@@ -33,7 +34,8 @@ export const excludedVolumesCheck = defineCheck({
     return [...details.values()].flatMap(({ guest, config, changes = [] }) => {
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
       if (config === undefined || targets.length === 0) return [];
-      const excluding = { guest, config, definitions, guestAddresses, vmids, room: largestOf(targets, guest, storages) };
+      const room = largestOf(targets, guest, storages);
+      const excluding = { guest, config: withSkippedVolumes(config, guest, jobs), definitions, guestAddresses, vmids, room };
       return findingsFor(excluding, leftOutFileSystems?.get(guest.vmid), changes);
     });
   },
@@ -68,7 +70,7 @@ function findingsFor(
       fault: disk.key,
       evidence: [volume, ...besides].filter(Boolean).join('; '),
       severity: isOff ? 'info' : severity,
-      change: canBeSaved && !isPending ? inclusion(excluding, disk) : undefined,
+      change: canBeSaved && !isPending && !disk.isSkipped ? inclusion(excluding, disk) : undefined,
       remark: canBeSaved ? undefined : OTHER_MEANS,
     };
   });

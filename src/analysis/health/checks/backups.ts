@@ -53,7 +53,7 @@ export const backupChecks: readonly Check[] = [
         .filter(({ state }) => state === 'stale')
         .map((c) => ({
           on: onGuest(c.guest),
-          evidence: `${formatDuration(c.age ?? 0)} old, should be under ${formatDuration(c.allowed ?? 0)}`,
+          evidence: `${c.judged?.mayBeUnfinished ? 'at least ' : ''}${formatDuration(c.age ?? 0)} old, should be under ${formatDuration(c.allowed ?? 0)}`,
           causedBy: causesOf(c),
           isBeingMended: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
           command: c.isNodeOnline ? undefined : 'pvecm status',

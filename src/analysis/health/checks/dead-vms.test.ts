@@ -13,7 +13,8 @@ import {
 import { rowsOf } from '../../../api/lenient.ts';
 
 const FROZEN: LiveVm = { copy: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
-const LATE: LiveVm = { copy: MISSED, live: SILENT };
+const LATE: LiveVm = { copy: MISSED, live: SILENT, config: { scsi0: 'local:vm-100-disk-0' } };
+const OWN_DISK = { hostpci0: '0000:02:00.0', boot: 'order=hostpci0' };
 const PANICKED: LiveVm = { live: quietFor(1300, 1700), agent: 'silent' };
 
 async function found(cluster: LiveCluster, tool = 'check_health', args: Record<string, unknown> = { check: ['G40', 'G41'] }) {
@@ -36,6 +37,9 @@ describe('a dead VM', () => {
     ['spins, and has a silent agent', [{ ...LATE, agent: 'silent' }], 'PVE-G40 critical'],
     ['has panicked', [PANICKED], 'PVE-G41 critical'],
     ['has panicked while booting', [{ ...PANICKED, live: quietFor(UPTIME - 20, UPTIME - 20) }], 'PVE-G41 critical'],
+    ['wrote a crash dump', [{ ...PANICKED, live: quietFor(36_000, 35_940) }], 'PVE-G41 critical'],
+    ['wrote a crash dump, and has no agent', [{ live: quietFor(36_000, 35_940) }], 'PVE-G41 warning'],
+    ['wrote once, hours after its crash', [{ ...PANICKED, live: quietFor(36_000, 20_000) }], 'PVE-G41 critical'],
     ['has panicked without an agent', [{ live: quietFor(1300, 1298) }], 'PVE-G41 warning'],
   ])('is found if it %s', async (_, vms, finding) => {
     expect(await found({ vms })).toEqual([finding]);
@@ -49,6 +53,12 @@ describe('a dead VM', () => {
   test('is found by the overview', async () => {
     const findings = await found({ vms: [FROZEN, PANICKED] }, 'get_cluster_overview', {});
     expect(findings).toEqual(['PVE-G40 critical', 'PVE-G41 critical']);
+  });
+
+  test('leads from get_guest_status to the finding', async () => {
+    const nextOf = async (vm: LiveVm) => (await askLive({ vms: [vm] }, 'get_guest_status', { vmid: 100 })).answer['next'] ?? [];
+    expect(await nextOf(PANICKED)).toHaveLength(1);
+    expect(await nextOf({ live: quietFor(1300, 5) })).toHaveLength(0);
   });
 
   test('explains its silent agent', async () => {
@@ -102,6 +112,13 @@ describe('no VM is called dead', () => {
     ['the whole node is slow', [LATE, { ...LATE, agent: 'silent' }, LATE]],
     ['nothing shows whether it or the node is slow', [LATE]],
     ['it has no balloon driver', [changed(PANICKED, {}, { ballooninfo: { actual: 1 } })]],
+    ['it is late once, and QEMU counts none of its disks', [{ ...LATE, config: OWN_DISK, agent: 'silent' }, {}]],
+    ['its last report was empty', [changed(PANICKED, {}, { ballooninfo: { last_update: now() - 1300 } })]],
+    [
+      'its idle disk was never used',
+      [{ live: { ...quietFor(1300, 0), blockstat: { scsi0: { rd_bytes: 0, wr_bytes: 0, idle_time_ns: 2e12 } } } }],
+    ],
+    ['it has no agent, and used a disk hours after its driver went', [{ live: quietFor(36_000, 4_000) }]],
     ['it reboots', [{ ...PANICKED, live: quietFor(90, 90) }]],
     ['it has used a disk since its driver went', [{ ...PANICKED, live: quietFor(1300, 1200) }]],
     ['its driver reported only at the boot', [{ live: quietFor(UPTIME - 20, UPTIME - 25) }]],

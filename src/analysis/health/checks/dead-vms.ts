@@ -1,18 +1,15 @@
 /** VMs that Proxmox VE calls "running" because their process exists. One sign alone also fits a VM that is merely slow or odd. */
 
 import { formatDuration } from '../../../answer/units.ts';
+import { LONG_IDLE, LONG_SILENCE, mayRunWithoutDisks, silenceOf } from '../../../pve/guests/signs-of-life.ts';
 import { isFrozen, isRunningVm } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { does } from '../../../pve/tasks/task-types.ts';
 import { see } from '../../../words/phrase.ts';
-import { LONG_SILENCE } from '../facts/live-status.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { each, type GuestFault } from './each-guest.ts';
-
-/** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
-const LAST_ACCESS_LAG = 15;
 
 export const deadVmChecks: readonly Check[] = [
   defineCheck({
@@ -29,12 +26,12 @@ export const deadVmChecks: readonly Check[] = [
     quotesNothing: true,
     needs: ['liveStatus'],
     also: ['confirmedStates'],
-    uses: ['guests', 'agents', 'running', 'latestTasks'],
+    uses: ['guests', 'details', 'agents', 'running', 'latestTasks'],
     reads: [],
-    judge: ({ liveStatus, guests = [], agents, running = [], latestTasks = [] }, { now }) =>
+    judge: ({ liveStatus, guests = [], details, agents, running = [], latestTasks = [] }, { now }) =>
       each(liveStatus, (_, guest) => {
         if (guest.vitals?.isMonitorSilent !== true || !shouldRespond(guest, [...running, ...latestTasks], now)) return undefined;
-        return silentMonitor(guest, agents?.get(guest.vmid)?.agent, guests);
+        return silentMonitor({ guest, config: details?.get(guest.vmid)?.config, agent: agents?.get(guest.vmid)?.agent }, guests);
       }),
   }),
   defineCheck({
@@ -71,39 +68,36 @@ function shouldRespond({ vmid, status, lock, uptime = 0, vitals }: Guest, tasks:
   return !tasks.some((task) => taskVmid(task) === vmid && does(task, 'start', 'resume', 'reset', 'migrate') && isRecent(task));
 }
 
-function silentMonitor(guest: Guest, agent: GuestDetail['agent'], guests: readonly Guest[]): string | undefined {
+function silentMonitor({ guest, config, agent }: GuestDetail, guests: readonly Guest[]): string | undefined {
   const evidence = "QEMU doesn't answer its monitor";
   if (isFrozen(guest)) return `${evidence} and uses no CPU`;
+  const missedPvestatd = guest.isGuessed === true && config !== undefined && !mayRunWithoutDisks(config);
   // QEMU passes the agent's answers on, so it works if one arrives. If it answered pvestatd, it did seconds ago.
-  if (agent === 'answers' || (guest.cpu !== undefined && guest.isGuessed !== true)) return undefined;
+  if (agent === 'answers' || (guest.cpu !== undefined && !missedPvestatd)) return undefined;
   const others = guests.filter((g) => g.node === guest.node && g.vmid !== guest.vmid && g.vitals !== undefined);
   const vms = others.filter((g) => isRunningVm(g) && !isFrozen(g));
   const silent = vms.filter((g) => g.vitals?.isMonitorSilent).length;
   // On a node that is slow for a moment, the other VMs are late too.
   if (silent * 2 > vms.length) return undefined;
   if (agent === 'silent') return `${evidence}, and its agent is silent`;
-  return guest.isGuessed === true && vms.length > 0 ? `${evidence}, for pvestatd either, while other VMs do` : undefined;
+  return missedPvestatd && vms.length > 0 ? `${evidence}, for pvestatd either, while other VMs do` : undefined;
 }
 
-/** @param clockAhead how far the node's clock, which dates the reports, is ahead of ours; in seconds */
-function silentSystem(
-  { vitals, uptime = 0 }: Guest,
-  agent: GuestDetail['agent'],
-  clockAhead: number | undefined,
-): GuestFault | undefined {
-  if (vitals?.reportedAt === undefined || clockAhead === undefined) return undefined;
-  const { readAt, reportedAt, disksIdle } = vitals;
-  const silence = readAt + clockAhead - reportedAt;
-  // A report can't be older than the process, unless the clock was set since.
-  if (silence < LONG_SILENCE || silence > uptime) return undefined;
-  // A guest lives on after its driver is unloaded, or after a reboot into its firmware or a system without one.
-  if (agent === 'answers' || (disksIdle !== undefined && disksIdle < silence - LAST_ACCESS_LAG)) return undefined;
-  const signs = [disksIdle !== undefined && 'no disk access since', agent === 'silent' && 'its agent is silent'].filter(Boolean);
-  // Some drivers report only once, when they are loaded.
-  const isFromBoot = uptime - silence < LONG_SILENCE;
-  if (signs.length < (isFromBoot ? 2 : 1)) return undefined;
+function silentSystem(guest: Guest, agent: GuestDetail['agent'], clockAhead: number | undefined): GuestFault | undefined {
+  const silence = clockAhead === undefined ? undefined : silenceOf(guest, clockAhead);
+  if (silence === undefined || agent === 'answers') return undefined;
+  const disksIdle = guest.vitals?.disksIdle;
+  const signs: string[] = [];
+  if (disksIdle !== undefined) {
+    const isAllSilent = agent === 'silent' && disksIdle >= LONG_IDLE;
+    // A guest lives on after its driver is unloaded, or after a reboot into its firmware or a system without one.
+    if (!silence.areDisksStill && !isAllSilent) return undefined;
+    signs.push(`no disk access for ${formatDuration(disksIdle)}`);
+  }
+  if (agent === 'silent') signs.push('its agent is silent');
+  if (signs.length < (silence.isFromBoot ? 2 : 1)) return undefined;
   return {
     severity: agent === 'silent' ? 'critical' : 'warning',
-    evidence: [`its balloon driver last reported ${formatDuration(silence)} ago`, ...signs].join('; '),
+    evidence: [`its balloon driver last reported ${formatDuration(silence.seconds)} ago`, ...signs].join('; '),
   };
 }

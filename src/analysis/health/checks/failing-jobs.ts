@@ -80,7 +80,8 @@ function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
   // A run that failed before its first guest, or broke off, puts all of the job's guests at risk.
   const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
   const hasOtherBackups = isWhole && haveRecentBackups(vmids, coverage);
-  const failures = count === 1 ? 'last run failed' : `${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
+  const atLeast = runs.mayBeMore ? 'at least ' : '';
+  const failures = count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
   const worded = (what: string | undefined): string =>
     [`${failures} on ${last.node}`, what].filter(Boolean).join(': ') +
     (losesNothing ? '; no existing guest missed its backup' : '');

@@ -1,8 +1,8 @@
-import { counted, isoTime, shortList } from '../../../answer/units.ts';
+import { counted, formatBytes, isoTime, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onGuest, onPart } from '../../../findings/finding.ts';
-import { showsHostMemory } from '../../../pve/guests/guest-memory.ts';
+import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily } from '../../../pve/guests/guest-memory.ts';
 import { HALTED, isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Footing, footingOf } from '../../../pve/storage-map/storage-map.ts';
@@ -13,7 +13,7 @@ import { MINUTE } from '../../../time/durations.ts';
 import { onlyWith, phrase, see } from '../../../words/phrase.ts';
 import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
-import { bytesUsed, type Check, defineCheck, limitCheck } from './define-check.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck, type Usage } from './define-check.ts';
 import { isInBackupJob, startsByItself } from './guest-intent.ts';
 
 /** States in which a VM waits to be resumed, as opposed to having crashed. */
@@ -120,6 +120,8 @@ export const guestChecks: readonly Check[] = [
       guestStates
         .filter((g) => !showsHostMemory(g))
         .map((g) => {
+          const balloon = balloonOf(g);
+          if (balloon !== undefined) return useOfBalloon(g, balloon);
           const use = bytesUsed(onGuest(g), g.mem, g.maxMem);
           return g.type === 'lxc' ? use : { ...use, of: `${use.of}, may include cache`, severity: 'info' };
         }),
@@ -242,4 +244,13 @@ function footingText({ storage, pool, devices }: Footing): string {
   if (pool === undefined) return storage ?? devices.join();
   const base = devices.length === 1 ? `${pool.kind} ${pool.name} on ${devices.join()}` : `${pool.kind} ${pool.name}`;
   return storage === undefined ? base : `${storage} (${base})`;
+}
+
+/** What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well before it has used the balloon's size. */
+function useOfBalloon(guest: Guest, balloon: number): Usage {
+  const use = bytesUsed(onGuest(guest), memoryUsed(guest), Math.min(balloon, guest.memSeen ?? balloon));
+  const of = `${use.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
+  if (!swapsHeavily(guest)) return { ...use, of: `${of}, may include cache`, severity: 'info' };
+  const remark = "raise the VM's minimum memory, or free memory on its node";
+  return { ...use, of: `${of}, and has swapped out ${formatBytes(guest.swappedOut ?? 0)}`, remark };
 }

@@ -153,7 +153,7 @@ function worthAsking(guests: readonly Guest[], found: ClusterBackups, all: reado
   return guests
     .flatMap((guest) => {
       const own = all.filter((job) => job.enabled && jobSelects(job, guest) === true);
-      const newest = copiesOf(guest).own[0]?.time ?? 0;
+      const newest = copiesOf(guest).own.find(({ unfinished }) => !unfinished)?.time ?? 0;
       const isTarget = found.byGuest.some(({ storage }) => own.some((job) => targetOf(job, guest.node) === storage));
       const allowed = own.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...own.map(allowedAge));
       return isTarget || now - newest > allowed ? [{ guest, newest }] : [];
@@ -169,7 +169,9 @@ async function readUnscheduledRuns(context: ReadContext): Promise<Reading<RunsBy
   if (all === undefined || found === undefined) return withGaps(undefined);
   const freshSince = call.now() / 1000 - MIN_AGE_WITHOUT_JOB;
   const fresh = new Set(
-    [...found.backups, ...found.server.backups].filter(({ time = 0 }) => time > freshSince).map((b) => b.vmid),
+    [...found.backups, ...found.server.backups]
+      .filter(({ time = 0, unfinished }) => !unfinished && time > freshSince)
+      .map((b) => b.vmid),
   );
   const unsaved = jobCoverage(all, base.inventory.guests).uncovered.filter(
     (g) => !fresh.has(g.vmid) && (vmid ?? g.vmid) === g.vmid,

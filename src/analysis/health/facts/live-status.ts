@@ -2,15 +2,12 @@
 
 import { shortList } from '../../../answer/units.ts';
 import { readGuestStatus } from '../../../pve/guests/read-guest-status.ts';
+import { LONG_SILENCE } from '../../../pve/guests/signs-of-life.ts';
 import { isActive, isFrozen } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { MINUTE } from '../../../time/durations.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../read/define-fact.ts';
 import { guestFact } from '../read/read-guests.ts';
 import { nodeFacts, readAgedInventory } from './nodes.ts';
-
-/** QEMU asks the balloon driver for a report every 2 s. This leaves a guest time to reboot. */
-export const LONG_SILENCE = 3 * MINUTE;
 
 export const liveStatus = guestFact(
   'live states of guests',

@@ -2,23 +2,15 @@ import { z } from 'zod';
 import { bool, bytes, entries, int, list, number, prose, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, problemFrom } from '../../api/reading.ts';
+import { attempt, type Gaps, mergeGaps, problemFrom } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
-import { noSuch } from '../../tool/no-such.ts';
-import { see, textFor } from '../../words/phrase.ts';
-import type { Call } from '../api/call.ts';
-import { isRunningVm } from '../inventory/guest-state.ts';
-import { readAhead } from '../inventory/read-ahead.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
-import { requireOnlineNode, resolveGuest } from '../inventory/resolve.ts';
-import { defineTool } from '../tool/define-tool.ts';
-import { guest } from '../tool/params.ts';
-import { inheritedDnsKeys } from './config-defaults.ts';
-import { isTelling, otherEntries, summaryRow } from './config-rows.ts';
-import type { GuestDisk } from './guest-disks.ts';
-import type { GuestNic } from './guest-nics.ts';
-import { guestTitle } from './guest-text.ts';
-import { hasCloudInit } from './read-cloud-init.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
+import { diskRow, isTelling, nicColumns, nicRow, otherEntries, pendingRow, summaryRow } from '../../pve/guests/config-rows.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { guestTitle } from '../../pve/guests/guest-text.ts';
+import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import {
   type ConfigQuery,
   ENVIRONMENT_HINT,
@@ -26,31 +18,20 @@ import {
   isEnvironmentBug,
   readGuestConfig,
   summarizeConfig,
-} from './read-guest-config.ts';
-import { readGuestStatus } from './read-guest-status.ts';
-import { type PendingChange, readCloudInitChanges, readPending } from './read-pending.ts';
-import { readSnapshots } from './read-snapshots.ts';
-import { hasExpiredSecureBootKeys } from './secure-boot.ts';
-import { MAX_NOTES_CHARS, shortNotes } from './short-notes.ts';
-
-/** Columns of the interface table; `nicRow` builds the rows. */
-export const nicColumns = {
-  nic: text(),
-  model: text(),
-  name: text(),
-  mac: text(),
-  bridge: text(),
-  vlan: int(),
-  trunks: text(),
-  firewall: bool(),
-  rate: number('MB/s'),
-  mtu: int(),
-  link: text(),
-  ip: text(),
-  gateway: text(),
-  ip6: text(),
-  gateway6: text(),
-};
+} from '../../pve/guests/read-guest-config.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { type PendingChange, readCloudInitChanges, readPending } from '../../pve/guests/read-pending.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
+import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
+import { MAX_NOTES_CHARS, shortNotes } from '../../pve/guests/short-notes.ts';
+import { isRunningVm } from '../../pve/inventory/guest-state.ts';
+import { readAhead } from '../../pve/inventory/read-ahead.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { defineTool } from '../../pve/tool/define-tool.ts';
+import { guest } from '../../pve/tool/params.ts';
+import { noSuch } from '../../tool/no-such.ts';
+import { see, textFor } from '../../words/phrase.ts';
 
 /** Volume kinds that appear in the disk list but don't count as disks. */
 const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
@@ -125,7 +106,7 @@ export const getGuestConfig = defineTool({
     const [read, pending, cloudInit] = await readParts(target);
     if (!('config' in read)) return withoutConfig(call, target, read.error, resolved.notes);
 
-    const { config } = read;
+    const { data: config, ...jobs } = await readSkippedVolumes(call, read.config, target);
     const image = hasCloudInit(target, config) ? cloudInit : undefined;
     const changes = pending?.data?.changes ?? [];
     const waiting = pendingRows(changes, image?.data ?? []);
@@ -143,7 +124,7 @@ export const getGuestConfig = defineTool({
         pending: nonEmpty(waiting),
         notes: args.notes !== true ? undefined : isMultiGuest ? config.notes && shortNotes(config.notes) : (config.notes ?? ''),
       },
-      gaps: mergeGaps(NO_GAPS, ...[pending, image].filter((gap) => gap !== undefined)),
+      gaps: mergeGaps(jobs, ...[pending, image].filter((gap) => gap !== undefined)),
       notes: [
         ...resolved.notes,
         ...memoryNotes,
@@ -252,23 +233,6 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
   };
 }
 
-export function diskRow(disk: GuestDisk) {
-  return {
-    ...disk,
-    volume: disk.storage === undefined ? disk.volume : disk.volume.slice(disk.storage.length + 1),
-    clone_of: disk.cloneOf,
-    options: nonEmpty(disk.options),
-  };
-}
-
-export function nicRow(nic: GuestNic) {
-  return {
-    ...nic,
-    nic: nic.key,
-    link: nic.linkDown ? 'down' : undefined,
-  };
-}
-
 /** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
 function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
   const inImage = outdated.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
@@ -278,20 +242,6 @@ function pendingRows(changes: readonly PendingChange[], outdated: readonly Pendi
     return same < 0 ? row : { ...row, applies: `at next start, ${inImage.splice(same, 1)[0]?.applies}` };
   });
   return [...rows, ...inImage];
-}
-
-export function pendingRow(change: PendingChange, applies: string) {
-  return {
-    key: change.key,
-    now: withUnit(change.key, change.now) ?? '(not set)',
-    after: change.deleted ? '(removed)' : withUnit(change.key, change.after),
-    applies,
-  };
-}
-
-/** Adds the unit to memory sizes, which the configuration gives as a bare number of MiB. */
-function withUnit(key: string, value: string | undefined): string | undefined {
-  return value !== undefined && /^(?:memory|balloon|swap)$/.test(key) && /^\d+$/.test(value) ? `${value} MiB` : value;
 }
 
 function headline(

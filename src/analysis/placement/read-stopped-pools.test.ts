@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { askLive } from '../../../test/support/live-cluster.ts';
+import { GIB } from '../../../test/support/small-cluster.ts';
+
+const ZFS = { type: 'zfspool', pool: 'tank/guests' };
+const THIN = { type: 'lvmthin', vgname: 'pve', thinpool: 'data' };
+
+test.each([
+  [ZFS, 'SUSPENDED', 1, 'no', 'unknown'],
+  [ZFS, 'DEGRADED', 100, 'yes', 'yes'],
+  [THIN, 'ONLINE', 100, 'no', 'unknown'],
+  [THIN, 'SUSPENDED', 90, 'yes', 'yes'],
+])('on %j, with ZFS %s and metadata at %d: fits %s, safe %s', async (definition, health, metadata_used, fits, safe) => {
+  const storage = { storage: 'guests', content: 'images' };
+  const responses = {
+    '/cluster/resources': [
+      { type: 'node', node: 'n1', status: 'online', maxmem: 64 * GIB, mem: GIB, maxcpu: 8 },
+      { type: 'qemu', vmid: 100, node: 'n1', status: 'running', maxmem: GIB },
+      { ...storage, type: 'storage', node: 'n1', plugintype: definition.type, status: 'available', disk: GIB, maxdisk: 99 * GIB },
+    ],
+    '/storage': [{ ...storage, ...definition }],
+    '/nodes/{node}/storage': [{ ...storage, active: 1, avail: 98 * GIB }],
+    '/nodes/{node}/disks/zfs': [{ name: 'tank', health }],
+    '/nodes/{node}/disks/lvmthin': [{ vg: 'pve', lv: 'data', metadata_size: 100, metadata_used }],
+  };
+  const cluster = { vms: [{ config: { onboot: 1, scsi0: 'guests:vm-100-disk-0' } }], responses };
+  const capacity = await askLive(cluster, 'check_capacity', { disk: '10G' });
+  expect(capacity.answer).toMatchObject({ candidates: [{ fits }] });
+  const node = await askLive(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
+  expect(node.answer, node.text).toMatchObject({ reboot: { safe } });
+});

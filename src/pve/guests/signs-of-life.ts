@@ -1,0 +1,41 @@
+/** What a VM's balloon driver and disks show of the system inside. */
+
+import { MINUTE } from '../../time/durations.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import type { GuestConfig } from './read-guest-config.ts';
+
+/** QEMU asks the balloon driver for a report every 2 s. This leaves a guest time to reboot. */
+export const LONG_SILENCE = 3 * MINUTE;
+/** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
+const LAST_ACCESS_LAG = 15;
+/** A crash dump is written within this time, and a working system rarely leaves its disks alone for as long. */
+export const LONG_IDLE = 30 * MINUTE;
+
+interface Silence {
+  /** Since the balloon driver's last report. */
+  readonly seconds: number;
+  /** True if the disks fell silent with the driver, or after a crash dump. */
+  readonly areDisksStill: boolean;
+  /** Some drivers report only once, when they are loaded. */
+  readonly isFromBoot: boolean;
+}
+
+/**
+ * Undefined unless the balloon driver has stopped reporting.
+ *
+ * @param clockAhead how far the node's clock, which dates the reports, is ahead of ours; in seconds
+ */
+export function silenceOf({ vitals, uptime = 0 }: Guest, clockAhead: number): Silence | undefined {
+  if (vitals?.reportedAt === undefined) return undefined;
+  const { readAt, reportedAt, disksIdle = 0 } = vitals;
+  const seconds = readAt + clockAhead - reportedAt;
+  // A report can't be older than the process, unless the clock was set since.
+  if (seconds < LONG_SILENCE || seconds > uptime) return undefined;
+  const lag = disksIdle >= LONG_IDLE ? LONG_IDLE : LAST_ACCESS_LAG;
+  return { seconds, areDisksStill: disksIdle >= seconds - lag, isFromBoot: uptime - seconds < LONG_SILENCE };
+}
+
+/** QEMU counts no access to a passed-through device or over the network, so such a VM's disk counters can stay at zero. */
+export function mayRunWithoutDisks({ disks, values }: GuestConfig): boolean {
+  return !disks.some(({ kind }) => kind === 'disk') || /\border=(?:hostpci|usb)/.test(values.get('boot') ?? '');
+}
