@@ -54,6 +54,8 @@ export interface CheckInfo extends Advice {
   readonly thresholds: readonly ThresholdName[];
   /** The readings that a pass needs besides the object's state. By default, it needs all that its facts can hold. */
   readonly reads?: readonly ReadingName[];
+  /** Set if removing the object is no repair, although it is for the other checks of the same fact. */
+  readonly mustList?: 'object';
   /** True if even its mildest findings can be why a guest is slow, or doesn't start, boot, respond or have a network. */
   readonly bearsOnRunning?: boolean | undefined;
   /** True if no evidence of its findings quotes a log, a task's status or a server's error, so that the mail can have it. */

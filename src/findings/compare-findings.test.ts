@@ -182,6 +182,22 @@ describe('out of sight', () => {
     expect(compare(before, run([], blindOn('G01', [], [down, reason]))).worsened).toBe(true);
   });
 
+  test('a failing disk is remembered for as long as it is mute', () => {
+    const before = run([{ ...critical('D01 n2 sda'), device: 'n2 A' }, finding('D01 n2 sdb', { device: 'n2 B' })]);
+    expect(compare(before, run([], { asOf: 99 * DAY, ...blindOn('D01', ['n2']) })).carried).toMatchObject([{ on: 'n2 sda' }]);
+  });
+
+  test('an upgrade forgets only the findings of checks that have gone', () => {
+    const before = run(['D01 n2 sda', 'X01 n2'], { release: '0' });
+    expect(compare(before, run([], blindOn('D01', ['n2']))).carried).toMatchObject([{ check: 'PVE-D01' }]);
+  });
+
+  test("a storage that has gone isn't seen again", () => {
+    const removed = run([], { readings: [{ checks: JUDGED, mustList: 'object', objects: [] }] });
+    const before = run(['S01 nas'], { unseen: ['storage nas'] });
+    expect(compare(before, removed)).toMatchObject({ listed: ['no_longer_listed S01 nas'], seenAgain: [] });
+  });
+
   test('a finding is remembered until it can be checked again, for 30 days', () => {
     const blind = run([], { asOf: DAY, ...blindOn('D01', ['n2']) });
     const second = { ...blind, carried: compare(run(['D01 n2 sda']), blind).carried };

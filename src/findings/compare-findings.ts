@@ -172,7 +172,9 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   ];
   // A finding that seems milder may only have lost some of its evidence.
   const milder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
-  const carried = [...gone, ...milder].filter((old) => isSameRelease && isUnchecked(old) && now.asOf - old.seenAt < CARRIED_FOR);
+  // Another release may have graded a finding differently, or have had checks that this one lacks.
+  const comparable = isSameRelease ? [...gone, ...milder] : gone.filter(({ check }) => checkById.has(check));
+  const carried = comparable.filter((old) => isUnchecked(old) && isRemembered(old, now));
   const stillCritical = kept.filter((pair) => pair.every(isOpenCritical) && pair[0].toldAs === undefined);
   const usedKeys = new Set(now.findings.map(({ acceptedBy }) => acceptedBy));
   return {
@@ -181,12 +183,19 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     changes: changes.sort((a, b) => rankOf(a.finding.severity) - rankOf(b.finding.severity)),
     idleEntries: newEntries.filter(({ key }) => !usedKeys.has(key)),
     ...compareVisibility(before, now, isSameRelease),
+    // A place that has gone is no longer missed, but it isn't back.
+    ...(closed.size > 0 && { seenAgain: [] }),
     unannounced: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
     untold: new Map(untold.map(({ finding, was }) => [finding, was ?? 'nothing'])),
     lostBackups: lost,
     emptied: emptiedPlaces(before, now),
     carried: carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED),
   };
+}
+
+/** A failing disk doesn't recover by staying mute, so it is remembered until it passes or has gone. */
+function isRemembered(old: CarriedFinding, { asOf }: HealthRun): boolean {
+  return asOf - old.seenAt < CARRIED_FOR || (old.device !== undefined && isOpenCritical(old));
 }
 
 /** What a run could see of the data that only names, grades or excuses findings. */

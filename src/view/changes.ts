@@ -14,7 +14,7 @@ export const WORDS: Readonly<Record<ChangeKind, { readonly heading: string; read
   worse: { heading: 'Worse', counted: 'worse' },
   first_seen: { heading: 'Not checked then, so new or old', counted: 'not checked then' },
   regraded: { heading: 'Graded higher than by the earlier release', counted: 'graded higher' },
-  no_longer_listed: { heading: 'No longer listed, so removed or lost', counted: 'no longer listed' },
+  no_longer_listed: { heading: 'No longer listed, so removed, disabled or lost', counted: 'no longer listed' },
   accepted: { heading: 'Newly accepted', counted: 'newly accepted' },
   resolved: { heading: 'Resolved', counted: 'resolved' },
   no_longer_reported: { heading: 'Resolved, or not reported by this release', counted: 'no longer reported' },

@@ -45,7 +45,7 @@ export function changesAfter(checks: readonly Check[], first: GivenFacts): (late
   const guests = before.findings.flatMap(({ vmid }) => (vmid === undefined ? [] : guest(vmid)));
   const held = before.findings.flatMap(({ within: place }) => (place ? { place, owner: '', count: 1, isUnused: false } : []));
   return (later) => {
-    const now = runOn(checks, later, guests);
+    const now = runOn(checks, later, later.allGuests ?? guests);
     // A case without the backup server's own lists says nothing about its namespaces.
     const backups = 'serverSnapshots' in first ? now.backups : [...(now.backups ?? []), ...held];
     return compareFindings(before, { ...now, backups }, { checks, nodeOf: ({ node }) => node }).changes;

@@ -15,10 +15,11 @@ import { type Around, READINGS } from './facts/readings.ts';
 
 export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactReadings[] {
   // A check's findings are about the objects of its first fact.
-  const needs = checks.flatMap(({ id, needs }) => needs.map((fact, index) => ({ id, fact, isFirst: index === 0 })));
-  const ofFacts = [...groupBy(needs, ({ fact, isFirst }) => `${fact} ${isFirst}`).values()].map((same) => {
-    const [{ fact, isFirst }] = same;
-    const mustList = isFirst ? READINGS[fact]?.mustList : undefined;
+  const needs = checks.flatMap(({ id, needs, mustList }) =>
+    needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? READINGS[fact]?.mustList) : undefined })),
+  );
+  const ofFacts = [...groupBy(needs, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((same) => {
+    const [{ fact, mustList }] = same;
     const all = objectsIn(fact, around).map(withMissing);
     const objects = all.filter(({ missing, faults }) => mustList !== undefined || faults !== undefined || missing.length > 0);
     return { checks: same.map(({ id }) => id), mustList, objects };

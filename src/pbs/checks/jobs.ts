@@ -52,6 +52,7 @@ export const jobChecks: readonly ServerCheck[] = [
     remark: 'read its log, remove the cause, and run the job again',
     next: see('list_backup_server_tasks', 'state=failed'),
     parts: ['jobs', 'datastores'],
+    mustList: 'object',
     judge: (report, by) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, by)),
   },
   {
@@ -64,6 +65,7 @@ export const jobChecks: readonly ServerCheck[] = [
     parts: ['jobs', 'datastores'],
     quotesNothing: true,
     reads: [],
+    mustList: 'object',
     judge: (report, by) =>
       allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
   },

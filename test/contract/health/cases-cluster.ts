@@ -58,6 +58,7 @@ export const cases: Cases = {
     ],
   },
   'PVE-Q02': {
+    repaired: { nodes: [node('n1'), node('n2')] },
     fires: { nodes: [node('n1'), node('n2', { status: 'offline' })] },
     on: ['n2'],
     second: { nodes: [node('n1'), node('n2', { status: 'offline' }), node('n3', { status: 'offline' })] },

@@ -63,7 +63,12 @@ export const cases: Cases = {
     second: { ha: ha({ 'vm:100': 'fence', 'vm:101': 'recovery', 'vm:102': 'fence' }) },
     near: [{ ha: ha({ 'vm:100': 'migrate' }) }],
   },
-  'PVE-H03': { fires: { ha: ha({ 'vm:100': 'not found' }) }, on: ['vm:100'], near: [{ ha: ha({ 'vm:100': 'queued' }) }] },
+  'PVE-H03': {
+    repaired: { ha: ha({}) },
+    fires: { ha: ha({ 'vm:100': 'not found' }) },
+    on: ['vm:100'],
+    near: [{ ha: ha({ 'vm:100': 'queued' }) }],
+  },
   'PVE-H04': {
     fires: { ha: ha(STARTED, { managers: [lrm('n1', NOW - 2 * HOUR)] }), nodes: online },
     on: ['n1'],

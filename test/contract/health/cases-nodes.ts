@@ -345,6 +345,7 @@ export const cases: Cases = {
     near: [{ release: { major: 9, minor: 0, text: '9.0' } }],
   },
   'PVE-V05': {
+    repaired: { everyNode: true, versions: new Map(['n1', 'n2'].map((name) => [name, versions('9', '6.14.1-1-pve')])) },
     fires: {
       everyNode: true,
       versions: new Map([

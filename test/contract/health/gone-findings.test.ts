@@ -5,7 +5,8 @@ import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
 import { CLUSTER, onDisk } from '../../../src/findings/finding.ts';
 import { changesAfter } from '../../support/changes-after.ts';
-import { definition, detail, details, type GivenFacts, guest, node, storage } from '../../support/health-facts.ts';
+import { DAY, definition, detail, details, type GivenFacts, guest, job, NOW, node, storage } from '../../support/health-facts.ts';
+import { reviewFrom } from '../../support/small-cluster.ts';
 import { CASES } from './all-cases.ts';
 import { disks, pool } from './cases-disks.ts';
 
@@ -33,11 +34,47 @@ const jobsRunning = firing('PBS-S01').serverJobs?.map((report) => ({
 }));
 const unlisted = { ...firing('PVE-G29').volumes, has: () => undefined };
 const notReported = (id: string): GivenFacts => ({ storages: firing(id).storages?.map((s) => ({ ...s, state: 'unknown' })) });
+const withoutDatastores = (id: string): GivenFacts => ({
+  serverJobs: firing(id).serverJobs?.map((report) => ({ ...report, jobs: [], datastores: [] })),
+});
+const inactivePools = firing('PVE-S05')
+  .thinPools?.get('n1')
+  ?.map((thin) => ({ ...thin, used: 0, metadataUsed: 0 }));
+const keptStopped = {
+  placement: reviewFrom({ guests: { 100: { ha: 'stopped', status: 'stopped' } } }),
+  allGuests: [100, 101, 102, 103].map((vmid) => guest(vmid, { haState: 'stopped' })),
+};
+
+function disabled(id: string): GivenFacts {
+  const replication = firing(id).replication ?? expect.unreachable();
+  return { replication: { ...replication, jobs: replication.jobs.map((r) => ({ ...r, job: { ...r.job, disabled: true } })) } };
+}
+
+function queued(): GivenFacts {
+  const ha = firing('PVE-H01').ha ?? expect.unreachable();
+  return { ha: { ...ha, status: { ...ha.status, resources: ha.status.resources.map((r) => ({ ...r, state: 'queued' })) } } };
+}
+
+/** Guest 100, with backups of these ages in days on each storage. */
+function backedUp(ages: Readonly<Record<string, readonly number[]>>): GivenFacts {
+  const found = firing('PVE-B15').backups ?? expect.unreachable();
+  const model = found.backups[0] ?? expect.unreachable();
+  const backups = Object.entries(ages).flatMap(([storage, days]) =>
+    days.map((age) => ({ ...model, volid: `${storage}:${age}`, storage, time: NOW - age * DAY })),
+  );
+  return { ...firing('PVE-B15'), backups: { ...found, backups } };
+}
+
+const noFailures = (age: number, enabled = true): GivenFacts => ({
+  ...backedUp({ store: [age] }),
+  jobs: [job('a', { enabled }), job('b', { enabled })],
+  failedRuns: [],
+});
 
 test.each<[string, string, GivenFacts, string]>([
   ['PVE-D03', 'the pool is suspended', faulted('SUSPENDED'), 'new'],
   ['PVE-D06', 'only other counters are left', disks(sataDisk([[197, 'Current_Pending_Sector', '0']])), 'unchecked'],
-  ['PVE-S01', 'the storage is disabled', { storages: [storage('nfs', { state: 'disabled' })] }, 'resolved'],
+  ['PVE-S01', 'the storage is disabled', { storages: [storage('nfs', { state: 'disabled' })] }, 'no_longer_listed'],
   ['PVE-S02', 'no node reaches the storage', { storages: [storage('nfs', { state: 'inactive' })] }, 'unchecked'],
   ['PVE-S03', 'the storage is inactive', { storages: [storage('a', { state: 'inactive' })] }, 'unchecked'],
   ['PVE-S03', 'the storage is removed', { storages: [] }, 'no_longer_listed'],
@@ -51,6 +88,19 @@ test.each<[string, string, GivenFacts, string]>([
   ['PVE-H10', "the guest's state is unknown", { guests: [guest(100, { status: 'unknown' })] }, 'unchecked'],
   ['PVE-B09', 'the job is removed', { jobs: [] }, 'unchecked'],
   ['PBS-S01', 'the job runs again', { serverJobs: jobsRunning }, 'unchecked'],
+  ['PBS-S01', 'the datastore is removed', withoutDatastores('PBS-S01'), 'no_longer_listed'],
+  ['PBS-S02', 'the datastore is removed', withoutDatastores('PBS-S02'), 'no_longer_listed'],
+  ['PVE-Q02', 'the node is removed', { nodes: [node('n1')] }, 'no_longer_listed'],
+  ['PVE-S05', 'the pool is inactive', { thinPools: new Map([['n1', inactivePools ?? []]]) }, 'unchecked'],
+  ['PVE-R01', 'the job is disabled', disabled('PVE-R01'), 'unchecked'],
+  ['PVE-R04', 'the job is disabled', disabled('PVE-R04'), 'resolved'],
+  ['PVE-H01', 'the manager has lost its state', queued(), 'unchecked'],
+  ['PVE-H13', 'the guest is off', keptStopped, 'unchecked'],
+  ['PVE-W20', 'the guest is off', { details: details(detail(guest(100, { status: 'stopped' }), {})) }, 'unchecked'],
+  ['PVE-B14', 'the failed runs have gone without a new backup', noFailures(9), 'unchecked'],
+  ['PVE-B14', 'the job is disabled', noFailures(0, false), 'unchecked'],
+  ['PVE-B14', 'the job has made a backup', noFailures(0), 'resolved'],
+  ['PVE-B15', 'the other job stops too', backedUp({ store: [20], away: [60] }), 'unchecked'],
 ])('%s, if %s', (id, _, change, expected) => {
   const kinds = changesAfter(only(id), firing(id))({ ...firing(id), ...change }).map(({ kind }) => kind);
   expect(kinds).toContain(expected);
@@ -69,6 +119,16 @@ test('the storage on a pool that has gone is news at once, and stays full', () =
     'PVE-S01': 'new',
     'PVE-S03': 'unchecked',
   });
+});
+
+test('a guest that has left its second job is resolved by a decision, not by time', () => {
+  const after = (days: number, away: Parameters<typeof job>[1]): GivenFacts => ({
+    ...backedUp({ store: [0, 90, 91], away: [days, days + 1, days + 2, days + 3] }),
+    jobs: [job('nightly'), job('second', { storage: 'away', ...away })],
+  });
+  const changes = changesAfter(only('PVE-B15'), after(20, { node: 'n2' }));
+  expect(changes(after(60, { node: 'n2' }))).toMatchObject([{ kind: 'unchecked' }]);
+  expect(changes(after(21, { selection: { kind: 'all', exclude: [100] } }))).toMatchObject([{ kind: 'resolved' }]);
 });
 
 const NEW_CHECK = { id: 'PVE-X01', area: 'disks', severity: 'warning', what: '', why: '' } as const;

@@ -2,7 +2,7 @@
 
 /** The facts in which a complete list without the object is a pass. */
 export const REMOVAL_REPAIRS: ReadonlySet<string> = new Set([
-  ...['nodes', 'guests', 'definitions', 'jobs', 'serverJobs', 'securityGroups', 'metricServers', 'cephPools', 'zones'],
+  ...['guests', 'definitions', 'jobs', 'serverJobs', 'securityGroups', 'metricServers', 'cephPools', 'zones'],
   // These list only what is wrong or under way.
   ...['failedRuns', 'unreadServers', 'undelivered', 'running', 'updates'],
 ]);
@@ -47,11 +47,10 @@ const BY_CHECK: Readonly<Record<string, readonly string[]>> = {
   'PBS-S04': ['serverJobs.groups.group.lastFinished'],
   // Only with a gap.
   'PVE-B16': ['details.config'],
-  // Not guarded: these checks skip a part that lacks the value, and judge the rest.
+  // These are written once, with the disk, snapshot or backup, so they go only with it or with a gap.
   'PVE-S07': ['details.config', 'details.config.disks.size'],
   'PVE-G12': ['snapshots.snapshots.snapshots.time'],
   'PVE-B15': ['backups.backups.time'],
-  'PVE-V05': ['versions.runningKernel', 'versions.newestKernel'],
 };
 
 export function isReading(check: string, path: string): boolean {

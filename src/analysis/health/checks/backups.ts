@@ -19,8 +19,8 @@ import { backupJobChecks } from './backup-jobs.ts';
 import { withoutJobChecks } from './backup-without-job.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { type GuestUsage, usageOf } from './guest-intent.ts';
-import { coverageByVmid, FOR_JUDGE, judged, onJob, unprovenGuests } from './judged-backups.ts';
-import { leftJobFindings } from './left-jobs.ts';
+import { coverageByVmid, FOR_JUDGE, judged, lacksBackup, onJob, unprovenGuests } from './judged-backups.ts';
+import { leftJobFindings, stillLeft } from './left-jobs.ts';
 import { sameDisksCheck } from './storage-same-disks.ts';
 import { hangingBackup } from './tasks.ts';
 
@@ -154,6 +154,13 @@ export const backupChecks: readonly Check[] = [
     command: 'pvesh get /cluster/backup --output-format yaml',
     ...FOR_JUDGE,
     quotesNothing: true,
+    unknown: (facts, by) =>
+      judged(facts, by).flatMap((coverage) => {
+        const { targets = [] } = coverage;
+        // A guest leaves this check when its other jobs stop too.
+        const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
+        return [...stopped.map(({ storage }) => onStorage(storage)), ...stillLeft(coverage, facts.jobs)];
+      }),
     judge: (facts, by) => {
       const coverage = judged(facts, by);
       const late = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));

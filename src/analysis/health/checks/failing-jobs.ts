@@ -16,7 +16,7 @@ import { describeFailedGuests, type GuestOutcome, isVague } from '../../../pve/t
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import { causedByFull, causedByJob, isBackingUp } from './backup-causes.ts';
 import { defineCheck } from './define-check.ts';
-import { coverageByVmid, haveRecentBackups, onJob, TO_JUDGE } from './judged-backups.ts';
+import { coverageByVmid, haveRecentBackups, onJob, overdueJobs, TO_JUDGE } from './judged-backups.ts';
 
 /** After this many failed runs in a row, the finding is critical. */
 const CRITICAL_STREAK = 3;
@@ -49,6 +49,14 @@ export const failingJobCheck = defineCheck({
   remark: "read why in the log of the job's last run, remove the cause, and run the job again",
   needs: ['failedRuns'],
   uses: [...TO_JUDGE, 'storages', 'running'],
+  // A job's failed runs also go when the task list is rotated, and when the job is edited or disabled.
+  unknown: (facts, by) => {
+    const { jobs = [], failedRuns } = facts;
+    const online = [...coverageByVmid(facts, by).values()].filter(({ isNodeOnline }) => isNodeOnline);
+    const overdue = new Set(online.flatMap(overdueJobs));
+    const quiet = jobs.filter(({ id }) => failedRuns.every(({ job }) => job.id !== id));
+    return quiet.filter((job) => !job.enabled || overdue.has(job)).map((job) => onJob(job));
+  },
   judge: (facts, by) => {
     const { failedRuns, guests: known = [], storages = [], nodes = [] } = facts;
     const around = { coverage: coverageByVmid(facts, by), known, storages, nodes, running: facts.running, jobs: facts.jobs };

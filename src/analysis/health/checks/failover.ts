@@ -129,6 +129,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'add the VLAN to the bridge on the other node before you migrate the guest there',
     next: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement', 'details'],
+    unknown: ({ details }) => [...details.values()].flatMap(({ guest }) => (isActive(guest) ? [] : onGuest(guest))),
     judge: ({ placement, details }) => {
       const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));
       return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => eachFault(guest, obstacles));

@@ -77,8 +77,18 @@ export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTar
 
 /** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
 export function unprovenGuests(facts: JudgeFacts, by: CheckContext): readonly FindingTarget[] {
-  const open = judged(facts, by).filter(({ state }) => !['stale', 'no-usable-backup-found', 'template'].includes(state));
+  const open = judged(facts, by).filter((one) => !lacksBackup(one) && one.state !== 'template');
   // Without a job, a much older backup counts as recent.
   const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
   return open.filter((one) => !isSaved(one)).map(({ guest }) => onGuest(guest));
+}
+
+export function lacksBackup({ state }: GuestCoverage): boolean {
+  return state === 'stale' || state === 'no-usable-backup-found';
+}
+
+/** The jobs that should have made a newer backup of the guest. */
+export function overdueJobs(coverage: GuestCoverage): readonly BackupJob[] {
+  const { targets = [], lateJobs, newFor } = coverage;
+  return (lacksBackup(coverage) && newFor === undefined ? targets : lateJobs).map(({ job }) => job);
 }

@@ -1,8 +1,8 @@
 /** Guests that have lost one of their backup jobs, and keep another. */
 
 import { formatDuration } from '../../../answer/units.ts';
-import { type Finding, onStorage } from '../../../findings/finding.ts';
-import { backupJobTitle } from '../../../pve/backups/read-jobs.ts';
+import { type Finding, type FindingTarget, onObject, onStorage } from '../../../findings/finding.ts';
+import { type BackupJob, backupJobTitle } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import type { LostCopy } from '../../backups/lost-copies.ts';
@@ -28,4 +28,12 @@ export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Fin
         evidence: `job ${backupJobTitle(job)} has made no backup of ${vmid} for ${formatDuration(age)}: ${why}`,
       };
     });
+}
+
+/** The faults that may only have aged out: the job still neither saves the guest nor excludes it. */
+export function stillLeft({ guest: { vmid }, good, targets = [] }: GuestCoverage, jobs: readonly BackupJob[]): FindingTarget[] {
+  return jobs
+    .filter(({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((t) => t.storage !== storage))
+    .filter(({ selection }) => selection.kind !== 'all' || !selection.exclude.includes(vmid))
+    .map((job) => onObject(`${onJob(job).name} ${vmid}`));
 }

@@ -127,6 +127,7 @@ export const replicationChecks: readonly Check[] = [
     remark: 'bring the node back, or replicate to another if it is gone for good',
     command: 'pvecm nodes',
     needs: ['replication', 'nodes'],
+    reads: [],
     judge: ({ replication, nodes }) =>
       active(replication.jobs).flatMap((r) => {
         const { source, target } = r.job;

@@ -94,6 +94,8 @@ export const versionChecks: readonly Check[] = [
     what: 'Nodes running different kernels',
     why: 'live migration and drivers may behave differently',
     needs: ['versions', 'everyNode'],
+    unknown: ({ versions }) =>
+      [...versions.values()].every((v) => kernelPending(v.runningKernel, v.newestKernel) === false) ? [] : [CLUSTER],
     judge: ({ versions }) => {
       // Nodes that need a reboot into a newer kernel are reported by a separate check.
       const settled = [...versions].filter(([, v]) => kernelPending(v.runningKernel, v.newestKernel) === false);

@@ -5,6 +5,7 @@ import { onDisk, onPart, onStorage } from '../../../findings/finding.ts';
 import { EVERY_OBJECT, type FactReadings, type ObjectReadings } from '../../../findings/readings.ts';
 import { datastoreReadings, groupReadings, hostReadings, jobReadings } from '../../../pbs/checks/readings.ts';
 import { fullness } from '../../../pve/guests/read-agent.ts';
+import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { judgeDisk, measuredSigns, temperatureOf } from '../../../pve/nodes/disk-health.ts';
 import type { ZfsDevice } from '../../../pve/nodes/read-zfs.ts';
@@ -38,6 +39,7 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     address: members.map(({ online, ip }) => !online || ip),
   })),
   quorum: whole(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
+  nodes: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
   figures: {
     mustList: 'node',
     objects: (nodes) => nodes.map((n) => ({ name: n.node, memory: shareOf(n.mem, n.maxMem), space: shareOf(n.disk, n.maxDisk) })),
@@ -69,7 +71,12 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     errors: detail?.errors,
     counts: errorCounts(detail?.tree[0]),
   })),
-  thinPools: perPart(({ name, used, size }, node) => ({ ...onPart(node, name), space: shareOf(used, size) })),
+  // Proxmox VE reports zeros for a pool that isn't active. An active one always uses some metadata.
+  thinPools: perPart(({ name, used, size, metadataUsed }, node) => ({
+    ...onPart(node, name),
+    state: metadataUsed !== 0,
+    space: shareOf(used, size),
+  })),
   volumeGroups: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
   storages: perStorage((_, { state, used, total }) => ({
     state,
@@ -105,12 +112,21 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
 
   ha: {
     objects: ({ status }) => [
-      ...status.resources.map(({ sid, state }) => ({ name: sid, state })),
+      // A resource is queued while the manager has no state for it.
+      ...status.resources.map(({ sid, state }) => ({ name: sid, state: state !== 'queued' && state })),
       ...status.managers.map(({ node, heartbeat }) => ({ name: node, age: heartbeat })),
     ],
   },
+  // Nothing is predicted for a guest that HA keeps stopped.
+  placement: {
+    objects: ({ recoveries }, { guests }) => {
+      const predicted = new Set(recoveries.map(({ guest }) => guest.vmid));
+      return guests.map(({ vmid, haState }) => ({ name: String(vmid), state: !isManaged(haState) || predicted.has(vmid) }));
+    },
+  },
   replication: {
-    objects: ({ jobs }) => jobs.map(({ job, state }) => ({ name: job.id, state: job.disabled || state?.lastSync })),
+    objects: ({ jobs }) =>
+      jobs.map(({ job, state }) => ({ name: job.id, state: job.disabled || state?.lastSync, result: !job.disabled })),
   },
   ceph: whole((ceph) => {
     if (ceph === 'absent') return { state: undefined };
@@ -127,8 +143,8 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
   serverSnapshots: { objects: (reports) => reports.flatMap(groupReadings) },
 
   ...alike(NODE_SETTINGS, ['dns', 'updates', 'repositories', 'nodeFirewalls']),
-  ...alike(COMPLETE, ['nodes', 'everyNode', 'release', 'guests', 'allGuests', 'fullScan', 'peers', 'definitions', 'allStorages']),
-  ...alike(COMPLETE, ['jobs', 'failedRuns', 'backups', 'backupDetails', 'serverBackups', 'unreadServers', 'placement']),
+  ...alike(COMPLETE, ['everyNode', 'release', 'guests', 'allGuests', 'fullScan', 'peers', 'definitions', 'allStorages']),
+  ...alike(COMPLETE, ['jobs', 'failedRuns', 'backups', 'backupDetails', 'serverBackups', 'unreadServers']),
   ...alike(COMPLETE, ['running', 'ended', 'lastStarts', 'crashes', 'journal', 'notifications', 'metricServers']),
   ...alike(COMPLETE, ['access', 'users', 'clusterFirewall', 'vnetFirewalls', 'securityGroups', 'everyFirewall', 'sdn']),
 };
@@ -164,7 +180,8 @@ function perStorage<T>(valuesOf: (data: T, storage: Storage) => Values): Source<
     ...one.unreachableFrom.map((node) => ({ ...onStorage(one.storage, node), state: undefined })),
     ...one.nodes.map((name) => ({ name })),
   ];
-  return { mustList: 'object', objects: (data, { facts }) => facts.storages.data?.flatMap((one) => readingsOf(data, one)) ?? [] };
+  const enabledIn = ({ facts }: Around): readonly Storage[] => facts.storages.data?.filter((s) => s.state !== 'disabled') ?? [];
+  return { mustList: 'object', objects: (data, around) => enabledIn(around).flatMap((one) => readingsOf(data, one)) };
 }
 
 function errorCounts(device: ZfsDevice | undefined): unknown {
