@@ -2,6 +2,7 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import type { CheckInfo } from './check.ts';
+import { onStorage } from './finding.ts';
 import type { SavedFinding } from './health-run.ts';
 import { EVERY_OBJECT, type FactReadings, type ListedObject, type ReadingName } from './readings.ts';
 
@@ -48,5 +49,6 @@ function resultsIn({ mustList, objects }: FactReadings, checks: ReadonlyMap<stri
 /** A part's name begins with its node or server, and a finding about several nodes or guests has one of them as its fault. */
 function ownersOf({ on, node, vmid, fault }: SavedFinding): readonly string[] {
   const [host] = on.split(' ');
-  return [EVERY_OBJECT, host, node, vmid?.toString(), fault].filter((name) => name !== undefined);
+  const storageOnNode = onStorage(on, node).name;
+  return [EVERY_OBJECT, host, node, storageOnNode, vmid?.toString(), fault].filter((name) => name !== undefined);
 }

@@ -198,6 +198,13 @@ describe('out of sight', () => {
     expect(compare(before, removed)).toMatchObject({ listed: ['no_longer_listed S01 nas'], seenAgain: [] });
   });
 
+  test("nothing passes without readings, or without those of its object's host", () => {
+    const before = run(['D01 pbs sda']);
+    const readings = [{ checks: JUDGED, objects: [{ name: 'pbs', missing: ['state'] }] }] as const;
+    expect(compare(before, run([], { readings: [] })).listed).toEqual(['unchecked D01 pbs sda']);
+    expect(compare(before, run([], { readings })).listed).toEqual(['unchecked D01 pbs sda']);
+  });
+
   test('a finding is remembered until it can be checked again, for 30 days', () => {
     const blind = run([], { asOf: DAY, ...blindOn('D01', ['n2']) });
     const second = { ...blind, carried: compare(run(['D01 n2 sda']), blind).carried };

@@ -261,7 +261,10 @@ describe('after a report with a failing disk', () => {
 
   function quietReport(objects: readonly ListedObject[], previous = first.saved && { ...first.saved, findings: [failing] }) {
     const verdict = { says: 'Fine.', all_clear: true };
-    const replies = { ...data.replies, Health: { answer: { ...answerOf(data.replies['Health']), verdict } } };
+    const replies = {
+      ...data.replies,
+      Health: { answer: { ...answerOf(data.replies['Health']), troubles: [{ severity: 'info' }], verdict } },
+    };
     const readings = [{ checks: [failing.check], mustList: 'object', objects }] as const;
     return reportOf({ ...data, replies, checked: { ...data.checked, findings: [], readings } }, previous);
   }
@@ -271,6 +274,13 @@ describe('after a report with a failing disk', () => {
     expect(mute.json).toMatchObject({ summary: "1 critical finding can't be checked now. Fine." });
     const sound = quietReport([{ name: failing.on, missing: [] }], mute.saved);
     expect(sound.json).toMatchObject({ summary: 'Fine.', changes: { resolved: [{ on: failing.on }] } });
+    expect([mute, sound].map(({ html }) => html.includes('nothing to act on'))).toEqual([false, true]);
+  });
+
+  test('there is no all-clear when backups have vanished', () => {
+    const backups = [{ place: 'storage nas-backup', owner: 'guest 9999', count: 9, isUnused: false }];
+    const { json } = quietReport([], first.saved && { ...first.saved, findings: [], backups });
+    expect(json).toMatchObject({ summary: 'Backups have vanished. Fine.' });
   });
 
   test('a disk that has gone is mailed once', () => {

@@ -40,6 +40,13 @@ const withoutDatastores = (id: string): GivenFacts => ({
 const inactivePools = firing('PVE-S05')
   .thinPools?.get('n1')
   ?.map((thin) => ({ ...thin, used: 0, metadataUsed: 0 }));
+const muteServices = firing('PVE-N08')
+  .services?.get('n1')
+  ?.map((service) => ({ ...service, state: 'unknown' }));
+const writingAgain = firing('PBS-B01').serverSnapshots?.map((report) => ({
+  ...report,
+  groups: report.groups.map((verdict) => ({ ...verdict, state: 'fresh' as const, writing: verdict.snapshots?.[0] })),
+}));
 const keptStopped = {
   placement: reviewFrom({ guests: { 100: { ha: 'stopped', status: 'stopped' } } }),
   allGuests: [100, 101, 102, 103].map((vmid) => guest(vmid, { haState: 'stopped' })),
@@ -101,6 +108,8 @@ test.each<[string, string, GivenFacts, string]>([
   ['PVE-B14', 'the job is disabled', noFailures(0, false), 'unchecked'],
   ['PVE-B14', 'the job has made a backup', noFailures(0), 'resolved'],
   ['PVE-B15', 'the other job stops too', backedUp({ store: [20], away: [60] }), 'unchecked'],
+  ['PVE-N08', "the service's state is unknown", { services: new Map([['n1', muteServices ?? []]]) }, 'unchecked'],
+  ['PBS-B01', 'the next backup is being written', { serverSnapshots: writingAgain }, 'unchecked'],
 ])('%s, if %s', (id, _, change, expected) => {
   const kinds = changesAfter(only(id), firing(id))({ ...firing(id), ...change }).map(({ kind }) => kind);
   expect(kinds).toContain(expected);
@@ -129,6 +138,12 @@ test('a guest that has left its second job is resolved by a decision, not by tim
   const changes = changesAfter(only('PVE-B15'), after(20, { node: 'n2' }));
   expect(changes(after(60, { node: 'n2' }))).toMatchObject([{ kind: 'unchecked' }]);
   expect(changes(after(21, { selection: { kind: 'all', exclude: [100] } }))).toMatchObject([{ kind: 'resolved' }]);
+});
+
+test('a storage that hung on a node stays open while that node is cut off from it', () => {
+  const changes = changesAfter(only('PVE-S20'), { silentStorages: [{ node: 'n2', how: 'hangs', suspects: [storage('nas')] }] });
+  const storages = [storage('nas', { nodes: ['n1'], unreachableFrom: ['n2'] })];
+  expect(changes({ silentStorages: [], storages })).toMatchObject([{ kind: 'unchecked' }]);
 });
 
 const NEW_CHECK = { id: 'PVE-X01', area: 'disks', severity: 'warning', what: '', why: '' } as const;

@@ -177,7 +177,7 @@ function perGuest<T>(valuesOf: (detail: T) => Values): Source<ReadonlyMap<number
 function perStorage<T>(valuesOf: (data: T, storage: Storage) => Values): Source<T> {
   const readingsOf = (data: T, one: Storage): readonly ObjectReadings[] => [
     ...[undefined, ...one.nodes].map((node) => ({ ...onStorage(one.storage, node), ...valuesOf(data, one) })),
-    ...one.unreachableFrom.map((node) => ({ ...onStorage(one.storage, node), state: undefined })),
+    ...one.unreachableFrom.map((node) => ({ ...onStorage(one.storage, node), space: undefined })),
     ...one.nodes.map((name) => ({ name })),
   ];
   const enabledIn = ({ facts }: Around): readonly Storage[] => facts.storages.data?.filter((s) => s.state !== 'disabled') ?? [];
