@@ -8,26 +8,28 @@ const NAMES = 'pass(?:word|phrase)|secret|credentials?|creds|community|psk|_pass
 /** Not as a part of a path, a unit or another compound. */
 const CREDENTIAL = String.raw`(?:${NAMES})(?:_in|\d)?(?=[ :=,'"])(?<!/[\w.-]{1,60})`;
 const DEBUG_MARK = /\[D\d\]|\b(?:DEBUG|TRACE|DBG)\b|\b[Dd]ebug\d?[:\]]|^(?:kernel: )?CIFS: fs\//;
-const LAST_WORD = String.raw`(?:'[^']{1,200}'|"[^"]{1,200}"|\S{4,200})(?=\.?$)`;
+const LAST_WORD = String.raw`(?:'[^']{1,200}'|"[^"]{1,200}"|\S{4,200})(?=\.?$| \(| for )`;
 const ALGORITHM = String.raw`(?:clear|plain|md5|sha\d{1,3}|\d{1,5})`;
 
 /** Debugging output has no fixed form, so all that follows the word is hidden. */
 const AFTER_MENTION = new RegExp(String.raw`((?:${CREDENTIAL}|[._]key\b|\bauth (?:plain|login))[ :=,'">-]{1,8})(.+)`, 'gi');
 
-/** Without a mark of debugging, only a value that ends the sentence is. */
+/** Without a mark of debugging, only a value that ends the sentence, or its main part, is. */
 const AT_END: readonly RegExp[] = [
   String.raw`(?: [^\s:;,]{1,60}){0,6}?(?::| =>?| ->) `,
   '(?: (?:for|of)(?: \\S{1,80}){1,2})? (?:is|are|was|(?:set |changed )?to|read as) ',
   `(?: ${ALGORITHM}){0,2} `,
 ].map((between) => new RegExp(`(${CREDENTIAL}${between})(${LAST_WORD})`, 'gi'));
 
-/** Lines in which only its place marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd and NTP. */
+/** Lines in which only its place marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd, NTP and SMTP. */
 const BY_PLACE: readonly RegExp[] = [
   /(\bCredential formatted incorrectly: )(.+)/g,
   /(\bname=[\w.-]{1,64},key=|\bCHAP_R=)([^\s,"]+)/g,
   /(\bMONITOR \S{1,200} \d{1,3} \S{1,64} )("[^"]*"|\S+)/g,
   /(\bDEVICE [\w.-]{1,64}:(?:\d{1,5}:)?\w{1,32}:)(.+)/g,
   /(\b[Kk]ey \d{1,10} (?:MD5|SHA\d{1,3}|AES\d{3}) )(\S+)/g,
+  /(\.password(?:_in)?', )('.+)/g,
+  /(\bAUTH PLAIN )([\w+/=]{12,})/g,
 ];
 
 /** What is said about a credential: its state, a thing that goes with it, where it is kept, or an error's code. */
