@@ -37,7 +37,7 @@ test('a note says how the search was read, unless it is plain text', async () =>
   const searches = await Promise.all(greps.map((grep) => grepLines(LOG, grep)));
   expect(searches.flatMap(({ notes }) => notes)).toMatchInlineSnapshot(`
     [
-      ""(root)" matched as literal text. As a regular expression, it finds 1 more line: put it in (?:…) for that.",
+      ""(root)" matched as literal text; in (?:…), it is read only as a regular expression.",
       ""sd[bc]" matched as a regular expression.",
       ""sd[xy]" was searched as literal text and as a regular expression.",
       ""sd[x-" was searched only as literal text, because it was not understood as a regular expression (missing closing ]).",
@@ -47,6 +47,10 @@ test('a note says how the search was read, unless it is plain text', async () =>
       ""-i root" was searched as literal text: grep= has no options, and its only operator is |.",
     ]
   `);
+});
+
+test('slashes around alternatives get a note', async () => {
+  expect((await grepLines(LOG, '/error|warn/i')).notes).toHaveLength(1);
 });
 
 test('a pattern that would backtrack for ever ends', async () => {
@@ -63,7 +67,10 @@ test.each([
   ['Errors?', 'error'],
   ['link (up|down)', 'link'],
   ['link|port', ''],
+  ['(read|write) error on sd[abcdefg]', 'error'],
+  ['((a|b) error)?', ''],
+  [String.raw`\bsda\b`, 'sda'],
   [String.raw`link\(a|b\)`, ''],
-])('every match of %s begins with "%s"', async (source, lead) => {
-  expect((await compilePattern(source)).lead).toBe(lead);
+])('every match of %s contains "%s"', async (source, word) => {
+  expect((await compilePattern(source)).word).toBe(word);
 });

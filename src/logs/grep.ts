@@ -3,7 +3,6 @@
  * expression. Logs are full of brackets and dots, so text that is found as it was typed wins.
  */
 
-import { counted } from '../answer/units.ts';
 import { compilePattern, type Pattern } from './pattern.ts';
 
 interface Alternative {
@@ -14,19 +13,14 @@ interface Alternative {
 
 export type Grep = readonly Alternative[];
 
-/** A line, with the alternatives that match it in each reading. */
-export interface Hit<L> {
-  readonly line: L;
+/** The alternatives that match in each reading. */
+export interface Matched {
   readonly asText: Grep;
   readonly asPattern: Grep;
 }
 
-/** How the lines of a search were found. */
-export interface Matched {
-  readonly asText: Grep;
-  readonly asPattern: Grep;
-  /** The number of lines that only a regular expression matches, and that are left out because its text was found. */
-  readonly leftOut: number;
+export interface Hit<L> extends Matched {
+  readonly line: L;
 }
 
 const SEPARATOR = /\\?\|| OR /;
@@ -37,7 +31,7 @@ const SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
 const SURELY_PATTERN = /a-[fz]\]|0-9\]|\\[bdsw]|\.[*+]|\|/;
 /** As a regular expression, a lone `[sda]` or `[TOTEM]` would match nearly every line. */
 const TAG = /^\[(?:[\w .:]+|[a-z]{2,}-[a-z]{2,})\]:?$/i;
-const OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|^\/.*\/i?$|\w,\w/;
+const OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
 
 /** @param ownSyntax what the tool's literal reading understands, and so calls for no regular expression */
 export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
@@ -88,23 +82,28 @@ export function matcherOf<L>(
   hasPattern: (line: L, pattern: Pattern) => boolean,
 ): (line: L) => Hit<L> | undefined {
   const filters = grep.map(({ text }) => literalFilter(text));
+  const foundAsText = new Set<Alternative>();
   return (line) => {
     const asText = grep.filter((_, at) => filters[at]?.(line));
-    const asPattern = asText.length > 0 ? [] : grep.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
+    for (const alternative of asText) foundAsText.add(alternative);
+    // A reading that has lost mustn't use up the search's time or its number of matches.
+    const open = asText.length > 0 ? [] : grep.filter((alternative) => canBePattern(alternative, foundAsText));
+    const asPattern = open.filter(({ pattern }) => pattern !== undefined && hasPattern(line, pattern));
     return asText.length + asPattern.length === 0 ? undefined : { line, asText, asPattern };
   };
+}
+
+function canBePattern(alternative: Alternative, foundAsText: ReadonlySet<Alternative>): boolean {
+  return !foundAsText.has(alternative) || SURELY_PATTERN.test(alternative.text);
 }
 
 /** Decides between the readings, once all lines are known. */
 export function chooseReadings<L>(hits: readonly Hit<L>[]): { readonly lines: readonly L[]; readonly matched: Matched } {
   const asText = new Set(hits.flatMap((hit) => hit.asText));
-  const counts = (alternative: Alternative): boolean => !asText.has(alternative) || SURELY_PATTERN.test(alternative.text);
+  const counts = (alternative: Alternative): boolean => canBePattern(alternative, asText);
   const kept = hits.filter(({ asPattern }) => asPattern.length === 0 || asPattern.some(counts));
   const asPattern = new Set(kept.flatMap((hit) => hit.asPattern).filter(counts));
-  return {
-    lines: kept.map(({ line }) => line),
-    matched: { asText: [...asText], asPattern: [...asPattern], leftOut: hits.length - kept.length },
-  };
+  return { lines: kept.map(({ line }) => line), matched: { asText: [...asText], asPattern: [...asPattern] } };
 }
 
 /** Says how `grep=` was read, wherever that isn't obvious. */
@@ -113,8 +112,6 @@ export function readingNotes(grep: Grep, searches: readonly Matched[]): readonly
     const reading = readingOf(alternative, searches);
     return reading === undefined ? [] : `"${alternative.text}" ${reading}.`;
   });
-  const leftOut = searches.reduce((lines, search) => lines + search.leftOut, 0);
-  if (leftOut > 0) notes.push(`As a regular expression, it finds ${counted(leftOut, 'more line')}: put it in (?:…) for that.`);
   return notes.length === 0 ? [] : [notes.join(' ')];
 }
 
@@ -123,7 +120,7 @@ function readingOf(alternative: Alternative, searches: readonly Matched[]): stri
   const isText = searches.some(({ asText }) => asText.includes(alternative));
   const isPattern = searches.some(({ asPattern }) => asPattern.includes(alternative));
   if (isPattern) return isText ? 'matched as literal text and as a regular expression' : 'matched as a regular expression';
-  if (isText) return pattern && 'matched as literal text';
+  if (isText) return pattern && 'matched as literal text; in (?:…), it is read only as a regular expression';
   if (pattern?.problem !== undefined)
     return `was searched only as literal text, because it was not understood as a regular expression (${pattern.problem})`;
   if (pattern !== undefined) return 'was searched as literal text and as a regular expression';

@@ -4,8 +4,8 @@ export interface Pattern {
   readonly source: string;
   /** Why it can't be used. It then matches nothing. */
   readonly problem?: string;
-  /** Letters that every match begins with, in lower case. Can be empty. */
-  readonly lead: string;
+  /** Letters that every match contains, in lower case. Can be empty. */
+  readonly word: string;
   test(text: string): boolean;
   /** Where the first match begins, or -1. */
   indexIn(text: string): number;
@@ -18,14 +18,14 @@ const MAX_INSTRUCTIONS = 250;
 export async function compilePattern(source: string): Promise<Pattern> {
   // Few calls need the engine, and it is large.
   const { RE2JS, RE2JSSyntaxException } = await import('re2js');
-  const unusable = (problem: string): Pattern => ({ source, problem, lead: '', test: () => false, indexIn: () => -1 });
+  const unusable = (problem: string): Pattern => ({ source, problem, word: '', test: () => false, indexIn: () => -1 });
   if (/\(\?<?[=!]/.test(source)) return unusable("look-ahead and look-behind aren't supported");
   try {
     const compiled = RE2JS.compile(source, RE2JS.CASE_INSENSITIVE);
     if (compiled.programSize() > MAX_INSTRUCTIONS) return unusable('its counts are too high');
     return {
       source,
-      lead: leadOf(source),
+      word: requiredWordOf(source),
       test: (text) => compiled.test(text),
       indexIn(text) {
         const matcher = compiled.matcher(text);
@@ -38,8 +38,10 @@ export async function compilePattern(source: string): Promise<Pattern> {
   }
 }
 
-function leadOf(source: string): string {
-  const mayBeginOtherwise = source.replace(/\([\w |]*\)/g, '').includes('|') || source.includes('\\(');
-  if (mayBeginOtherwise) return '';
-  return /^(?:\^|\\b)?([a-z]{2,})(?![?*{])/i.exec(source)?.[1]?.toLowerCase() ?? '';
+function requiredWordOf(source: string): string {
+  const withoutClasses = source.replace(/\\[bdsw\W]|\[[^\][\\]+\]/gi, ' ');
+  const outsideGroups = withoutClasses.replace(/\([^()]*\)/g, ' ');
+  if (/[|()[\]\\]/.test(outsideGroups)) return '';
+  const words = outsideGroups.toLowerCase().match(/[a-z]{2,}(?![?*{])/g) ?? [];
+  return words.toSorted((a, b) => b.length - a.length)[0] ?? '';
 }

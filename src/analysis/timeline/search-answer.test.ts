@@ -68,6 +68,8 @@ describe('what is found', () => {
     [{ grep: '^kernel.*(down|disk)$' }, [0, 1]],
     [{ grep: String.raw`\<jiffies\>` }, [4]],
     [{ grep: String.raw`\d{3}`, vmid: 100 }, [2]],
+    [{ grep: 'sdx*a' }, [1]],
+    [{ grep: 'up 10.*mbps' }, [3]],
     [{ grep: '[sda]' }, [1]],
     [{ grep: '[sdb]' }, []],
     [{ grep: 'pvestatd[1]' }, [6, 7]],
@@ -104,6 +106,20 @@ test("a search up to now begins with the last line, even if that isn't new", asy
   expect(await found({ service: 'corosync', since: '7d', limit: 1 })).toEqual([
     `corosync: exiting (2 times, first at ${ago(DAY)})`,
   ]);
+});
+
+test('literal text is found behind a flood that only its regular expression matches', async () => {
+  const flood = Array.from({ length: 2_100 }, (): JournalRow => [2 * MINUTE, 'qm[7]: root']);
+  give([[3 * MINUTE, 'qm[7]: (root) older'], ...flood, [MINUTE, 'qm[7]: (root) newer']]);
+  expect((await h.call('get_node_log', { node: 'pve1', grep: '(root)' })).text).toContain('(root) older');
+});
+
+test("literal text in a line that is too mild doesn't end the regular expression", async () => {
+  give([
+    [2 * MINUTE, 'qm[7]: root failed', 3],
+    [MINUTE, 'qm[7]: (root)', 6],
+  ]);
+  expect(rowsOf(await ask({ grep: '(root)', severity: 'error' }))).toHaveLength(1);
 });
 
 test('a service without lines names those that have some', async () => {
@@ -188,7 +204,7 @@ describe('what may not be shown', () => {
 
   test('no answer depends on it', async () => {
     const greps = ['*', 'marmalade', 'marm', 'tool marm', 'postfix marm', 'backup marm', 'marm|failed'];
-    const patterns = ['mar[m]', String.raw`PASSWORD=(m|\[)`, 'tool (m|…)', 'PASSWORD=[^m]', 'marmalade$', '^[a-m]{9}'];
+    const patterns = ['mar[m]', String.raw`PASSWORD=(m|\[)`, 'tool (m|…)', 'PASSWORD=[^m]', 'marmalade$', '^[a-m]{9}', 'al(?i)?'];
     const searches = [
       ...[...greps, ...patterns].map((grep) => ({ grep })),
       { service: 'marm*' },

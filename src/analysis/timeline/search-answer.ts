@@ -74,15 +74,8 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
 async function searchOf({ from, to, guest, grep = '*', service, severity = 'info' }: SearchQuery): Promise<LineSearch> {
   const isSevere = (line: FoundLine): boolean => severity === 'info' || GRADES.indexOf(gradeOf(line)) <= GRADES.indexOf(severity);
   const isOfGuest = ({ text = '' }: FoundLine): boolean => guest === undefined || guestNamedIn(text) === guest.vmid;
-  // As a word, the guest's id spares redacting the other lines.
-  return {
-    from,
-    to,
-    grep: await parseWords(grep),
-    vmid: guest?.vmid,
-    service,
-    keeps: (line) => isOfGuest(line) && isSevere(line),
-  };
+  const keeps = (line: FoundLine): boolean => isOfGuest(line) && isSevere(line);
+  return { from, to, grep: await parseWords(grep), vmid: guest?.vmid, service, keeps };
 }
 
 function headlineOf(searched: readonly Searched[], query: SearchQuery, isWhole: boolean): string {
@@ -130,7 +123,7 @@ function contextStep(events: readonly FoundEvent[]): readonly Words[] {
 
 function noMatchStep([one]: readonly Searched[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {
   // The owner's command takes literal text.
-  const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.lead;
+  const word = first?.pattern === undefined ? wordsOf(first?.text ?? '')[0] : first.pattern.word;
   const grep = word || vmid?.toString();
   if (one === undefined || grep === undefined) return [];
   return [ownersStep({ node: one.node, grep, from, to }, "any matches that aren't quoted")];

@@ -27,7 +27,7 @@ const MAX_LINE_CHARS = 1_000;
 
 export interface LineSearch extends Period {
   readonly grep: Grep;
-  /** A line must have this number too. */
+  /** A line must have this number too, which spares redacting the others. */
   readonly vmid: number | undefined;
   readonly service: string | undefined;
   /** A further test for the lines that match. */
@@ -54,8 +54,8 @@ export interface FoundLines extends Extent {
   readonly otherPrograms: ReadonlySet<string> | undefined;
 }
 
-/** What {@link wordsOf} understands. */
-const SYNTAX_OF_WORDS = /\.?\*|^\.$|"|\\[^\w<>|]/g;
+/** What {@link wordsOf} understands. As words, `10.*` wouldn't find 101, nor `timed*out` a timeout. */
+const SYNTAX_OF_WORDS = /(?<!\d)\.\*|(?<!\S)\*|\*$|^\.$|"|\\[^\w<>|]/g;
 
 export function parseWords(grep: string): Promise<Grep> {
   return parseGrep(grep, SYNTAX_OF_WORDS);
@@ -109,8 +109,13 @@ export function hasWords({ grep, vmid }: LineSearch): boolean {
   return vmid !== undefined || grep.every(({ text }) => wordsOf(text).length > 0);
 }
 
-function matcherFor({ grep, service, vmid }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
-  const match = matcherOf(grep, havingWords, matchesPattern);
+function matcherFor({ grep, service, vmid, keeps }: LineSearch): (line: Searchable) => Hit<Searchable> | undefined {
+  // Text that is found only in lines that the search leaves out mustn't win against the regular expression.
+  function keptWith(text: string): LineFilter<Searchable> {
+    const hasAll = havingWords(text);
+    return (line) => hasAll(line) && keeps(line.shown());
+  }
+  const match = matcherOf(grep, keptWith, matchesPattern);
   const hasVmid = havingWords(String(vmid ?? ''));
   const words = grep.flatMap(({ text }) => wordsOf(text));
   const isNamed = ({ program }: Searchable): boolean =>

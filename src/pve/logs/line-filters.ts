@@ -44,8 +44,11 @@ export function hasPattern<E extends JournalEntry>(
   shownOf: ShownOf<E>,
 ): boolean {
   if (pattern.problem !== undefined) return false;
-  if (!entry.program.toLowerCase().includes(pattern.lead) && !entry.message.includes(pattern.lead)) return false;
+  const isInHead = entry.program.toLowerCase().includes(pattern.word);
+  if (!isInHead && !entry.message.includes(pattern.word)) return false;
   const message = lineOf(shownOf(entry), Number.POSITIVE_INFINITY);
+  // The word could be in a part that is cut, which must decide nothing.
+  if (!isInHead && !message.toLowerCase().includes(pattern.word)) return false;
   if (pattern.source.includes('^') && pattern.test(message)) return true;
   return heads.some((head) => pattern.test(head + message));
 }
