@@ -1,5 +1,5 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
 import { createCall } from '../../pve/api/call.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
@@ -69,6 +69,8 @@ describe('stuck mail', () => {
     ['counts the time in the queue', [mail(HOUR, 'deferred', 3 * DAY)], 3],
     ['counts bounces', [mail(HOUR + 2 * DAY, 'bounced'), mail(HOUR, 'bounced')], 2],
     ['outlasts a local delivery', [mail(HOUR, 'deferred', 3 * DAY), mail(MINUTE, 'sent', 0, 'local')], 3],
+    ["counts root's own mail", [mail(HOUR, 'deferred', 3 * DAY, 'local')], 3],
+    ['ends for root with its delivery', [mail(HOUR, 'deferred', 3 * DAY, 'local'), mail(MINUTE, 'sent', 0, 'local')], undefined],
     ['ends with a delivery', [mail(HOUR, 'deferred', 3 * DAY), mail(MINUTE, 'sent')], undefined],
     ['begins after the last delivery', [mail(HOUR + DAY, 'sent'), mail(HOUR, 'deferred', 3 * DAY)], 1],
     ['ends if nothing is tried for a day', [mail(2 * DAY, 'deferred', 3 * DAY)], undefined],
@@ -76,5 +78,26 @@ describe('stuck mail', () => {
     give(rows);
     const stuck = (await readLastDayDigests(createCall(h.session), ['pve1'])).data[0]?.stuckMail;
     expect(stuck && Math.round((stuck.to - stuck.from) / DAY)).toBe(days);
+  });
+
+  test.each([
+    ['8.0.4', [], 1],
+    ['8.4.1', ['sendmail'], 1],
+    ['8.4.1', ['sendmail', 'smtp'], 0],
+    ['8.4.1', [], 0],
+  ])('on %s, with the targets %j in use', async (version, used, findings) => {
+    const own = await openHarness({ role: 'logs', guests: 4, frozenClock: true, coarseHistory: true });
+    onTestFinished(() => own.close());
+    const serve = (match: RegExp, data: unknown) =>
+      own.demo.faults.add({ kind: 'changed', match, change: () => ({ body: JSON.stringify({ data }) }) });
+    serve(/\/version$/, { version, release: version.slice(0, 3) });
+    serve(
+      /notifications\/targets/,
+      ['sendmail', 'smtp'].map((type) => ({ name: type, type })),
+    );
+    serve(/notifications\/matchers/, [{ name: 'all', target: used }]);
+    giveJournal(own.demo.world, 'pve1', [[4 * DAY, 'cron[1]: tick'], mail(HOUR, 'deferred', 3 * DAY)]);
+    const { structured } = await own.call('check_health', { check: ['M09'], node: 'pve1' }, { form: 'structured' });
+    expect(structured?.['findings']).toHaveLength(findings);
   });
 });

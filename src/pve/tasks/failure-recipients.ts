@@ -79,3 +79,10 @@ function holds({ kind, value }: Condition, { id, type, schedule }: FailingJob): 
   if (how !== 'exact') return 'sometimes';
   return wanted.split(/\s*,\s*/).includes(own) ? 'always' : 'never';
 }
+
+/** An SMTP target talks to its server itself, without the node's Postfix. */
+export function reliesOnLocalMail(notifications: Notifications): boolean {
+  const names = workingMatchers(notifications).flatMap(({ targets }) => targets);
+  const inUse = notifications.targets.filter(({ name, enabled }) => enabled && names.includes(name));
+  return inUse.length > 0 && inUse.every(({ type }) => type === 'sendmail');
+}

@@ -21,8 +21,7 @@ const only = (...lines: string[]) => {
 };
 const replicated = { replication: { jobs: [replication('100-0')], clockOffset: 0 } };
 
-const postfix = { ...target('mail'), type: 'sendmail' };
-const onlyMail = notifications([postfix, target('unused')], matcher('m', ['mail']));
+const onlyMail = { onlyLocalMail: true };
 const stuck = (days: number, ...nodes: string[]) => ({
   journal: new Map(nodes.map((node) => [node, { faults: [], stuckMail: { from: 0, to: days * 86_400, status: 'deferred' } }])),
 });
@@ -94,7 +93,7 @@ export const cases: Cases = {
     second: { ...onlyMail, ...stuck(3, 'n1', 'n2') },
     near: [
       { ...onlyMail, ...stuck(1, 'n1') },
-      { ...notifications([postfix, target('relay')], matcher('m', ['mail', 'relay'])), ...stuck(3, 'n1') },
+      { onlyLocalMail: false, ...stuck(3, 'n1') },
     ],
   },
 };

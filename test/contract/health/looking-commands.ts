@@ -29,7 +29,7 @@ ip link show ...
 ip route show
 journalctl -b -1 -n *
 journalctl -p warning --since yesterday --no-pager
-journalctl -t * --since yesterday --no-pager
+journalctl -t * -t * --since yesterday --no-pager
 journalctl -u * -n * --no-pager
 ls *
 lvs -a

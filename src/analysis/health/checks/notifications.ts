@@ -204,13 +204,13 @@ export const notificationChecks: readonly Check[] = [
     resolves: 'silently',
     what: 'Mail has not been delivered for days',
     why: "the node's own mail server is the only notification target, so failures go unnoticed",
-    remark: 'give Postfix a relay that works, or add another target under Datacenter > Notifications, and send a test',
-    command: 'ssh <node> journalctl -t postfix/smtp --since yesterday --no-pager',
+    remark: 'fix what Postfix reports, often its relay, or add another target under Datacenter > Notifications, and send a test',
+    command: 'ssh <node> journalctl -t postfix/smtp -t postfix/local --since yesterday --no-pager',
     next: see('get_incident_timeline', 'node=<node> service=postfix since=24h'),
-    needs: ['journal', 'notifications'],
+    needs: ['journal', 'onlyLocalMail'],
     quotesNothing: true,
-    judge: ({ journal, notifications }) => {
-      if (!reliesOnLocalMail(notifications)) return [];
+    judge: ({ journal, onlyLocalMail }) => {
+      if (!onlyLocalMail) return [];
       return [...journal].flatMap(([node, { stuckMail }]) => {
         if (stuckMail === undefined) return [];
         const { from, to, status } = stuckMail;
@@ -220,13 +220,6 @@ export const notificationChecks: readonly Check[] = [
     },
   }),
 ];
-
-/** An SMTP target talks to its server itself, without the node's Postfix. */
-function reliesOnLocalMail(notifications: Notifications): boolean {
-  const names = workingMatchers(notifications).flatMap(({ targets }) => targets);
-  const inUse = notifications.targets.filter(({ name, enabled }) => enabled && names.includes(name));
-  return inUse.length > 0 && inUse.every(({ type }) => type === 'sendmail');
-}
 
 /** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
 function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): Finding {

@@ -145,7 +145,7 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
   ...alike(NODE_SETTINGS, ['dns', 'updates', 'repositories', 'nodeFirewalls']),
   ...alike(COMPLETE, ['everyNode', 'release', 'guests', 'allGuests', 'fullScan', 'peers', 'definitions', 'allStorages']),
   ...alike(COMPLETE, ['jobs', 'failedRuns', 'backups', 'backupDetails', 'serverBackups', 'unreadServers']),
-  ...alike(COMPLETE, ['running', 'ended', 'lastStarts', 'crashes', 'journal', 'notifications', 'metricServers']),
+  ...alike(COMPLETE, ['running', 'ended', 'lastStarts', 'crashes', 'journal', 'notifications', 'onlyLocalMail', 'metricServers']),
   ...alike(COMPLETE, ['access', 'users', 'clusterFirewall', 'vnetFirewalls', 'securityGroups', 'everyFirewall', 'sdn']),
 };
 

@@ -1,12 +1,14 @@
 /** Facts about recent tasks and notifications. */
 
-import { complete, type Reading, withGaps } from '../../../api/reading.ts';
+import { attempt, complete, type Reading, withGaps } from '../../../api/reading.ts';
+import { atLeast } from '../../../api/release.ts';
 import { unique } from '../../../collections/unique.ts';
 import { readSavedElsewhere } from '../../../pve/backups/read-elsewhere.ts';
 import { type LastRuns, readLastRunOf, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
+import { reliesOnLocalMail } from '../../../pve/tasks/failure-recipients.ts';
 import { hasLeftOverLock } from '../../../pve/tasks/left-over-lock.ts';
 import { readEvidence } from '../../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../../pve/tasks/read-crashes.ts';
@@ -87,6 +89,11 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   return withGaps(readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst), ...readings);
 }
 
+const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
+  quotesNothing: true,
+});
+const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail);
+
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running),
   /** Tasks from the last day that didn't finish cleanly. */
@@ -125,9 +132,16 @@ export const taskFacts = {
       quotesNothing: true,
     }),
   ),
-  notifications: clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
-    quotesNothing: true,
-  }),
+  notifications,
+  onlyLocalMail: {
+    ...onlyLocalMail,
+    async read(context: ReadContext): Promise<Fact<boolean>> {
+      const { data: release } = await attempt({}, () => context.call.release());
+      // Before 8.1, there are no targets, and all notifications go through Postfix.
+      if (release !== undefined && !atLeast(release, '8.1')) return { data: true, omissions: [] };
+      return onlyLocalMail.read(context);
+    },
+  },
   metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
     quotesNothing: true,
   }),

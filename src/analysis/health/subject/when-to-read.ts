@@ -98,6 +98,7 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     lastRuns: 'at once',
     undelivered: 'at once',
     notifications: 'at once',
+    onlyLocalMail: 'never',
     metricServers: 'at once',
     storages: 'at once',
     definitions: 'at once',
