@@ -1,6 +1,6 @@
 /** An empty or reassuring answer mustn't deny what the call has read, or has failed to read. */
 
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { taskHeadline } from '../../src/analysis/details/task-headline.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
 import { openHarness } from '../support/harness.ts';
@@ -14,8 +14,8 @@ afterEach(() => {
   h.session.clearCache();
 });
 
-function serve(match: RegExp, change: (data) => unknown): void {
-  h.demo.faults.add({
+function serve(match: RegExp, change: (data) => unknown, { demo } = h): void {
+  demo.faults.add({
     kind: 'changed',
     match,
     change: ({ body }) => ({ body: JSON.stringify({ data: change(JSON.parse(body).data) }) }),
@@ -47,6 +47,42 @@ test('a storage that one node has lost is among the inactive ones', async () => 
     rows.map((row) => (row.id === 'storage/pve2/nas-backup' ? { ...row, status: 'unknown' } : row)),
   );
   expect(tableOf(await ask('list_storage', { state: 'inactive' })).map(({ storage }) => storage)).toContain('nas-backup');
+});
+
+test.each([
+  [0.1, true],
+  [1, false],
+])('with a share of %d in use, storages are "all available": %s', async (share, isSaid) => {
+  serve(/cluster\/resources/, (rows) =>
+    rows.map((row) => (row.type === 'storage' ? { ...row, disk: Math.floor(row.maxdisk * share) } : row)),
+  );
+  expect((await headline('list_storage', { node: 'pve1', content: 'vztmpl' }))?.includes('available')).toBe(isSaid);
+});
+
+test.each([
+  ['OK', false],
+  ["command 'apt-get update' failed: exit code 100", true],
+])('no updates, after a refresh that ended with "%s"', async (status, isDoubted) => {
+  const admin = await openHarness({ role: 'full', guests: 4, frozenClock: true, coarseHistory: true });
+  onTestFinished(() => admin.close());
+  const upid = `UPID:pve1:00000001:00000001:${(now - 99).toString(16).toUpperCase()}:aptupdate::root@pam:`;
+  serve(/apt\/update/, () => [], admin);
+  serve(
+    /\/tasks(?:\?|$)/,
+    () => [{ upid, node: 'pve1', type: 'aptupdate', starttime: now - 99, endtime: now - 9, status }],
+    admin,
+  );
+  const { text } = await admin.call('list_updates', { node: 'pve1' });
+  expect(/^0 packages.*failed on pve1/.test(text)).toBe(isDoubted);
+});
+
+test("a quiet timeline doesn't vouch for an empty history", async () => {
+  const args = { node: 'pve1', since: '1m' };
+  serve(/\/tasks(?:\?|$)/, () => []);
+  expect(await headline('get_incident_timeline', args)).not.toContain('history is empty');
+  h.session.clearCache();
+  serve(/rrddata/, (rows) => rows.map(({ time }) => ({ time })));
+  expect(await headline('get_incident_timeline', args)).toMatch(/^0 events.*history is empty/);
 });
 
 test("no snapshots counts the guests that weren't read", async () => {

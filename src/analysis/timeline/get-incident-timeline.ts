@@ -81,6 +81,7 @@ export const getIncidentTimeline = defineTool({
     ];
     const incidents = incidentsIn(all);
     const hasJournal = data.digests.length > 0;
+    const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
     const tables = tablesOf(all, incidents, args.severity ?? 'info');
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherTrouble ?? []),
@@ -90,7 +91,7 @@ export const getIncidentTimeline = defineTool({
       ...peakStep(data, query),
     ];
     const first: Timeline = {
-      headline: timelineHeadline(all, query, { incidents, gaps, hasJournal, otherTrouble, restarts, ofEnds }),
+      headline: timelineHeadline(all, query, { incidents, gaps, hasJournal, lacksHistory, otherTrouble, restarts, ofEnds }),
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
       notes: [...ofPeriod, ...notesOf(data, query)],

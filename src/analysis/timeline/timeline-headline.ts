@@ -28,6 +28,8 @@ interface Context {
   readonly gaps: Gaps;
   /** False if no node's journal was read. */
   readonly hasJournal: boolean;
+  /** True if no history that was read holds a measurement. */
+  readonly lacksHistory?: boolean;
   readonly otherTrouble?: OtherTrouble | undefined;
   /** The starts of the guests that were started unusually often. */
   readonly restarts?: readonly Repeats[];
@@ -55,14 +57,15 @@ export function timelineHeadline(events: readonly TimelineEvent[], { from, to }:
   ].join('; ');
 }
 
-function emptyHeadline(span: string, { gaps, hasJournal, otherTrouble }: Context): string {
+function emptyHeadline(span: string, { gaps, hasJournal, lacksHistory, otherTrouble }: Context): string {
   const isWhole = hasJournal && gaps.coverage === 'complete' && gaps.problems.length === 0;
   const clauses = otherTrouble === undefined ? [] : [otherTroubleText(otherTrouble)];
   if (!isWhole) {
     const unread = `Can't tell what happened from ${span}: nothing in what was read, but ${unreadText(gaps, hasJournal)}`;
     return [unread, ...clauses].join('; ');
   }
-  return `0 events from ${span}: ${clauses[0] ?? 'nothing stands out in the journal, the tasks or the history'}`;
+  const sources = lacksHistory ? 'the journal or the tasks, but the history is empty' : 'the journal, the tasks or the history';
+  return `0 events from ${span}: ${clauses[0] ?? `nothing stands out in ${sources}`}`;
 }
 
 /** What keeps a timeline without trouble from being an all-clear. */

@@ -1,12 +1,13 @@
 import { z } from 'zod';
 import { bool, deprecated, int, list, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
+import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
 import { kernelPending, type NodeVersions, readNodeVersions } from '../nodes/read-node-versions.ts';
+import { readTasks } from '../tasks/read-tasks.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
 import {
@@ -78,11 +79,13 @@ export const listUpdates = defineTool({
     const drift = findDrift(known);
     const hiddenOn = nodes.length - allowed.nodes.length;
     const read = new Set([...whole.keys(), ...known.map((k) => k.node)]).size;
+    const stale = await readFailedRefreshes(call, inventory, rows.length === 0 ? [...whole.keys()] : []);
+    const doubt = stale.data.length === 0 ? '' : `; the last package list update failed on ${shortList(stale.data)}`;
     return {
       headline:
         read === 0
           ? `Updates and versions on ${counted(nodes.length, 'node')} could not be read`
-          : headline(rows, read, nodes.length - read, drift.length, known, hiddenOn),
+          : headline(rows, read, nodes.length - read, drift.length, known, hiddenOn) + doubt,
       sections: {
         nodes: read === 0 ? undefined : nodes.map((n) => nodeRow(n, known.find((k) => k.node === n)?.versions, whole.get(n))),
         updates:
@@ -105,6 +108,7 @@ export const listUpdates = defineTool({
       gaps: mergeGaps(
         allowed.gaps,
         updates.gaps,
+        stale,
         deniedAsHidden(versions.gaps, 'package versions'),
         deniedAsHidden(repositories?.gaps ?? NO_GAPS, 'package sources'),
         args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
@@ -139,6 +143,13 @@ async function allowedNodes(call: Call, nodes: readonly string[]): Promise<{ nod
     nodes: nodes.filter((_, i) => held[i] === true),
     gaps: { ...NO_GAPS, coverage: hidden.length === 0 ? 'complete' : 'partial', hidden },
   };
+}
+
+/** A node that can't fetch its package lists has no updates either. */
+async function readFailedRefreshes(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<string[]>> {
+  const lists = await Promise.all(nodes.map((node) => readTasks(call, inventory, { node, type: 'aptupdate', perNode: 1 })));
+  const failed = nodes.filter((_, at) => lists[at]?.data.tasks[0]?.state === 'failed');
+  return withGaps(failed, ...lists);
 }
 
 /** One row per package update, however many nodes need it. */
