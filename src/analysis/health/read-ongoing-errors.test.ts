@@ -38,8 +38,22 @@ test.each<[string, JournalRow[], boolean]>([
 ])('a line that %s', async (_, rows, isNamed) => {
   give(rows);
   const { structured } = await h.call('check_health', ARGS, { form: 'structured' });
+  expect(String(structured?.['summary']).startsWith('Nothing found')).toBe(!isNamed);
   expect(structured?.['ongoing_errors'] !== undefined).toBe(isNamed);
   expect(structured?.['findings']).toEqual([]);
+});
+
+test('only three errors are named', async () => {
+  const errors = ['pvestatd[7]: unable to reach', 'zed[7]: failed to run', 'chronyd[7]: error from', 'lvm[7]: cannot open'];
+  give(errors.flatMap((error) => repeated(`${error} ${PLANTED}`, 9, HOUR, { priority: 3 })));
+  expect((await h.call('check_health', ARGS)).text.match(new RegExp(PLANTED, 'g'))).toHaveLength(3);
+});
+
+test("a fault that is a finding isn't named again", async () => {
+  give(repeated('kernel: I/O error, dev sda, sector 8 op 0x0:(READ)', 9, HOUR, { priority: 3 }));
+  const { structured } = await h.call('check_health', ARGS, { form: 'structured' });
+  expect(structured?.['findings']).toHaveLength(1);
+  expect(structured?.['ongoing_errors']).toBeUndefined();
 });
 
 test('the line reaches only callers who can read the journal, and no report', async () => {

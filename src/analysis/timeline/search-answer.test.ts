@@ -135,6 +135,12 @@ test('get_node_log takes the same patterns, and no secret decides a match', asyn
   expect(await Promise.all(greps.map(finds))).toEqual([true, true, true, true, false]);
 });
 
+test("a pattern doesn't match the lines of Postfix that get_node_log hides", async () => {
+  give([[MINUTE, 'postfix/smtp[7]: maps_find: relay = bob:marmalade']]);
+  const finds = async (grep: string) => (await h.call('get_node_log', { node: 'pve1', grep })).text.includes('smtp[7]');
+  expect([await finds('postfi[x]'), await finds('mar[m]')]).toEqual([true, false]);
+});
+
 test("a search of one service says nothing of other programs' text", async () => {
   give(['corosync[7]: exiting', 'myapp[7]: exiting'].map((line) => [MINUTE, line]));
   expect(await ask({ service: 'corosync', grep: 'exiting' })).not.toContain('myapp');
