@@ -85,6 +85,15 @@ test("a quiet timeline doesn't vouch for an empty history", async () => {
   expect(await headline('get_incident_timeline', args)).toMatch(/^0 events.*history is empty/);
 });
 
+test.each([
+  ['ONLINE', false],
+  ['SUSPENDED', true],
+])('an active storage on a pool that is %s', async (health, isFound) => {
+  serve(/cluster\/resources/, (rows) => rows.map((row) => (row.type === 'storage' ? { ...row, disk: 1 } : row)));
+  serve(/disks\/zfs$/, (pools) => pools.map((pool) => ({ ...pool, health })));
+  expect(/ZFS pool/.test(await ask('list_storage', { state: 'available', content: 'rootdir' }))).toBe(isFound);
+});
+
 test("no snapshots counts the guests that weren't read", async () => {
   serve(/qemu\/\d+\/snapshot/, () => []);
   serve(/lxc\/\d+\/snapshot/, () => 'odd');

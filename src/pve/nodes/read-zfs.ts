@@ -36,7 +36,7 @@ export async function readZfsPools(
   node: string,
   pick = (all: readonly ZfsPool[]): readonly ZfsPool[] => all,
 ): Promise<Reading<readonly ZfsPool[]>> {
-  const pools = await listPools(call, node);
+  const pools = await listZfsPools(call, node);
   const wanted = pick(pools);
   const unhealthyFirst = wanted.toSorted((a, b) => Number(a.health === 'ONLINE') - Number(b.health === 'ONLINE'));
   const out = await fanOut(
@@ -56,7 +56,7 @@ export async function readZfsPools(
   );
 }
 
-async function listPools(call: Call, node: string): Promise<readonly ZfsPool[]> {
+export async function listZfsPools(call: Call, node: string): Promise<readonly ZfsPool[]> {
   try {
     return parseZfsPools((await call.get('/nodes/{node}/disks/zfs', { node })).data);
   } catch (thrown) {
