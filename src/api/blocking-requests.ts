@@ -11,8 +11,10 @@ import { isUnsent, TransportError, timeoutError } from './transport-error.ts';
 
 /** A node's proxy gives up after 30 s and says so. If not even that has arrived by now, the connection is dead. */
 export const LISTEN_MS = 45_000;
-/** A reverse proxy that fails sooner than this hasn't passed the request on. */
+/** A proxy that fails sooner than this hasn't passed the request on. */
 const REFUSED_MS = 1_000;
+/** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
+const GIVEN_UP_MS = 25_000;
 
 export interface BlockingRequests {
   /**
@@ -84,10 +86,16 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
   };
 }
 
-/** Only the node's proxy can show that a request hangs. Silence or a broken connection can be this machine's fault. */
+/** Only a proxy can show that a request hangs. Silence or a broken connection can be this machine's fault. */
 function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
   if (received === undefined || isUnsent(received)) return 'answered';
   if (isDropped(received)) return 'left';
-  if (!(received instanceof TransportError)) return isGivenUp(received) ? 'failed' : 'answered';
-  return received.phase === 'proxy' && waitedMs < REFUSED_MS ? 'answered' : 'left';
+  if (received instanceof TransportError) return received.phase === 'proxy' ? outcomeOfProxyError(waitedMs) : 'left';
+  if (isGivenUp(received)) return 'failed';
+  return received.status > 595 ? outcomeOfProxyError(waitedMs) : 'answered';
+}
+
+function outcomeOfProxyError(waitedMs: number): Outcome {
+  if (waitedMs < REFUSED_MS) return 'answered';
+  return waitedMs < GIVEN_UP_MS ? 'left' : 'failed';
 }

@@ -29,8 +29,8 @@ export async function fanOut<K, T>(
     items.map(async (item) => {
       if (call.remaining() <= 0) return { item, state: 'left' as const };
       try {
-        // Stops waiting while there is still time to build the answer.
-        const data = await withTimeout(call.remaining(), read(item));
+        // Stops waiting while there is still time to build the answer. A read of several requests first returns what it has.
+        const data = await withTimeout(call.remaining() + SLACK_MS, read(item));
         if (data === TIMED_OUT) return { item, state: 'late' as const };
         return { item, state: 'read' as const, data };
       } catch (thrown) {
@@ -38,7 +38,7 @@ export async function fanOut<K, T>(
         if (kind === 'cancelled') throw thrown;
         // The request shares the call's deadline and may time out just before it. Treat that as running out of time, not as a
         // failure.
-        if (kind === 'timeout' && call.remaining() <= EARLY_MS) return { item, state: 'late' as const };
+        if (kind === 'timeout' && call.remaining() <= SLACK_MS) return { item, state: 'late' as const };
         return { item, state: 'failed' as const, thrown };
       } finally {
         done += 1;
@@ -84,4 +84,5 @@ function asReadError(thrown: unknown): unknown {
   return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.words, { cause: error }) : error;
 }
 
-const EARLY_MS = 50;
+/** Timers for the same deadline fire up to this many milliseconds apart. */
+const SLACK_MS = 50;

@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { openWorkers } from '../../test/support/node-workers.ts';
 
 const AGENT = 'qemu/{vmid}/agent/get-osinfo';
@@ -159,4 +159,90 @@ test.each([
   lab.network = ({ path }) => (path.includes('/disks/') && lab.count(/disks/) <= times ? 'reset' : 'up');
   expect(await lab.start().ask('disks/lvm')).toEqual(outcome);
   expect(lab.count(/disks/)).toBe(2);
+});
+
+test.each([
+  [596, 'status code 596'],
+  [596, ''],
+  [599, 'Too many redirections'],
+  [504, 'Gateway Timeout'],
+])('a hang costs one worker if a reverse proxy reports it as %i "%s"', async (status, reason) => {
+  const lab = await openWorkers();
+  lab.givenUp = { ...lab.givenUp, status, reason };
+  lab.hang(/disks/);
+  for (let round = 0; round < 3; round += 1) await lab.run(Promise.all([lab.start().send('disks/zfs'), lab.pass(35)]));
+  expect(lab.held()).toBe(1);
+});
+
+describe('a health check finds a failing disk', () => {
+  test.each([
+    ['a listing takes 25 s', /content|prunebackups/, 25_000],
+    ['the state of the storages takes 25 s', /storage$/, 25_000],
+    ['the agents are silent and the lists of pools are slow', /agent|disks\/(?:lvm|zfs$)/, 3_000],
+    ['its time runs out while other disks spin up', /smart/, 8_000],
+  ])('although %s', async (_, slow, ms) => {
+    const lab = await openWorkers();
+    lab.takes = ({ node, path }) => {
+      if (node !== 'pve1') return 0;
+      if (slow.test(path)) return ms;
+      return path.includes('/disks/') ? 100 : 0;
+    };
+    const pending = { id: '197', name: 'Current_Pending_Sector', value: 100, threshold: 0, fail: '-', raw: '800' };
+    lab.change = ({ path, query }, data) => {
+      if (path.endsWith('/disks/list')) return [...'abcdef'].map((letter) => ({ devpath: `/dev/sd${letter}`, type: 'hdd' }));
+      if (!path.endsWith('/smart')) return data;
+      return { type: 'ata', health: query.disk === '/dev/sda' ? 'FAILED' : 'PASSED', attributes: [pending] };
+    };
+    const { structured } = await lab.run(lab.start().call('check_health', { node: 'pve1' }));
+    expect(structured.findings.map(({ id }) => id)).toEqual(expect.arrayContaining(['PVE-D01', 'PVE-D06']));
+  });
+});
+
+test.each([
+  ['disks/smart', (index: number) => [{}, { disk: `/dev/sd${index}` }]],
+  ['lxc/{vmid}/interfaces', (index: number) => [{ vmid: 200 + index }]],
+])("many requests for %s don't crowd out the storages", async (path, argumentsOf) => {
+  const lab = await openWorkers();
+  lab.hang(/smart|lxc/, 1_000);
+  const { send, ask } = lab.start();
+  for (let index = 0; index < 30; index += 1) void send(path, ...argumentsOf(index));
+  await lab.pass(1);
+  expect(await ask('storage')).toBe('read');
+  expect(lab.count(/smart|lxc/)).toBeLessThan(10);
+});
+
+test('a claim gives way to a process that has taken the slot at the same moment', async () => {
+  const lab = await openWorkers();
+  const { session, ask } = lab.start();
+  const { add } = session.ledger;
+  vi.spyOn(session.ledger, 'add').mockImplementationOnce((node, detail) => {
+    add(node, { what: 'ZFS' });
+    return add(node, detail);
+  });
+  expect(await ask('disks/lvm')).toMatchObject(HELD_BACK);
+});
+
+test('a request that is never sent gives its slot back', async () => {
+  const lab = await openWorkers();
+  const { runtime, ask } = lab.start();
+  await lab.run(runtime.close());
+  expect([await ask(AGENT, { vmid: 100 }), lab.files()]).toMatchObject([{ kind: 'cancelled' }, []]);
+});
+
+test('a request that follows from an answer goes before those of a later rank', async () => {
+  const lab = await openWorkers();
+  lab.takes = ({ path }) => (path.endsWith('pve1/storage') ? 25_000 : 100);
+  const { send } = lab.start();
+  const pool = send('disks/zfs').then(() => send('disks/zfs/{name}', { name: 'tank' }));
+  void send('storage');
+  expect(await lab.run(pool)).toBe('read');
+});
+
+test('a request that was queued when another got lost is judged again', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  const { send, ask } = lab.start({ isUnhurried: true });
+  void send('disks/lvm');
+  await lab.pass(25);
+  expect([await ask('disks/lvmthin'), lab.held()]).toMatchObject([HELD_BACK, 1]);
 });

@@ -6,6 +6,7 @@
  * - An unbounded request that gets no answer is lost. It keeps its slot until there is evidence that it has ended.
  * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that loss.
  */
+import { setImmediate } from 'node:timers/promises';
 import { phrase, variable } from '../words/phrase.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { textOf } from './lenient.ts';
@@ -16,6 +17,8 @@ import type { OwnRequest, RecordedRequest } from './request-files.ts';
 export const SLOTS = 2;
 /** How often a queue looks for slots that other processes have freed, in milliseconds. */
 const POLL_MS = 40;
+/** Once the requests of a rank have taken this many milliseconds, the other ranks get their turn. */
+const TURN_MS = 4_000;
 
 export interface Claim {
   readonly blocking: Blocking;
@@ -44,6 +47,8 @@ interface Waiter extends Claim {
 
 interface Queue {
   waiters: Waiter[];
+  /** The milliseconds that the requests of each rank have taken. */
+  readonly spent: Map<number, number>;
   timer?: NodeJS.Timeout;
 }
 
@@ -63,7 +68,7 @@ export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
     if (queue === undefined) return;
     clearTimeout(queue.timer);
     let held = ledger.list(node);
-    for (const waiter of queue.waiters.splice(0).sort((a, b) => a.blocking.rank - b.blocking.rank)) {
+    for (const waiter of inTurn(queue.waiters.splice(0), queue)) {
       let verdict = judge(waiter, held, ageOf);
       if (verdict === 'go') {
         const { blocking, clearance, key } = waiter;
@@ -72,7 +77,7 @@ export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
         held = ledger.list(node);
         const others = held.filter(({ name }) => name !== slot.name);
         verdict = judge(waiter, others, ageOf);
-        if (verdict === 'go') waiter.admit(advancingAfter(node, slot));
+        if (verdict === 'go') waiter.admit(advancingAfter(waiter, queue, slot));
         else slot.end('answered');
       }
       if (verdict === 'wait') queue.waiters.push(waiter);
@@ -83,12 +88,15 @@ export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
     else queue.timer = setTimeout(advance, POLL_MS * (0.5 + Math.random()), node);
   }
 
-  function advancingAfter(node: string, slot: OwnRequest): OwnRequest {
+  function advancingAfter({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
+    const started = performance.now();
     return {
       name: slot.name,
       end(outcome) {
         slot.end(outcome);
-        advance(node);
+        spent.set(rank, (spent.get(rank) ?? 0) + performance.now() - started);
+        // The requests that follow from this answer, such as those for each disk in a list, must join the queue first.
+        void setImmediate().then(() => advance(clearance.node));
       },
     };
   }
@@ -96,13 +104,21 @@ export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
   return (claim) =>
     new Promise((admit, refuse) => {
       const { node } = claim.clearance;
-      const queue = queues.get(node) ?? { waiters: [] };
+      const queue: Queue = queues.get(node) ?? { waiters: [], spent: new Map() };
       queues.set(node, queue);
       const isBehindItsLike = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
       queue.waiters.push({ ...claim, admit, refuse });
       // Requests that come together are ranked together.
       if (!isBehindItsLike) queueMicrotask(() => advance(node));
     });
+}
+
+/** Bounded requests come last, because they have the second slot to themselves. */
+function inTurn(waiters: readonly Waiter[], { spent }: Queue): readonly Waiter[] {
+  const turnOf = ({ rank }: Blocking): number => Math.floor((spent.get(rank) ?? 0) / TURN_MS);
+  return waiters.toSorted(
+    ({ blocking: a }, { blocking: b }) => Number(a.isBounded) - Number(b.isBounded) || turnOf(a) - turnOf(b) || a.rank - b.rank,
+  );
 }
 
 function judge(

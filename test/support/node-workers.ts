@@ -56,6 +56,8 @@ export async function openWorkers() {
     change: (_job: Job, data) => data,
     /** What happens to the response on its way to us. */
     network: (_job: Job): 'up' | 'reset' | 'silent' => 'up',
+    /** What the proxy answers after 30 s. */
+    givenUp: GIVEN_UP,
     /** When pve1's pvestatd last reported, if it has stopped. */
     stalledAt: undefined as number | undefined,
     bootedAt: NOON - 9 * 86_400_000,
@@ -133,7 +135,7 @@ export async function openWorkers() {
       if (network === 'reset') reject(new TransportError('lost', 'the connection was lost'));
       signal.addEventListener('abort', () => reject(cancelledError()));
       timers.push(
-        setTimeout(deliver, 30_000, GIVEN_UP),
+        setTimeout(deliver, 30_000, lab.givenUp),
         setTimeout(() => reject(timeoutError('timeout', timeoutMs)), timeoutMs),
       );
       work(job, pathname + search, authorization).then(deliver, reject);

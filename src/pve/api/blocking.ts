@@ -9,10 +9,10 @@ const NAMES: Readonly<Record<Resource, string>> = {
   service: 'a system service',
   zfs: 'ZFS',
   lvm: 'LVM',
+  disk: "a disk's SMART data",
   container: 'a container',
   storages: 'the state of its storages',
   storage: "a storage's content",
-  disk: "a disk's SMART data",
   ceph: 'Ceph',
   vm: 'a VM',
 };

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { openWorkers } from '../../../test/support/node-workers.ts';
+import { readHealthBase } from '../../analysis/health/read/read-facts.ts';
 import { createCall } from './call.ts';
 
 const CONTENT = 'storage/{storage}/content';
@@ -157,7 +158,7 @@ describe('after LVM has hung', () => {
       lab.stalledAt = ago && Date.now() - 1000 * ago;
       await lose(lab, 'disks/lvm');
     }
-    expect(lab.peak).toBe(2);
+    expect([lab.peak, lab.files().length]).toEqual([2, 2]);
   });
 
   const restart = (ago: number) => ({
@@ -171,6 +172,11 @@ describe('after LVM has hung', () => {
   test.each([
     ['a reboot', (lab) => (lab.bootedAt = Date.now() - 60_000), 'read'],
     ['a restart of pvedaemon', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(60)])), 'read'],
+    [
+      'a restart on another node',
+      (lab) => (lab.change = changing('/cluster/tasks', () => [{ ...restart(60), node: 'pve2' }])),
+      'lost request',
+    ],
     ['a restart before the request', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(3_600)])), 'lost request'],
   ])('and %s, the outcome is as expected', async (_, happen, outcome) => {
     const lab = await hung({ stalls: false });
@@ -287,4 +293,86 @@ test('a request that only waited for a worker costs one slot, until pvedaemon an
   expect(lab.files()).toHaveLength(1);
   lab.recover();
   expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
+});
+
+test.each([
+  ['disks/lvm', 'read'],
+  ['disks/smart', 'lost request'],
+])('with both slots lost to %s, the outcome after a recovery of pvestatd is: %s', async (path, outcome) => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  lab.network = (job) => (job.path.includes('/disks/') && lab.count(/disks/) === 1 ? 'reset' : 'up');
+  await lose(lab, path);
+  expect(lab.held()).toBe(2);
+  lab.stalledAt = Date.now();
+  lab.skip(90);
+  await lose(lab, path);
+  lab.recover();
+  expect(signOf(await lab.start().ask(path))).toBe(outcome);
+});
+
+test("a stall of pvestatd that begins a day after two losses doesn't give the last worker away", async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  await lose(lab, 'disks/lvm');
+  await lose(lab, 'disks/zfs');
+  lab.skip(86_400);
+  for (const stalledAt of [Date.now() - 90_000, undefined]) {
+    lab.stalledAt = stalledAt;
+    await lose(lab, 'disks/lvm');
+  }
+  expect(lab.peak).toBe(2);
+});
+
+test.each([
+  ['pvedaemon[900]: restarting server', 60, []],
+  ['pvedaemon[900]: starting server', 60, []],
+  ['pvedaemon[900]: restarting server', 3_600, ['PVE-N19 warning']],
+  ['pvedaemon[900]: starting 1 worker(s)', 60, ['PVE-N19 warning']],
+  ['pveproxy[900]: restarting server', 60, ['PVE-N19 warning']],
+])('if the journal had "%s" %i s ago, a loss of ten minutes ago gives %j', async (line, ago, findings) => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/zfs/);
+  await lose(lab, 'disks/zfs');
+  lab.recover();
+  lab.skip(600);
+  const at = new Date(Date.now() - 1000 * ago);
+  const cursor = `s=1;i=1;b=1;m=1;t=${(1000 * at.getTime()).toString(16)};x=1`;
+  lab.change = changing('/journal', () => [cursor, `Nov 30 ${at.toISOString().slice(11, 19)} pve1 ${line}`, cursor]);
+  expect(await hangsIn(lab)).toEqual(findings);
+});
+
+test("a journal that doesn't come leaves the health check its time", async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/zfs|journal/);
+  await lose(lab, 'disks/zfs');
+  const started = Date.now();
+  await lab.run(readHealthBase(createCall(lab.start().session)));
+  expect(Date.now() - started).toBeLessThan(5_000);
+});
+
+test("storages that hang are a finding even if the call's time ends before the request's", async () => {
+  const lab = await openWorkers();
+  lab.hang(/storage$/);
+  lab.change = changing('/resources', (rows) => rows.map((row) => (row.storage ? { ...row, status: 'available' } : row)));
+  expect(await hangsIn(lab, lab.start({ timeoutMs: 20_000 }))).toContainEqual(expect.stringContaining('PVE-S20'));
+});
+
+test.each([
+  ['its storage is inactive', NAS_INACTIVE],
+  ["the token can't see its storage", changing('/resources', (rows) => rows.filter((row) => row.storage !== NAS.storage))],
+])('an interrupted listing is not sent again while %s', async (_, change) => {
+  const lab = await openWorkers();
+  lab.network = () => (lab.count(/content/) > 0 ? 'reset' : 'up');
+  await lose(lab, CONTENT, NAS);
+  lab.network = () => 'up';
+  lab.change = change;
+  expect([await lab.start().ask('disks/lvm'), lab.count(/content/)]).toEqual(['read', 1]);
+});
+
+test("a pvestatd that is only late because of an unreachable share isn't stuck", async () => {
+  const lab = await openWorkers();
+  lab.change = NAS_INACTIVE;
+  lab.stalledAt = Date.now() - 35_000;
+  expect(await lab.start().ask('disks/lvm')).toBe('read');
 });

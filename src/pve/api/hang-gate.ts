@@ -167,6 +167,10 @@ async function throwIfSignOfHang(
 function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, lost: readonly HeldRequest[]): WouldHang {
   const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');
   const since = isoTime(Math.min(...lost.map(({ sentAt }) => sentAt)) / 1000) ?? '';
-  const unanswered = phrase`${variable('node', node)} hasn't answered a request for ${what} since ${since}, and more could block logins`;
-  return new WouldHang('lost request', phrase`${unanswered}. Once that works again, ${clearingStep(ledger, lost)}`);
+  const name = variable('node', node);
+  const step = clearingStep(ledger, lost);
+  const why = lost.every(({ state }) => state === 'left')
+    ? phrase`a request to ${name} for ${what} was interrupted at ${since}, and may still hold a worker. If nothing hangs there, ${step}`
+    : phrase`${name} hasn't answered a request for ${what} since ${since}, and more could block logins. Once that works again, ${step}`;
+  return new WouldHang('lost request', why);
 }

@@ -107,12 +107,17 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   const isDisproved = ({ detail }: HeldRequest): boolean =>
     all.some((other) => other.detail['key'] === detail['key'] && other.hasCompanion === false);
   const recovered = all.filter((lost) => clear.has(lost.name) && lost.hasCompanion === true && !isDisproved(lost));
-  const freed = all.length >= SLOTS ? recovered[0] : undefined;
+  const freed = all.length >= SLOTS ? recovered.find(isWatchedByStatd) : undefined;
   if (freed !== undefined) ledger.remove(freed);
   const [only, another] = all.filter((lost) => lost !== freed);
   if (only === undefined || another !== undefined) return undefined;
   const isInnocent = only.state === 'left' && clear.has(only.name);
   return isInnocent || recovered.includes(only) ? only : undefined;
+}
+
+/** Whether pvestatd needs what the request waits for. Only then is a recovery good enough to give a slot back without an answer. */
+function isWatchedByStatd({ resources, detail }: HeldRequest): boolean {
+  return resources.includes('container') || commaList(detail['storages']).length > 0;
 }
 
 function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
@@ -132,10 +137,12 @@ async function noteCompanion(review: Review, lost: HeldRequest): Promise<boolean
   const seesAll = storages.length === names.length && (signs.uptime !== undefined || lost.detail['uptime'] === undefined);
   const isClear = !hangs && signs.isStalled === false && seesAll;
   if (lost.hasCompanion !== undefined) return isClear;
-  if (hangs) ledger.amend(lost, { hasCompanion: true });
+  const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
+  // What hangs much later may be another accident. That is worth the second slot, but never the last worker.
+  if (hangs && (!isOld || lostOn(ledger, node).length < SLOTS)) ledger.amend(lost, { hasCompanion: true });
   if (!isClear || lost.state === 'left') return isClear;
   const absences = await Promise.all(names.map((storage) => wasAway(read, { node, storage }, lost.sentAt, now)));
   if (absences.includes(true)) ledger.amend(lost, { hasCompanion: true });
-  else if (now - lost.sentAt > SIGNS_APPEAR_MS) ledger.amend(lost, { hasCompanion: false });
+  else if (isOld) ledger.amend(lost, { hasCompanion: false });
   return true;
 }

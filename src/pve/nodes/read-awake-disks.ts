@@ -29,8 +29,8 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
   );
 }
 
-/** A list with health runs smartctl on one disk after the other, and must be done before the node's proxy gives up after 30 s. */
-const MOST_IN_ONE_LIST = { disks: 4, sleeping: 2 };
+/** A list with health runs smartctl on one disk after the other, and holds up the node's storages meanwhile. */
+const MOST_IN_ONE_LIST = { disks: 4, sleeping: 1 };
 
 /** Lists all disks of a node with their health, which wakes them. Many disks get a request each, so that none takes long. */
 export async function readAllDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {

@@ -71,10 +71,10 @@ async function readLiveState(call: Call, storages: readonly Storage[], inventory
     if (row?.free !== undefined) free.set(storage, row.free);
     if (row?.isInactive === true) silent.push({ node, how: 'inactive', suspects: [storage] });
   }
-  for (const { kind, broken, where } of out.gaps.problems) {
-    const { node } = where;
+  const timedOut = out.gaps.problems.filter(({ kind, broken }) => kind === 'timeout' && broken === undefined);
+  for (const node of [...timedOut.map(({ where }) => where.node), ...out.left]) {
     // A node that is silent as a whole, or that has a storage known to be dead, explains the wait.
-    if (kind !== 'timeout' || broken !== undefined || node === undefined || hasDeadStorage(node, inventory)) continue;
+    if (node === undefined || hasDeadStorage(node, inventory)) continue;
     const here = available.filter((s) => s.nodes.includes(node));
     const shared = here.filter((s) => s.shared);
     // The request may only have waited for its slot.

@@ -20,9 +20,17 @@ export const hangChecks: readonly Check[] = [
     remark: REMARK,
     command: 'ssh <node> ps -eo pid,stat,etime,comm --forest',
     needs: ['hangs'],
-    judge: ({ hangs }, { now }) => [...hangs].flatMap(([node, own]) => [...ofStatd(node, own), ...ofRequests(node, own, now)]),
+    judge: ({ hangs }, { now }) =>
+      [...hangs].flatMap(([node, own]) =>
+        [...ofStatd(node, own), ...ofRequests(node, own, now)].map((finding) => ({ ...finding, remark: remarkFor(own) })),
+      ),
   }),
 ];
+
+function remarkFor({ requests, clearingStep }: NodeHangs): string | undefined {
+  const isLost = requests.some(({ state }) => state !== 'pending');
+  return isLost ? `${REMARK}; if this finding stays after that, ${clearingStep}` : undefined;
+}
 
 function ofStatd(node: string, { stuck }: NodeHangs): readonly Finding[] {
   if (stuck === undefined) return [];
@@ -38,7 +46,7 @@ const OUTCOMES: Readonly<Record<UnansweredRequest['state'], string>> = {
   hangs: '',
 };
 
-function ofRequests(node: string, { requests, isShutOut, clearingStep }: NodeHangs, now: number): readonly Finding[] {
+function ofRequests(node: string, { requests, isShutOut }: NodeHangs, now: number): readonly Finding[] {
   // A request and its retry are one fault.
   return [...groupBy(requests, ({ resources }) => resources.join('+'))].map(([fault, same]): Finding => {
     const [{ what, since }] = same;
@@ -50,7 +58,6 @@ function ofRequests(node: string, { requests, isShutOut, clearingStep }: NodeHan
       severity: state === 'hangs' || isShutOut ? 'warning' : 'info',
       evidence: `no answer about ${what} since ${isoTime(since)}${OUTCOMES[state]}`,
       lasted: now - since,
-      remark: state === 'pending' ? undefined : `${REMARK}; if this finding stays after that, ${clearingStep}`,
       causedBy: related({ check: 'PVE-N19', node, fault: 'pvestatd' }, { check: 'PVE-S20', node }),
     };
   });

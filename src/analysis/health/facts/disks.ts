@@ -15,6 +15,7 @@ import {
   omissionsOf,
   type PerNode,
   type ReadContext,
+  unknownIfEmpty,
 } from '../read/define-fact.ts';
 
 const SMART_READS = { disturbs: 'disks', keep: 900 } as const;
@@ -42,10 +43,12 @@ export const diskFacts = {
       const listed = await context.once(disks.read);
       const { data: byNode } = listed;
       if (byNode === undefined || sparesDisks(context)) return listed;
-      const { data, omissions } = await readNodes(context, [...byNode.keys()], (call, node) =>
+      const { data = [], omissions } = await readNodes(context, [...byNode.keys()], (call, node) =>
         withSmart(call, node, byNode.get(node) ?? []),
       );
-      return { data, omissions: [...listed.omissions, ...omissions] };
+      // If the time has run out, the values that came with the disks' health still count.
+      const known = [...byNode].filter(([, list]) => list.some(({ smart }) => smart !== undefined));
+      return unknownIfEmpty({ data: new Map([...known, ...data]), omissions: [...listed.omissions, ...omissions] });
     },
   },
 } as const satisfies Facts;

@@ -3,6 +3,7 @@
 import { textOf } from '../../../api/lenient.ts';
 import { SLOTS, stillWaitingError } from '../../../api/limiter.ts';
 import { attempt, gapFrom, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import { withTimeout } from '../../../promises/with-timeout.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { Resource } from '../../../pve/api/endpoints.ts';
 import { clearingStep, type HeldRequest, isListing, lostOn, overdueOn } from '../../../pve/api/lost-requests.ts';
@@ -132,5 +133,5 @@ export async function noticeRestarts(call: Call, { nodes, clockAhead }: Inventor
     });
   });
   // Without the journal the requests stay lost, which the answer says.
-  await Promise.all(searches.map((search) => attempt({}, () => search)));
+  await withTimeout(RESTART_SEARCH.maxMs, Promise.all(searches.map((search) => attempt({}, () => search))));
 }

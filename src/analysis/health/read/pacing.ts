@@ -8,6 +8,7 @@ import type { Params } from '../../../api/allow-list.ts';
 import { SLOTS } from '../../../api/limiter.ts';
 import { resourcesOf } from '../../../pve/api/blocking.ts';
 import type { Call } from '../../../pve/api/call.ts';
+import { isUnbounded } from '../../../pve/api/endpoints.ts';
 import { overdueOn } from '../../../pve/api/lost-requests.ts';
 import { createPatience, type Read, type Wait } from './patience.ts';
 
@@ -26,9 +27,12 @@ function queueingFor(call: Call, path: string, { node: given = '', storage, vmid
   }
   // A read that waits for its slot behind a disk that spins up is worth waiting for.
   const isQueued = (): boolean =>
+    isUnbounded(path) &&
     !overdueOn(call.session, node).some(({ state, resources }) => state === 'awaited' && resources[0] === resource);
   if (resource === 'storage') return { node, hangs: 'The storage', isQueued, queue: { name: `storage ${storage}`, width: 1 } };
-  return vmid === undefined ? { node } : { node, queue: { name: resource ?? 'guests', width: GUESTS_AT_ONCE } };
+  return vmid === undefined
+    ? { node, isQueued }
+    : { node, isQueued, queue: { name: resource ?? 'guests', width: GUESTS_AT_ONCE } };
 }
 
 /**

@@ -10,7 +10,7 @@ export interface Read {
   readonly node: string;
   /** What may hang, as the subject of a sentence. Undefined for other reads. */
   readonly hangs?: string | undefined;
-  /** Whether it is only waiting for its slot, so that it can't be what hangs. */
+  /** Whether it is waiting for its slot, or has only just got it. The check doesn't stall meanwhile. */
   isQueued?(): boolean;
 }
 
@@ -37,9 +37,9 @@ export function createPatience(now: () => number): Wait {
 
   function look(): void {
     isWatching = false;
-    const suspects = [...open.keys()].filter(({ hangs }) => hangs !== undefined);
-    if (suspects.length === 0) return;
-    if (suspects.every(({ isQueued }) => isQueued?.())) stallsAt = Math.max(stallsAt, now() + GRACE_MS);
+    const reads = [...open.keys()];
+    if (reads.every(({ hangs }) => hangs === undefined)) return;
+    if (reads.some(({ isQueued }) => isQueued?.())) stallsAt = Math.max(stallsAt, now() + GRACE_MS);
     if (now() < stallsAt) {
       lookIn(stallsAt - now());
       return;
