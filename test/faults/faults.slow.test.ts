@@ -166,7 +166,7 @@ describe('T14 every fault on every dependency', () => {
 async function waitsAgain(attempts: readonly Attempt[]): Promise<string[]> {
   const wrong: string[] = [];
   for (const one of attempts) {
-    const timedOut = one.spy.reads.filter(({ failed }) => failed === 'timeout');
+    const timedOut = one.spy.reads.filter(({ failed, isUnsent }) => failed === 'timeout' && !isUnsent);
     if (timedOut.length === 0) continue;
     const hung = new Set(timedOut.map(({ path, params }) => decodeURIComponent(fillPath(segments, path, params))));
     const from = demo.requests.length;

@@ -10,6 +10,8 @@ interface RecordedRead {
   readonly query: Query;
   /** Why the read failed; undefined if it is still pending or succeeded. */
   failed: ErrorKind | undefined;
+  /** True if it failed without reaching the server. */
+  isUnsent?: boolean;
   done: boolean;
 }
 
@@ -31,6 +33,7 @@ export function spyOn(session: Session): SpySession {
         return await session.get(path, params, query, caller);
       } catch (thrown) {
         read.failed = toApiError(thrown).kind;
+        read.isUnsent = toApiError(thrown).isUnsent;
         throw thrown;
       } finally {
         read.done = true;
