@@ -64,14 +64,16 @@ describe('get_node_status', () => {
   });
 
   test('reports a new kernel awaiting a reboot, and package updates', async () => {
-    const { text, stats } = await h.call('get_node_status', { node: 'pve2', sections: ['versions'] });
+    h.session.clearCache();
+    const before = h.demo.requests.length;
+    const { text } = await h.call('get_node_status', { node: 'pve2', sections: ['versions'] });
     expect(recordOf(text, 'versions')['reboot_pending']).toBe('yes');
     expect(tableOf(text, 'packages').find((p) => p['package'] === 'pve-manager')).toMatchObject({
       installed: '9.2.4',
       available: '9.2.11',
     });
-    // The inventory may still be cached.
-    expect(stats.requests).toBeLessThanOrEqual(2);
+    const asked = h.demo.requests.slice(before).map(({ path }) => path);
+    expect(asked.filter((path) => path.startsWith('/nodes/'))).toEqual(['/nodes/pve2/apt/versions']);
     const current = await h.call('get_node_status', { node: 'pve1', sections: ['versions'] });
     expect(recordOf(current.text, 'versions')['reboot_pending']).toBe('no');
     expect(linesOf(current.text, 'Note')).toMatchInlineSnapshot(`[]`);

@@ -33,10 +33,10 @@ test.each([
   expect(await roundTrips(tool, args)).toEqual({ first, later });
 });
 
-// The overview runs every health check, three requests at a time on each node. These are upper limits, because its queues widen
-// when responses are slow. The status of running VMs is never remembered.
-test('get_cluster_overview takes at most 66 round trips on the first call, and 22 while it remembers costly reads', async () => {
+// The overview runs every health check, three requests at a time on each node, but only one that can hang. These are upper
+// limits, because the order in the queues varies. The status of running VMs is never remembered.
+test('get_cluster_overview takes at most 66 round trips on the first call, and 32 while it remembers costly reads', async () => {
   const { first, later } = await roundTrips('get_cluster_overview', {});
   expect(first).toBeLessThanOrEqual(66);
-  expect(later).toBeLessThanOrEqual(22);
+  expect(later).toBeLessThanOrEqual(32);
 });
