@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest';
 import { askLive } from '../../../test/support/live-cluster.ts';
 
-const vms = [{ copy: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
-
-async function ask(tool: string, patternsOfJobs: readonly string[][], args = {}, ofNode = '') {
+async function ask(tool: string, patternsOfJobs: readonly string[][], args = {}) {
+  const vms = [{ copy: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
   const responses = {
-    '/nodes/{node}/vzdump/defaults': { 'exclude-path': ofNode },
     '/cluster/backup': patternsOfJobs.map((paths, id) => ({ id: `job${id}`, all: 1, storage: 'pbs', 'exclude-path': paths })),
     '/cluster/backup/{id}/included_volumes': { children: [{ id: 100, children: [{ id: '100:mp0', included: 1 }] }] },
   };
@@ -35,15 +33,4 @@ test('the other tools agree', async () => {
   expect(await ask('get_guest', jobs)).toMatchObject({ disks: [{ backup: false }] });
   expect(await ask('check_backup_coverage', jobs)).toMatchObject({ guests: [{ excluded: ['mp0'] }] });
   expect(await ask('check_health', jobs, { check: ['B13'] })).toMatchObject({ findings: [{ severity: 'info' }] });
-});
-
-test("the node's patterns add to those of its jobs", async () => {
-  expect(await ask('get_guest_config', [[]], {}, '/srv,/mnt')).toMatchObject({ disks: [{ backup: false }] });
-  expect(await ask('check_backup_coverage', [[]], {}, '/srv,/mnt')).toMatchObject({ guests: [{ excluded: ['mp0'] }] });
-});
-
-test('a disabled job skips nothing', async () => {
-  const responses = { '/cluster/backup': [{ id: 'old', all: 1, enabled: 0, 'exclude-path': ['/mnt'] }] };
-  const { answer } = await askLive({ vms, responses }, 'get_guest_config', { vmid: 100 });
-  expect(answer).toMatchObject({ disks: [{ backup: true }] });
 });

@@ -1,7 +1,6 @@
 /** The volumes of a container that its configuration includes in backups, but that its jobs' `exclude-path` leaves out. */
 
-import { commaList, rawOf } from '../../api/lenient.ts';
-import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
@@ -9,32 +8,9 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { jobSelects } from './job-coverage.ts';
 import { type BackupJob, readSelections } from './read-jobs.ts';
 
-function jobsOf(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
-  return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false) : [];
-}
-
-/**
- * A container's jobs, with the patterns that its node's vzdump.conf adds to every run.
- *
- * Source: GET /nodes/{node}/vzdump/defaults. Without a storage, it fails if `local` takes no backups.
- */
-export async function withNodePatterns(
-  call: Call,
-  guest: Guest,
-  jobs: readonly BackupJob[],
-): Promise<Reading<readonly BackupJob[]>> {
-  const { node } = guest;
-  const own = jobsOf(guest, jobs);
-  if (own.length === 0) return withGaps(own);
-  const storage = own[0]?.storage;
-  const defaults = await attempt({ node }, () => call.get('/nodes/{node}/vzdump/defaults', { node }, { storage }));
-  const patterns = commaList(rawOf(defaults.data?.data)['exclude-path']);
-  return { ...defaults, data: own.map((job) => ({ ...job, excludedPaths: [...job.excludedPaths, ...patterns] })) };
-}
-
 /** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
 export function allJobsSkip(jobs: readonly BackupJob[], guest: Guest, applies: (pattern: string) => boolean): boolean {
-  const own = jobsOf(guest, jobs);
+  const own = guest.type === 'lxc' ? jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false) : [];
   return own.length > 0 && own.every(({ excludedPaths }) => excludedPaths.some(applies));
 }
 
@@ -50,8 +26,7 @@ export async function readSkippedVolumes(call: Call, config: GuestConfig, guest:
   const { data: jobs = [], ...gaps } = await attemptReading(async () =>
     (await call.rights.has('Sys.Audit', '/')) ? readSelections(call) : withGaps([]),
   );
-  const own = await withNodePatterns(call, guest, jobs);
-  return withGaps(withSkippedVolumes(config, guest, own.data), gaps, own);
+  return withGaps(withSkippedVolumes(config, guest, jobs), gaps);
 }
 
 function isIncludedMount({ kind, backup }: GuestDisk): boolean {

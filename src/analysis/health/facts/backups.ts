@@ -1,7 +1,6 @@
 /** Facts about backup jobs and backups. */
 
-import { shortList } from '../../../answer/units.ts';
-import { attemptReading, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { attemptReading, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
 import { jobCoverage, jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { RunsByGuest } from '../../../pve/backups/read-backup-log.ts';
@@ -13,7 +12,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../../pve/storage/read-backups.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../time/schedule.ts';
-import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
+import { type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
 import {
   type ClusterBackups,
@@ -142,21 +141,10 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   );
   const servers = data.byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
-  const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
     data: { ...listed.data, server, creationTimes: creationTimes.data },
-    ...mergeGaps(gaps, listed, server.gaps, creationTimes, doubts, truncationGaps(server.asked.size < wanted.length, why)),
+    ...mergeGaps(gaps, listed, server.gaps, creationTimes, truncationGaps(server.asked.size < wanted.length, why)),
   };
-}
-
-/** A log that can't be read is no reason for an alarm, but the checks on such a guest's backups haven't passed either. */
-function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]): Gaps {
-  const copiesOf = copiesByGuest(
-    copies.filter(({ unfinished }) => !unfinished),
-    new Map(),
-  );
-  const vmids = guests.filter((guest) => copiesOf(guest).own[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
-  return truncationGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
 }
 
 /** The guests whose verdict a backup server can change, those with the oldest backup elsewhere first. */
