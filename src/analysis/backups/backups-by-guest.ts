@@ -31,13 +31,13 @@ export function backupsByGuest(
       const flaw = flawOf(backup, now);
       return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoTime(backup.time ?? 0)?.slice(0, 10)})`];
     });
-    const newest = all.find(({ unfinished }) => unfinished !== true);
+    const finished = all.filter(({ unfinished }) => unfinished !== true);
     return {
       vmid: all[0]?.vmid,
       guest: group[0].guest,
-      backups: all.length,
-      newest: newest?.time,
-      newest_size: newest?.size,
+      backups: finished.length,
+      newest: finished[0]?.time,
+      newest_size: finished[0]?.size,
       storages: [...new Set(all.map(({ storage }) => storage))].sort(),
       issues: nonEmpty(flaws),
     };

@@ -185,7 +185,9 @@ describe('check_backup_coverage', () => {
     // 32 requests go to the backup server. The rest read the jobs and their volumes, the inventory, storage definitions, six backup
     // storages, privileges, each node's status and backup tasks and the last ten task logs.
     // Up to 30 more find out when guests were created and how large their excluded volumes are.
-    expect(stats.requests - 32).toBeLessThanOrEqual(38 + 30);
+    // Only the node of a container with mount points is asked for its defaults.
+    expect(asked.filter((p) => p.includes('/vzdump/defaults'))).toHaveLength(1);
+    expect(stats.requests - 32).toBeLessThanOrEqual(38 + 30 + 1);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 
@@ -263,7 +265,7 @@ describe('check_backup_coverage', () => {
     const big = await openHarness({ nodes: 5, guests: 500, role: 'full' });
     try {
       const { stats, text } = await big.call('check_backup_coverage');
-      expect(stats.requests).toBeLessThanOrEqual(45 + 2 * MAX_LOOKUPS);
+      expect(stats.requests).toBeLessThanOrEqual(46 + 2 * MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
       expect(headlineOf(text)).toMatch(/^\d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);

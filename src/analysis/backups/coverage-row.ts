@@ -76,7 +76,7 @@ export function guestRow(
     best_copy: best?.time,
     best_copy_on: best?.storage,
     best_copy_verified: best && verificationOf(best),
-    backups: copies.length === 0 && !c.isAllRead ? undefined : countOfCopies(copies),
+    backups: copies.length === 0 && !c.isAllRead ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
     protected: copies.filter((copy) => copy.protected === true).length || undefined,
     jobs: nonEmpty(targets.map(({ job }) => job.id)),
     job_titles: nonEmpty(targets.map(({ job }) => backupJobTitle(job))),

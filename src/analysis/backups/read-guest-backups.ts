@@ -224,7 +224,7 @@ export function summarize({ storage, node, copies }: PlacedCopies, now: number):
   return {
     storage,
     node,
-    count: countOfCopies(copies),
+    count: countOfCopies(finished),
     newest: copies.find((copy) => flawOf(copy, now) === undefined),
     oldest: finished.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,
     protectedCount: copies.filter((copy) => copy.protected === true).length,

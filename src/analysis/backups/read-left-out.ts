@@ -4,7 +4,7 @@ import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import { allJobsSkip, withSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import { allJobsSkip, readNodePatterns, withSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -51,9 +51,12 @@ export async function readLeftOut(
   const unread = guests.filter((guest) => jobs === undefined || (isSelectedBy(enabled, guest) && !isSelectedBy(answered, guest)));
   // A job lists a volume as included even if it skips its path.
   const withMounts = new Set(opened.results.flatMap(({ data }) => data.withMounts));
+  const containers = guests.filter(({ vmid, node }) => withMounts.has(vmid) && isOnline(nodes, node));
+  const patterns = await readNodePatterns(call, containers, enabled);
+  const exclusions = { jobs: enabled, nodePatterns: patterns.data };
   const unsure = guests
     .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.has(vmid))
-    .filter((guest) => allJobsSkip(enabled, guest, (pattern) => !isScratchPath(pattern)));
+    .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
   for (const { vmid } of [...unread, ...unsure]) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
   const wanted = guests.filter(({ vmid, node }) => leftOut.has(vmid) && isOnline(nodes, node));
   const configs = await fanOut(
@@ -62,12 +65,16 @@ export async function readLeftOut(
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readRunningConfig(call, guest),
   );
-  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: withSkippedVolumes(data, item, enabled) }));
+  const configured = configs.results.map(({ item, data }) => ({
+    guest: item,
+    config: withSkippedVolumes(data, item, exclusions),
+  }));
   for (const [vmid, known] of await readLeftOutOf(call, configured, definitions)) leftOut.set(vmid, known);
   return withGaps(
     leftOut,
     opened.gaps,
     configs.gaps,
+    patterns,
     truncationGaps(
       wanted.length > MAX_CONFIGS,
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${wanted.length} guests; use node= or pool=`,

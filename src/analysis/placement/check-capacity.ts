@@ -107,8 +107,8 @@ export const checkCapacity = defineTool({
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.deep === true) return rightSizing(call, inventory, args.node, page);
     if (wish === undefined) return overview(call, inventory, args.node, args.storage);
-    const { wanted } = await readWantedStorages(call, inventory, args.node, args.storage);
-    return newGuestAnswer(call, inventory, wish, wanted, args.node);
+    const storages = await readWantedStorages(call, inventory, args.node, args.storage);
+    return newGuestAnswer(call, inventory, wish, storages, args.node);
   },
 });
 

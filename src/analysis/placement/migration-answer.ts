@@ -6,8 +6,9 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { describeRecovery } from './loss-text.ts';
 import { effectOf, isStopped, type Migration, migrationOf, type TargetNode } from './migration.ts';
-import { memoryNote } from './model.ts';
+import { memoryNote, modelOf } from './model.ts';
 import { readPlacement } from './read-placement.ts';
+import { readStoppedPools } from './read-stopped-pools.ts';
 import { detailsOf } from './verdict.ts';
 
 export const migrationOutput = {
@@ -35,7 +36,13 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
   const guests = isBase ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  return withGaps(migrationOf(model, guest), gaps, offlineGaps(inventory, new Set([guest.node])));
+  const storages = model.facts.configs?.get(guest.vmid)?.disks.flatMap(({ storage }) => storage ?? []) ?? [];
+  const open = migrationOf(model, guest).targets.filter(({ live, offline }) => live !== 'no' || offline !== 'no');
+  const pools = await Promise.all(
+    open.map(async ({ host: { node } }) => ({ node, ...(await readStoppedPools(call, inventory, node, storages)) })),
+  );
+  const withPools = modelOf({ ...model.facts, stoppedPools: new Map(pools.map(({ node, data }) => [node, data])) });
+  return withGaps(migrationOf(withPools, guest), gaps, ...pools, offlineGaps(inventory, new Set([guest.node])));
 }
 
 /** @param targets the targets to show */

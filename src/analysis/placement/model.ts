@@ -36,6 +36,8 @@ export interface SnapshotVolumes {
 
 /** Whatever is absent wasn't read. The model then answers `unknown` wherever it would matter. */
 export interface PlacementFacts {
+  /** By node, the pools beneath a migrating guest's storages that take no writes. */
+  readonly stoppedPools?: ReadonlyMap<string, readonly string[]>;
   readonly inventory: Inventory;
   readonly release: Release;
   /** Whether the inventory is known to list every guest. */

@@ -11,6 +11,7 @@ import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory
 import { readFreeSpace } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { storageLabel } from '../../pve/storage/read-storage.ts';
+import { nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import type { FailoverVerdict } from './capacity.ts';
 import { quorumWithout } from './fencing.ts';
 import { type Model, memoryNote } from './model.ts';
@@ -59,12 +60,11 @@ export function parseWish(given: { readonly memory?: string | undefined; readonl
   return memory === undefined && disk === undefined ? undefined : { memory, disk };
 }
 
-/** @param storages those that the caller asked about */
 export async function newGuestAnswer(
   call: Call,
   inventory: Inventory,
   wish: Wish,
-  storages: readonly Storage[],
+  { wanted: storages, merged }: Record<'wanted' | 'merged', readonly Storage[]>,
   onNode?: string,
 ) {
   const { disk } = wish;
@@ -81,6 +81,9 @@ export async function newGuestAnswer(
   );
   const stopped = pools.filter(({ data }) => data.length > 0);
   const writable = new Map(free.data);
+  const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
+  const unmounted = roomy.filter((on) => nodesWithoutMount(on, zfsPools, inventory.nodes).length > 0);
+  for (const on of unmounted) writable.delete(on);
   for (const { on } of stopped) writable.set(on, 0);
   const spaces = disk === undefined ? [] : spacesFor(disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
@@ -103,6 +106,7 @@ export async function newGuestAnswer(
     gaps: mergeGaps(figures, guests, placement, free, ...pools),
     notes: [
       ...stopped.map(({ on, data }) => `Nothing fits on ${storageLabel(on)}: ${shortList(data)} takes no writes.`),
+      ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),
       ...(wish.memory === undefined ? [] : [memoryNote(model)]),
       ...(disk === undefined
         ? []

@@ -29,3 +29,36 @@ test.each([
   const node = await askLive(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
   expect(node.answer, node.text).toMatchObject({ reboot: { safe } });
 });
+
+function twoNodesWith(definition: { readonly type: string }, health = 'ONLINE') {
+  const storage = { storage: 'guests', content: 'images' };
+  const space = { disk: GIB, maxdisk: 99 * GIB };
+  const resources = ['n1', 'n2'].flatMap((node) => [
+    { ...space, type: 'node', node, status: 'online', maxmem: 64 * GIB, mem: GIB, maxcpu: 8 },
+    { ...space, ...storage, type: 'storage', node, plugintype: definition.type, status: 'available' },
+  ]);
+  const responses = {
+    '/cluster/resources': [...resources, { type: 'qemu', vmid: 100, node: 'n1', status: 'running', maxmem: GIB }],
+    '/storage': [{ ...storage, ...definition }],
+    '/nodes/{node}/storage': [{ ...storage, active: 1, avail: 98 * GIB }],
+    '/nodes/{node}/disks/zfs': [{ name: 'tank', health }],
+  };
+  return { vms: [{ config: { scsi0: 'guests:vm-100-disk-0,size=1G' } }], responses };
+}
+
+test.each([
+  ['SUSPENDED', 'no'],
+  ['DEGRADED', 'yes'],
+])('a guest can migrate to a pool that is %s: %s', async (health, verdict) => {
+  const { answer } = await askLive(twoNodesWith(ZFS, health), 'get_guest', { vmid: 100, sections: ['migration'] });
+  expect(answer).toMatchObject({ targets: [{ offline_migration: verdict }] });
+});
+
+test.each([
+  ['/mnt/disk', 'unknown'],
+  ['/var/lib/vz', 'yes'],
+])('a disk fits in %s, on the root file system: %s', async (path, fits) => {
+  const directory = { type: 'dir', path };
+  const { answer } = await askLive(twoNodesWith(directory), 'check_capacity', { disk: '10G', node: 'n1' });
+  expect(answer).toMatchObject({ candidates: [{ fits }] });
+});

@@ -542,6 +542,7 @@ export const endpoints = {
     blocks: 'nothing',
   },
   '/nodes/{node}/vzdump/defaults': {
+    query: { storage: 'text' },
     needs: 'any-user',
     cost: 'proxied',
     blocks: 'nothing',

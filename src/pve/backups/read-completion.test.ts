@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { askLive, now } from '../../../test/support/live-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { ApiError } from '../../api/errors.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { readDryRun } from '../storage/read-backups.ts';
 import { withCompletion } from './read-completion.ts';
@@ -22,20 +23,22 @@ interface Run {
   readonly status?: string;
   readonly node?: string;
   readonly time?: number;
+  readonly id?: string;
 }
 
-function taskOf({ status = 'job errors', node = 'n1', time = LAST }: Run, index: number) {
+function taskOf({ status = 'job errors', node = 'n1', time = LAST, id }: Run, index: number) {
   const endtime = status === 'RUNNING' ? undefined : time + 600;
-  return { upid: String(index), type: 'vzdump', user: 'root@pam', node, status, starttime: time - 10, endtime };
+  return { upid: String(index), type: 'vzdump', user: 'root@pam', id, node, status, starttime: time - 10, endtime };
 }
 
-async function judge(runs: readonly Run[], times = [LAST]) {
+async function judge(runs: readonly Run[], times = [LAST], { lock = '', seesTasks = true } = {}) {
   let logs = 0;
   const nodes = ['n1', 'n2'].map((node) => ({ type: 'node', node, status: 'online' }));
   const call = stubCall((path, { node, upid }) => {
     if (path === '/access/permissions') return { '/nodes': { 'Sys.Audit': 1 } };
-    if (path === '/cluster/resources') return [...nodes, { type: 'qemu', vmid: 100, node: 'n1' }];
+    if (path === '/cluster/resources') return [...nodes, { type: 'qemu', vmid: 100, node: 'n1', lock }];
     if (path.endsWith('/prunebackups')) return times.map(snapshot);
+    if (path.endsWith('/tasks') && !seesTasks) return new ApiError('upstream', 'no task list');
     if (path.endsWith('/tasks')) return runs.map(taskOf).filter((task) => task.node === (node ?? task.node));
     if (!path.endsWith('/log')) return [];
     logs += 1;
@@ -73,9 +76,20 @@ test.each<[string, Run[], string]>([
   ['failed in a hook', [{ log: [...begun(), failed("command '/hook backup-end stop 100' failed")] }], 'counts'],
   ['was stopped afterwards', [{ log: [...begun(), 'INFO: transferred 8 GiB in 9 seconds', failed('interrupted')] }], 'counts'],
   ['is unknown, while one to another storage failed', [{ log: [...begun(LAST + 9, 'far'), failed()] }], 'counts'],
+  ['died, and has lost the end of its log', [{ log: begun().slice(0, 1), status: 'unexpected status' }], 'doubtful'],
+  ['was stopped after the client had summed up', [{ log: [...begun(), 'INFO: Duration: 5s', failed()] }], 'counts'],
+  ['failed after a hook had summed up', [{ log: [...begun().toSpliced(2, 0, 'INFO: Duration: 5s'), failed()] }], 'failed'],
+  ["is unknown, while another guest's failed", [{ log: [], id: '101' }], 'counts'],
   ['is unknown', [], 'counts'],
 ])('a snapshot whose run %s', async (_, runs, state) => {
   expect((await judge(runs)).states).toEqual([state]);
+});
+
+test.each([
+  ['backup', 'doubtful'],
+  ['', 'counts'],
+])('without the tasks, the snapshot of a guest with the lock "%s": %s', async (lock, state) => {
+  expect((await judge([], [LAST], { lock, seesTasks: false })).states).toEqual([state]);
 });
 
 test('a snapshot is doubtful if the tasks end amid failures', async () => {
@@ -111,9 +125,12 @@ test('all tools pass over the snapshot of a failed run', async () => {
   const ask = async (tool: string, args = {}) => (await askLive({ vms: [{}], responses }, tool, { vmid: 100, ...args })).answer;
   expect(await ask('check_backup_coverage')).toMatchObject({ guests: [{ state: 'stale' }] });
   expect(await ask('check_health', { check: ['B09'] })).toMatchObject({ findings: [{ id: 'PVE-B09' }] });
-  expect(await ask('get_guest', { sections: ['backups'] })).toMatchObject({ backups: [{ newest: iso(good) }] });
+  expect(await ask('get_guest', { sections: ['backups'] })).toMatchObject({ backups: [{ newest: iso(good), backups: 1 }] });
   expect(await ask('list_storage_content', { storage: 'pbs' })).toMatchObject({ volumes: [{ flags: ['unfinished'] }, {}] });
 
   responses['/nodes/{node}/tasks/{upid}/log'] = [];
   expect(await ask('check_backup_coverage')).toMatchObject({ guests: [{ state: 'doubtful' }] });
+  expect(await ask('check_health', { check: ['B09'] })).toMatchObject({
+    incomplete_checks: expect.arrayContaining([expect.objectContaining({ why: expect.stringContaining('100') })]),
+  });
 });

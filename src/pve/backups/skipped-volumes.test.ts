@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest';
 import { askLive } from '../../../test/support/live-cluster.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { ApiError } from '../../api/errors.ts';
+import { parseBackupJobs } from './read-jobs.ts';
+import { readNodePatterns } from './skipped-volumes.ts';
 
-async function ask(tool: string, patternsOfJobs: readonly string[][], args = {}) {
-  const vms = [{ copy: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
+const vms = [{ copy: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
+
+async function ask(tool: string, patternsOfJobs: readonly string[][], args = {}, ofNode = '') {
   const responses = {
+    '/nodes/{node}/vzdump/defaults': { 'exclude-path': ofNode },
     '/cluster/backup': patternsOfJobs.map((paths, id) => ({ id: `job${id}`, all: 1, storage: 'pbs', 'exclude-path': paths })),
     '/cluster/backup/{id}/included_volumes': { children: [{ id: 100, children: [{ id: '100:mp0', included: 1 }] }] },
   };
@@ -33,4 +39,25 @@ test('the other tools agree', async () => {
   expect(await ask('get_guest', jobs)).toMatchObject({ disks: [{ backup: false }] });
   expect(await ask('check_backup_coverage', jobs)).toMatchObject({ guests: [{ excluded: ['mp0'] }] });
   expect(await ask('check_health', jobs, { check: ['B13'] })).toMatchObject({ findings: [{ severity: 'info' }] });
+});
+
+test("the node's patterns add to those of its jobs", async () => {
+  expect(await ask('get_guest_config', [[]], {}, '/srv,/mnt')).toMatchObject({ disks: [{ backup: false }] });
+  expect(await ask('check_backup_coverage', [[]], {}, '/srv,/mnt')).toMatchObject({ guests: [{ excluded: ['mp0'] }] });
+  expect(await ask('check_health', [[]], { check: ['B13'] }, '/srv,/mnt')).toMatchObject({ findings: [{ id: 'PVE-B13' }] });
+});
+
+test("a node whose default storage takes no backups is asked with a job's storage", async () => {
+  const call = stubCall((_path, _params, query) =>
+    query?.storage === 'pbs' ? { 'exclude-path': '/mnt' } : new ApiError('upstream', "can't use storage 'local' for backups"),
+  );
+  const guest = { vmid: 100, node: 'n1', type: 'lxc' };
+  const read = await readNodePatterns(call, [guest], parseBackupJobs([{ id: 'job', all: 1, storage: 'pbs' }]));
+  expect(read).toMatchObject({ data: new Map([['n1', ['/mnt']]]), problems: [] });
+});
+
+test('a disabled job skips nothing', async () => {
+  const responses = { '/cluster/backup': [{ id: 'old', all: 1, enabled: 0, 'exclude-path': ['/mnt'] }] };
+  const { answer } = await askLive({ vms, responses }, 'get_guest_config', { vmid: 100 });
+  expect(answer).toMatchObject({ disks: [{ backup: true }] });
 });

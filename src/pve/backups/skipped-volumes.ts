@@ -1,5 +1,8 @@
 /** The volumes of a container that its configuration includes in backups, but that its jobs' `exclude-path` leaves out. */
 
+import { lacksResponse, toApiError } from '../../api/errors.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { commaList, rawOf } from '../../api/lenient.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
@@ -8,15 +11,55 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { jobSelects } from './job-coverage.ts';
 import { type BackupJob, readSelections } from './read-jobs.ts';
 
-/** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
-export function allJobsSkip(jobs: readonly BackupJob[], guest: Guest, applies: (pattern: string) => boolean): boolean {
-  const own = guest.type === 'lxc' ? jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false) : [];
-  return own.length > 0 && own.every(({ excludedPaths }) => excludedPaths.some(applies));
+function jobsOf(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
+  return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false) : [];
 }
 
-export function withSkippedVolumes(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[]): GuestConfig {
+/** By node, the `exclude-path` patterns that its vzdump.conf adds to every run. */
+export type NodePatterns = ReadonlyMap<string, readonly string[]>;
+
+export interface Exclusions {
+  readonly jobs: readonly BackupJob[];
+  readonly nodePatterns: NodePatterns | undefined;
+}
+
+/** Asks only the nodes on which a job backs up one of these containers. */
+export async function readNodePatterns(
+  call: Call,
+  guests: readonly Guest[],
+  jobs: readonly BackupJob[],
+): Promise<Reading<NodePatterns>> {
+  const storageOn = new Map(guests.flatMap((guest) => jobsOf(guest, jobs).map(({ storage }) => [guest.node, storage] as const)));
+  const { results, gaps } = await eachNode(call, [...storageOn.keys()], (_, node) =>
+    readPatternsOf(call, node, storageOn.get(node)),
+  );
+  return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps);
+}
+
+/**
+ * The request fails if the node's default storage takes no backups, and then works with a job's storage. That isn't named at once,
+ * because naming the storage of a backup provider runs its plugin.
+ *
+ * Source: GET /nodes/{node}/vzdump/defaults (Datastore.Audit on the storage).
+ */
+async function readPatternsOf(call: Call, node: string, storage: string | undefined): Promise<readonly string[]> {
+  const { data } = await call.get('/nodes/{node}/vzdump/defaults', { node }).catch((thrown: unknown) => {
+    if (storage === undefined || lacksResponse(toApiError(thrown))) throw thrown;
+    return call.get('/nodes/{node}/vzdump/defaults', { node }, { storage });
+  });
+  return commaList(rawOf(data)['exclude-path']);
+}
+
+/** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
+export function allJobsSkip({ jobs, nodePatterns }: Exclusions, guest: Guest, applies: (pattern: string) => boolean): boolean {
+  const own = jobsOf(guest, jobs);
+  const ofNode = nodePatterns?.get(guest.node) ?? [];
+  return own.length > 0 && own.every(({ excludedPaths }) => [...ofNode, ...excludedPaths].some(applies));
+}
+
+export function withSkippedVolumes(config: GuestConfig, guest: Guest, exclusions: Exclusions): GuestConfig {
   const isSkipped = (disk: GuestDisk): boolean =>
-    isIncludedMount(disk) && allJobsSkip(jobs, guest, (pattern) => skipsAllOf(pattern, disk.mount ?? ''));
+    isIncludedMount(disk) && allJobsSkip(exclusions, guest, (pattern) => skipsAllOf(pattern, disk.mount ?? ''));
   return { ...config, disks: config.disks.map((disk) => (isSkipped(disk) ? { ...disk, backup: false, isSkipped: true } : disk)) };
 }
 
@@ -26,10 +69,11 @@ export async function readSkippedVolumes(call: Call, config: GuestConfig, guest:
   const { data: jobs = [], ...gaps } = await attemptReading(async () =>
     (await call.rights.has('Sys.Audit', '/')) ? readSelections(call) : withGaps([]),
   );
-  return withGaps(withSkippedVolumes(config, guest, jobs), gaps);
+  const patterns = await readNodePatterns(call, [guest], jobs);
+  return withGaps(withSkippedVolumes(config, guest, { jobs, nodePatterns: patterns.data }), gaps, patterns);
 }
 
-function isIncludedMount({ kind, backup }: GuestDisk): boolean {
+export function isIncludedMount({ kind, backup }: GuestDisk): boolean {
   return kind === 'mount' && backup === true;
 }
 

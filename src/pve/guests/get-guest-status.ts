@@ -106,7 +106,7 @@ export const getGuestStatus = defineTool({
     const current = withLiveStatus(isStale ? { ...target, cpu: undefined } : target, status.data);
     const isSilent = current.vitals?.isMonitorSilent === true;
     const silence = silenceOf(current, inventory.clockAhead);
-    const isStill = silence?.areDisksStill === true && !silence.isFromBoot;
+    const isStill = silence?.isFromBoot === false && (silence.areDisksStill || silence.areDisksLongIdle);
     const state = [
       describeState(current),
       ...(isSilent

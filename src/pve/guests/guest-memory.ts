@@ -30,9 +30,15 @@ export function memoryUsed(memory: Memory): number | undefined {
   return mem && Math.max(0, mem - inBalloon);
 }
 
+/** What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well before it has used the balloon's size. */
+export function usableMemory(memory: Memory): number | undefined {
+  const balloon = balloonOf(memory);
+  return balloon === undefined ? memory.maxMem : Math.min(balloon, memory.memSeen ?? balloon);
+}
+
 /** The share that a guest uses of the memory it has now. The host's figure includes QEMU's overhead, which is no part of that. */
 export function memoryShare(memory: Memory): number | undefined {
-  const share = shareOf(memoryUsed(memory), balloonOf(memory) ?? memory.maxMem);
+  const share = shareOf(memoryUsed(memory), usableMemory(memory));
   return share && Math.min(1, share);
 }
 

@@ -248,7 +248,9 @@ function statesText(found: readonly Listed[]): string {
 function memoryNotes(found: readonly Listed[]): readonly string[] {
   const byHost = found.map(({ guest }) => guest).filter(showsHostMemory);
   const groups = groupBy(byHost, ({ isGuessed }) =>
-    isGuessed ? 'pvestatd has no figures from QEMU, so "running" is unconfirmed too' : 'no balloon driver reports from inside',
+    isGuessed
+      ? 'pvestatd has no figures from QEMU, so "running" is unconfirmed too, unless it boots without a virtual disk'
+      : 'no balloon driver reports from inside',
   );
   return [...groups].map(([why, guests]) => {
     const vmids = guests.map(({ vmid }) => vmid);

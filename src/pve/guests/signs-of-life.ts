@@ -9,13 +9,14 @@ export const LONG_SILENCE = 3 * MINUTE;
 /** A guest's last disk access can complete, and be measured, this many seconds after its last report. */
 const LAST_ACCESS_LAG = 15;
 /** A crash dump is written within this time, and a working system rarely leaves its disks alone for as long. */
-export const LONG_IDLE = 30 * MINUTE;
+const LONG_IDLE = 30 * MINUTE;
 
 interface Silence {
   /** Since the balloon driver's last report. */
   readonly seconds: number;
   /** True if the disks fell silent with the driver, or after a crash dump. */
   readonly areDisksStill: boolean;
+  readonly areDisksLongIdle: boolean;
   /** Some drivers report only once, when they are loaded. */
   readonly isFromBoot: boolean;
 }
@@ -31,8 +32,9 @@ export function silenceOf({ vitals, uptime = 0 }: Guest, clockAhead: number): Si
   const seconds = readAt + clockAhead - reportedAt;
   // A report can't be older than the process, unless the clock was set since.
   if (seconds < LONG_SILENCE || seconds > uptime) return undefined;
-  const lag = disksIdle >= LONG_IDLE ? LONG_IDLE : LAST_ACCESS_LAG;
-  return { seconds, areDisksStill: disksIdle >= seconds - lag, isFromBoot: uptime - seconds < LONG_SILENCE };
+  const areDisksLongIdle = disksIdle >= LONG_IDLE;
+  const lag = areDisksLongIdle ? LONG_IDLE : LAST_ACCESS_LAG;
+  return { seconds, areDisksStill: disksIdle >= seconds - lag, areDisksLongIdle, isFromBoot: uptime - seconds < LONG_SILENCE };
 }
 
 /** QEMU counts no access to a passed-through device or over the network, so such a VM's disk counters can stay at zero. */

@@ -27,15 +27,16 @@ export const excludedVolumesCheck = defineCheck({
   remark: 'if that data matters, include the disk in backups or save it by other means',
   command: 'ssh <node> <qm> config <vmid>',
   needs: ['jobs', 'details'],
-  uses: ['definitions', 'storages', 'guests', 'guestAddresses', 'leftOutFileSystems'],
+  uses: ['definitions', 'storages', 'guests', 'guestAddresses', 'leftOutFileSystems', 'nodePatterns'],
   quotesNothing: true,
-  judge: ({ jobs, details, definitions = [], storages = [], guests = [], guestAddresses, leftOutFileSystems }) => {
+  judge: ({ jobs, details, definitions = [], storages = [], guests = [], guestAddresses, leftOutFileSystems, nodePatterns }) => {
     const vmids = new Set(guests.map(({ vmid }) => vmid));
     return [...details.values()].flatMap(({ guest, config, changes = [] }) => {
       const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
       if (config === undefined || targets.length === 0) return [];
       const room = largestOf(targets, guest, storages);
-      const excluding = { guest, config: withSkippedVolumes(config, guest, jobs), definitions, guestAddresses, vmids, room };
+      const asSaved = withSkippedVolumes(config, guest, { jobs, nodePatterns });
+      const excluding = { guest, config: asSaved, definitions, guestAddresses, vmids, room };
       return findingsFor(excluding, leftOutFileSystems?.get(guest.vmid), changes);
     });
   },

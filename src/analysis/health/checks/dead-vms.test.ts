@@ -55,9 +55,14 @@ describe('a dead VM', () => {
     expect(findings).toEqual(['PVE-G40 critical', 'PVE-G41 critical']);
   });
 
+  test('is found by get_guest, also in a cluster', async () => {
+    expect(await found({ vms: [PANICKED] }, 'get_guest', { vmid: 100 })).toContain('PVE-G41 critical');
+  });
+
   test('leads from get_guest_status to the finding', async () => {
     const nextOf = async (vm: LiveVm) => (await askLive({ vms: [vm] }, 'get_guest_status', { vmid: 100 })).answer['next'] ?? [];
     expect(await nextOf(PANICKED)).toHaveLength(1);
+    expect(await nextOf({ live: quietFor(36_000, 20_000) })).toHaveLength(1);
     expect(await nextOf({ live: quietFor(1300, 5) })).toHaveLength(0);
   });
 

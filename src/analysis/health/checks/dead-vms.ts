@@ -1,7 +1,7 @@
 /** VMs that Proxmox VE calls "running" because their process exists. One sign alone also fits a VM that is merely slow or odd. */
 
 import { formatDuration } from '../../../answer/units.ts';
-import { LONG_IDLE, LONG_SILENCE, mayRunWithoutDisks, silenceOf } from '../../../pve/guests/signs-of-life.ts';
+import { LONG_SILENCE, mayRunWithoutDisks, silenceOf } from '../../../pve/guests/signs-of-life.ts';
 import { isFrozen, isRunningVm } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
@@ -89,7 +89,7 @@ function silentSystem(guest: Guest, agent: GuestDetail['agent'], clockAhead: num
   const disksIdle = guest.vitals?.disksIdle;
   const signs: string[] = [];
   if (disksIdle !== undefined) {
-    const isAllSilent = agent === 'silent' && disksIdle >= LONG_IDLE;
+    const isAllSilent = agent === 'silent' && silence.areDisksLongIdle;
     // A guest lives on after its driver is unloaded, or after a reboot into its firmware or a system without one.
     if (!silence.areDisksStill && !isAllSilent) return undefined;
     signs.push(`no disk access for ${formatDuration(disksIdle)}`);

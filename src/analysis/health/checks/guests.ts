@@ -2,7 +2,7 @@ import { counted, formatBytes, isoTime, shortList } from '../../../answer/units.
 import { groupBy } from '../../../collections/group-by.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onGuest, onPart } from '../../../findings/finding.ts';
-import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily } from '../../../pve/guests/guest-memory.ts';
+import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } from '../../../pve/guests/guest-memory.ts';
 import { HALTED, isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { type Footing, footingOf } from '../../../pve/storage-map/storage-map.ts';
@@ -246,9 +246,8 @@ function footingText({ storage, pool, devices }: Footing): string {
   return storage === undefined ? base : `${storage} (${base})`;
 }
 
-/** What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well before it has used the balloon's size. */
 function useOfBalloon(guest: Guest, balloon: number): Usage {
-  const use = bytesUsed(onGuest(guest), memoryUsed(guest), Math.min(balloon, guest.memSeen ?? balloon));
+  const use = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
   const of = `${use.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
   if (!swapsHeavily(guest)) return { ...use, of: `${of}, may include cache`, severity: 'info' };
   const remark = "raise the VM's minimum memory, or free memory on its node";

@@ -1,6 +1,7 @@
 /** Facts about backup jobs and backups. */
 
-import { attemptReading, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { shortList } from '../../../answer/units.ts';
+import { attemptReading, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
 import { jobCoverage, jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { RunsByGuest } from '../../../pve/backups/read-backup-log.ts';
@@ -8,11 +9,12 @@ import { type FailedRuns, readFailedRuns } from '../../../pve/backups/read-faile
 import { type BackupJob, readBackupJobs, targetOf } from '../../../pve/backups/read-jobs.ts';
 import { readLastRuns } from '../../../pve/backups/read-last-runs.ts';
 import { readWorkingJobs } from '../../../pve/backups/read-working-jobs.ts';
+import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../../pve/backups/skipped-volumes.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../../pve/storage/read-backups.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../time/schedule.ts';
-import { type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
+import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
 import {
   type ClusterBackups,
@@ -32,9 +34,11 @@ import {
   nodesInScope,
   omissionsOf,
   onlineOnly,
+  RECENT_S,
   type ReadContext,
 } from '../read/define-fact.ts';
 import { readOpensGroup, serverOmissions } from './backup-server.ts';
+import { configsOf, details } from './guests.ts';
 
 /** Maximum number of logs of failed runs read per node. */
 const MAX_LOGS = 3;
@@ -68,6 +72,8 @@ export const backupFacts = {
     async ({ call, base, once }) => readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], MAX_RECENT_LOGS),
     { from: [jobs] },
   ),
+  /** It costs nothing while no container has a mount point in its backups. */
+  nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, { from: [jobs, details], keep: RECENT_S }),
   backups,
   /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
   unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups] }),
@@ -141,10 +147,21 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   );
   const servers = data.byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
+  const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
     data: { ...listed.data, server, creationTimes: creationTimes.data },
-    ...mergeGaps(gaps, listed, server.gaps, creationTimes, truncationGaps(server.asked.size < wanted.length, why)),
+    ...mergeGaps(gaps, listed, server.gaps, creationTimes, doubts, truncationGaps(server.asked.size < wanted.length, why)),
   };
+}
+
+/** A log that can't be read is no reason for an alarm, but the checks on such a guest's backups haven't passed either. */
+function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]): Gaps {
+  const copiesOf = copiesByGuest(
+    copies.filter(({ unfinished }) => !unfinished),
+    new Map(),
+  );
+  const vmids = guests.filter((guest) => copiesOf(guest).own[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
+  return truncationGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
 }
 
 /** The guests whose verdict a backup server can change, those with the oldest backup elsewhere first. */
@@ -160,6 +177,12 @@ function worthAsking(guests: readonly Guest[], found: ClusterBackups, all: reado
     })
     .sort((a, b) => a.newest - b.newest)
     .map(({ guest }) => guest);
+}
+
+async function readExcludedPaths(context: ReadContext): Promise<Reading<NodePatterns>> {
+  const [configs, { data: all = [] }] = await Promise.all([configsOf(context), context.once(jobs.read)]);
+  const containers = configs.filter(({ config }) => config.disks.some(isIncludedMount)).map(({ guest }) => guest);
+  return readNodePatterns(context.call, containers, all);
 }
 
 /** Only its tasks show that a script saves a guest to a directory that is not a storage. */

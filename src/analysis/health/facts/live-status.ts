@@ -54,6 +54,8 @@ async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<nu
   const seemsOld = ({ vitals }: Guest): boolean =>
     vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;
   if (!(await liveGuests(context)).some(seemsOld)) return { data: new Map(), omissions: [] };
-  const { data = [], omissions } = await context.once(nodeFacts.clocks.read);
+  // An answer about one guest skips the clocks until it has found a fault, but this fault can't be found without them.
+  const clocks = context.subject === undefined ? context.once(nodeFacts.clocks.read) : nodeFacts.clocks.read(context);
+  const { data = [], omissions } = await clocks;
   return { data: new Map([...data].map(([node, { ahead = clockAhead }]) => [node, ahead])), omissions };
 }

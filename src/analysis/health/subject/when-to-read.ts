@@ -110,6 +110,7 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     jobs: 'at once',
     failedRuns: 'at once',
     workingJobs: 'at once',
+    nodePatterns: 'at once',
     backups: 'at once',
     unscheduledRuns: 'at once',
     backupDetails: 'at once',

@@ -36,6 +36,7 @@ export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'unknown', 'unknown', 'yes', (t) => transferThat(t, 'live', 'unknown')],
   ['storages', 'yes', 'no', 'yes', (t) => unlessLive(t, 'no')],
   ['storages', 'yes', 'unknown', 'yes', (t) => unlessLive(t, 'unknown')],
+  ['storages', 'no', 'no', 'no', stoppedPool],
   ['target storage', 'yes', 'yes', 'yes', (t) => transferThat(t, 'offline', 'yes') ?? transferThat(t, 'live', 'yes')],
   // Thin volumes may need less than their full size.
   ['space', 'risky', 'risky', 'yes', tooLittleSpace],
@@ -68,6 +69,11 @@ function storageState({ parsed, host }: GuestOnTarget, storage: string): 'availa
 
 function storagesOf({ parsed }: GuestOnTarget, applies: (volume: Volume) => boolean): readonly string[] {
   return [...new Set(parsed.volumes.filter(applies).flatMap(({ on }) => on?.storage ?? []))];
+}
+
+function stoppedPool({ parsed, host }: GuestOnTarget): string | undefined {
+  const [pool] = parsed.model.facts.stoppedPools?.get(host.node) ?? [];
+  return pool && `${pool} on ${host.node} takes no writes`;
 }
 
 function storagesThat(state: 'missing' | 'unknown', onTarget: GuestOnTarget, storages: readonly string[]): string | undefined {
