@@ -60,7 +60,7 @@ export function compareWithRaw(role: RecordedRole, answers: readonly Asked[]): C
   return { compared, wrong };
 }
 
-/** Counts a guest's backups across all recorded storages. An auditor sees them only in the prune preview. */
+/** Counts a guest's finished backups across all recorded storages. An auditor sees them only in the prune preview. */
 function backupsOf(vmid: unknown, { set, storages }: Raw): number {
   const lists = storages.flatMap((s) => {
     const path = `/nodes/${String(s['node'])}/storage/${String(s['storage'])}`;
@@ -69,7 +69,9 @@ function backupsOf(vmid: unknown, { set, storages }: Raw): number {
   const found = lists
     .flatMap((list) => rowsOf(list) ?? [])
     .filter((r) => r['vmid'] === vmid && /:backup\//.test(String(r['volid'])));
-  return new Set(found.map((r) => r['volid'])).size;
+  // Proxmox VE gives an unfinished snapshot a size of one byte.
+  const unfinished = new Set(found.filter((r) => r['size'] === 1).map((r) => r['volid']));
+  return new Set(found.map((r) => r['volid'])).size - unfinished.size;
 }
 
 interface Raw {
