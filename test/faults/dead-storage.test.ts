@@ -34,7 +34,7 @@ function nodeWith(shared: Readonly<Record<string, State>>, msFor = (_path: strin
     status: state === 'known' ? 'unknown' : 'available',
   }));
   const resources = [
-    { type: 'node', node: 'n1', status: 'online', maxmem: 1 },
+    { type: 'node', node: 'n1', status: 'online', maxmem: 1, disk: 1, maxdisk: 10 },
     ...rows.map((row) => ({ ...row, type: 'storage' })),
   ];
   const workers = { held: 0, most: 0 };

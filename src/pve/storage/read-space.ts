@@ -5,7 +5,8 @@ import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
 import { overdueOn } from '../api/lost-requests.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
-import type { Storage } from './read-storage.ts';
+import { isOnRoot } from './file-systems.ts';
+import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
 
 /** A node that takes this many milliseconds to tell the time is slow as a whole. */
 const SLOW_NODE_MS = 1_500;
@@ -75,13 +76,15 @@ async function readLiveState(call: Call, storages: readonly Storage[], inventory
   for (const node of [...timedOut.map(({ where }) => where.node), ...out.left]) {
     // A node that is silent as a whole, or that has a storage known to be dead, explains the wait.
     if (node === undefined || hasDeadStorage(node, inventory)) continue;
-    const here = available.filter((s) => s.nodes.includes(node));
-    const shared = here.filter((s) => s.shared);
+    // The node touches all its storages, not only those in question.
+    const here = storagesOf(node, mergeStorages(inventory, [])).filter((s) => s.state === 'available');
+    // A node whose root file system hangs doesn't answer at all.
+    const offRoot = here.filter((s) => !isOnRoot(s, inventory.nodes));
     // The request may only have waited for its slot.
     const hangs = overdueOn(call.session, node).some(
       ({ resources, state }) => resources.includes('storages') && state !== 'left',
     );
-    if (hangs) silent.push({ node, how: 'hangs', suspects: shared.length > 0 ? shared : here });
+    if (hangs) silent.push({ node, how: 'hangs', suspects: offRoot.length > 0 ? offRoot : here });
     else if (stuck.has(node)) silent.push({ node, how: 'unasked', suspects: here });
   }
   return withGaps({ free, silent }, out.gaps);
@@ -112,7 +115,9 @@ export function hasDeadStorage(node: string, { storages }: Inventory): boolean {
 
 /** Corrects the inventory's state of a storage by what its nodes have just said. */
 export function withLiveState(storage: Storage, silent: readonly SilentStorage[]): Storage {
-  const found = silent.find(({ suspects }) => suspects.includes(storage));
+  const found = silent.find(
+    ({ node, suspects }) => storage.nodes.includes(node) && suspects.some((one) => one.storage === storage.storage),
+  );
   if (found === undefined) return storage;
   if (found.how !== 'inactive') return { ...storage, state: 'unknown' };
   const unreachableFrom = [...storage.unreachableFrom, found.node];

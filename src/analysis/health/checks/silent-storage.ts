@@ -3,6 +3,8 @@ import { type Finding, onNode, onStorage } from '../../../findings/finding.ts';
 import type { SilentStorage } from '../../../pve/storage/read-space.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
+const MAX_NAMED = 6;
+
 export const silentStorageChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-S20',
@@ -26,7 +28,7 @@ function findingFor({ node, how, suspects }: SilentStorage): Finding {
   const holdDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
   const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
   const names = suspects.map(({ storage, plugin }) => `${storage} (${plugin})`);
-  const hangs = `${node} didn't report the state of its storages in time; any of them can be the cause, most likely ${inSentence(names, 'or')}`;
+  const hangs = `${node} didn't report the state of its storages in time; the cause can be ${inSentence(names, 'or', MAX_NAMED)}`;
   return {
     on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
     fault: node,

@@ -107,7 +107,9 @@ export function isAbout(found: Found, { kind, name, node = '', devices = [], isO
       return on.name === name && found.severity !== 'info' && area !== 'network';
     case 'storage':
       // The root file system's check stands for the storages on it.
-      return on.storage === name || (isOnRoot === true && found.check.id === 'PVE-N02');
+      if (isOnRoot === true && found.check.id === 'PVE-N02') return true;
+      // Nothing shows which of its storages a node hangs on.
+      return on.storage === name || (on.storage === undefined && found.check.id === 'PVE-S20');
     case 'interface':
       return area === 'network' && devices.some((device) => device === object || device === fault);
     default:
