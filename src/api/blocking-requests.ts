@@ -15,6 +15,8 @@ export const LISTEN_MS = 45_000;
 const REFUSED_MS = 1_000;
 /** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
 const GIVEN_UP_MS = 25_000;
+/** An error that comes this late is a proxy's, even if a reverse proxy has turned its status into 500. */
+const PROXY_LIMIT_MS = 30_000;
 
 export interface BlockingRequests {
   /**
@@ -30,14 +32,19 @@ export interface BlockingRequests {
 export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, now: () => number): BlockingRequests {
   const acquire = createLimiter(ledger, now);
   const recorded = new Set<Promise<unknown>>();
+  const unsent = new Set<OwnRequest>();
   let isClosed = false;
+
+  function freeIfUnsent(slot: OwnRequest): void {
+    if (unsent.delete(slot)) slot.end('answered');
+  }
 
   async function withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T> {
     const slot = await acquire(claim);
-    let isSent = false;
+    unsent.add(slot);
     async function ask(request: ApiRequest): Promise<Result> {
       if (isClosed) throw cancelledError();
-      isSent = true;
+      unsent.delete(slot);
       const listening = listen(request, claim, slot);
       if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
       void Promise.allSettled([listening]).then(() => recorded.delete(listening));
@@ -48,9 +55,10 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       throw new ApiError('timeout', phrase`${request.route.part}: ${cause.words}.`, { hint: WAIT_HINT, cause });
     }
     try {
+      if (isClosed) throw cancelledError();
       return await work(ask);
     } finally {
-      if (!isSent) slot.end('answered');
+      freeIfUnsent(slot);
     }
   }
 
@@ -64,11 +72,11 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       throw thrown;
     });
     const { received } = result;
+    const outcome = outcomeOf(received, performance.now() - started);
     const isProof = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
-    if (isProof && clearance.despite.length > 0)
+    if (isProof && outcome === 'answered' && clearance.despite.length > 0)
       for (const earlier of ledger.list(clearance.node))
         if (isLost(earlier) && earlier.detail['key'] === key) ledger.remove(earlier);
-    const outcome = outcomeOf(received, performance.now() - started);
     slot.end(outcome);
     const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
     if (outcome === 'answered' || isNodeSilent) return result;
@@ -81,6 +89,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     withSlot,
     close() {
       isClosed = true;
+      unsent.forEach(freeIfUnsent);
       return Promise.allSettled(recorded);
     },
   };
@@ -91,7 +100,7 @@ function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
   if (received === undefined || isUnsent(received)) return 'answered';
   if (isDropped(received)) return 'left';
   if (received instanceof TransportError) return received.phase === 'proxy' ? outcomeOfProxyError(waitedMs) : 'left';
-  if (isGivenUp(received)) return 'failed';
+  if (isGivenUp(received) || (received.status >= 500 && waitedMs >= PROXY_LIMIT_MS)) return 'failed';
   return received.status > 595 ? outcomeOfProxyError(waitedMs) : 'answered';
 }
 

@@ -166,6 +166,7 @@ test.each([
   [596, ''],
   [599, 'Too many redirections'],
   [504, 'Gateway Timeout'],
+  [500, 'Internal Server Error'],
 ])('a hang costs one worker if a reverse proxy reports it as %i "%s"', async (status, reason) => {
   const lab = await openWorkers();
   lab.givenUp = { ...lab.givenUp, status, reason };
@@ -229,6 +230,29 @@ test('a request that is never sent gives its slot back', async () => {
   expect([await ask(AGENT, { vmid: 100 }), lab.files()]).toMatchObject([{ kind: 'cancelled' }, []]);
 });
 
+test("a reverse proxy's late 500 for a retry doesn't show that the first request has ended", async () => {
+  const lab = await openWorkers();
+  lab.givenUp = { ...lab.givenUp, status: 500, reason: 'Internal Server Error' };
+  lab.hang(/disks/);
+  lab.network = ({ path }) => (path.includes('/disks/') && lab.count(/disks/) === 1 ? 'reset' : 'up');
+  await lab.run(Promise.all([lab.start().send('disks/zfs'), lab.pass(35)]));
+  expect([lab.held(), lab.files().length]).toEqual([2, 2]);
+});
+
+test('closing leaves no file for requests that are still queued', async () => {
+  const lab = await openWorkers();
+  const { runtime, send, ask } = lab.start();
+  await ask('services');
+  lab.hang(/dns|hosts|netstat/, 8_000);
+  for (const path of ['dns', 'hosts', 'netstat']) void send(path);
+  await lab.pass(1);
+  for (const path of ['disks/zfs', 'disks/lvm']) void send(path);
+  await lab.pass(1);
+  expect(lab.files()).toHaveLength(1);
+  await lab.run(Promise.all([runtime.close(), lab.pass(1)]));
+  expect([lab.files(), lab.count(/disks/)]).toEqual([[], 0]);
+});
+
 test('a request that follows from an answer goes before those of a later rank', async () => {
   const lab = await openWorkers();
   lab.takes = ({ path }) => (path.endsWith('pve1/storage') ? 25_000 : 100);
@@ -245,4 +269,14 @@ test('a request that was queued when another got lost is judged again', async ()
   void send('disks/lvm');
   await lab.pass(25);
   expect([await ask('disks/lvmthin'), lab.held()]).toMatchObject([HELD_BACK, 1]);
+});
+
+test('a bounded request that was queued when the second slot got lost is not sent', async () => {
+  const lab = await openWorkers();
+  const { session, ask, send } = lab.start();
+  const slots = [0, 1].map(() => session.ledger.add('pve1', { what: 'ZFS' }));
+  const queued = send(AGENT, { vmid: 100 });
+  await lab.pass(1);
+  for (const slot of slots) slot.end('failed');
+  expect([await lab.run(queued), await ask('dns'), lab.count(/agent/)]).toMatchObject([HELD_BACK, 'read', 0]);
 });

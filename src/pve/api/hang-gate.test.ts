@@ -376,3 +376,68 @@ test("a pvestatd that is only late because of an unreachable share isn't stuck",
   lab.stalledAt = Date.now() - 35_000;
   expect(await lab.start().ask('disks/lvm')).toBe('read');
 });
+
+test('after two losses, a reboot is noticed by a request to Ceph too', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/);
+  await lose(lab, 'disks/lvm');
+  await lose(lab, 'disks/zfs');
+  lab.recover();
+  lab.skip(600);
+  expect(signOf(await lab.start().ask('ceph/osd'))).toBe('lost request');
+  lab.bootedAt = Date.now() - 60_000;
+  expect(await lab.start().ask('ceph/osd')).toBe('read');
+});
+
+test('two interruptions are not called a hang, and the finding names both files', async () => {
+  const lab = await openWorkers();
+  lab.network = ({ path }) => (path.includes('/disks/') ? 'reset' : 'up');
+  await lose(lab, 'disks/zfs');
+  const { structured } = await lab.run(lab.start().call('check_health', { check: 'N19' }));
+  const text = JSON.stringify(structured);
+  expect(lab.files().map((file) => text.includes(file))).toEqual([true, true]);
+  expect(text).not.toContain('make it respond again');
+});
+
+test("if the state of the storages hangs, a share isn't blamed while LVM can be the cause", async () => {
+  const lab = await openWorkers();
+  lab.hang(/pve1\/storage$/);
+  lab.change = changing('/resources', (rows) => rows.map((row) => (row.storage ? { ...row, status: 'available' } : row)));
+  const { structured } = await lab.run(lab.start().call('list_storage', { node: 'pve1' }));
+  const stateOf = (name: string) => structured.storages.find(({ storage }) => storage === name).state;
+  expect([NAS.storage, 'local-lvm', 'local'].map(stateOf)).toEqual(['unknown', 'unknown', 'available']);
+  expect(structured.findings.filter(({ id }) => id === 'PVE-S20')).toMatchObject([{ on: 'pve1' }]);
+});
+
+test("a lost request to an endpoint that this release doesn't know holds back all without a bound", async () => {
+  const lab = await openWorkers();
+  lab.start().session.ledger.add('pve1', { path: '/nodes/{node}/later', what: 'ZFS' }).end('failed');
+  expect(signOf(await lab.start().ask('disks/lvm'))).toBe('lost request');
+});
+
+test('a reboot is noticed by the shorter uptime, although our clock has stood still', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/zfs/);
+  await lose(lab, 'disks/zfs');
+  lab.recover();
+  lab.bootedAt = Date.now() - 3_600_000;
+  expect(await lab.start().ask('disks/zfs')).toBe('read');
+});
+
+test("a token that can't see pvestatd's age doesn't retry another's interrupted request", async () => {
+  const lab = await openWorkers();
+  lab.network = () => (lab.count(/smart/) > 0 ? 'reset' : 'up');
+  await lose(lab, 'disks/smart');
+  lab.network = () => 'up';
+  lab.change = changing('{node}/status', () => ({}));
+  expect([await lab.start().ask('disks/lvm'), lab.count(/smart/)]).toEqual(['read', 1]);
+});
+
+test('a retry that proved nothing is not repeated for each request', async () => {
+  const lab = await openWorkers();
+  lab.network = ({ path }) => (path.endsWith('/content') && lab.count(/content/) === 1 ? 'reset' : 'up');
+  lab.change = changing('/content', () => new Error("storage 'nas-backup' is not online"));
+  await lose(lab, CONTENT, NAS);
+  const { ask } = lab.start();
+  expect([await ask('disks/lvm'), await ask('disks/zfs'), lab.count(/content/)]).toEqual(['read', 'read', 3]);
+});

@@ -14,6 +14,7 @@ import {
   isSameRequest,
   lostOn,
   type Review,
+  removeEnded,
   reviewLost,
 } from './lost-requests.ts';
 import {
@@ -93,11 +94,12 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (!blocking.isBounded) await noting.get(node);
     const losses = lostOn(ledger, node).length;
     if (blocking.isBounded && losses < SLOTS) return { node, despite: [] };
-    // A review asks Ceph itself, so it can't wait for that.
-    if (resourcesOf(request).includes('ceph')) throw lostError({ ledger, node }, lostOn(ledger, node));
 
     const review = await startReview(read, node, losses > 0 ? FRESH_MS : SIGN_MS);
-    const due = await reviewLost(review);
+    // A full review asks Ceph itself, so a request to Ceph can't wait for one.
+    const isForCeph = resourcesOf(request).includes('ceph');
+    if (isForCeph) await removeEnded(review);
+    const due = isForCeph ? undefined : await reviewLost(review);
     if (due?.request !== undefined && now() - (retriedAt.get(due.name) ?? 0) > SIGN_MS) {
       // While the network or pvedaemon is down, the retry would be lost too, and the node's last slot with it.
       const silence = await pingDaemon(read, node);
@@ -164,7 +166,7 @@ async function throwIfSignOfHang(
 }
 
 /** It names no storage or guest, because another token may have sent the request. */
-function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, lost: readonly HeldRequest[]): WouldHang {
+export function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, lost: readonly HeldRequest[]): WouldHang {
   const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');
   const since = isoTime(Math.min(...lost.map(({ sentAt }) => sentAt)) / 1000) ?? '';
   const name = variable('node', node);

@@ -94,14 +94,18 @@ export interface Review {
   readonly now: number;
 }
 
+/** Frees the slots of the requests whose workers are gone. */
+export async function removeEnded({ ledger, read, node, signs }: Review): Promise<void> {
+  for (const lost of lostOn(ledger, node))
+    if (hasRebooted(lost, signs) || (await readDaemonRestart(read, node)) > lost.sentAt) ledger.remove(lost);
+}
+
 /** Applies the evidence to a node's lost requests, and returns the one that should be sent again, if any. */
 export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
-  const { ledger, node, signs } = review;
+  const { ledger, node } = review;
+  await removeEnded(review);
   const clear = new Set<string>();
-  for (const lost of lostOn(ledger, node)) {
-    if (hasRebooted(lost, signs) || (await readDaemonRestart(review.read, node)) > lost.sentAt) ledger.remove(lost);
-    else if (await noteCompanion(review, lost)) clear.add(lost.name);
-  }
+  for (const lost of lostOn(ledger, node)) if (await noteCompanion(review, lost)) clear.add(lost.name);
   const all = lostOn(ledger, node);
   // A retry that has failed shows that the recovery meant nothing for this request.
   const isDisproved = ({ detail }: HeldRequest): boolean =>

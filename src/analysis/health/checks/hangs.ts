@@ -27,9 +27,13 @@ export const hangChecks: readonly Check[] = [
   }),
 ];
 
-function remarkFor({ requests, clearingStep }: NodeHangs): string | undefined {
-  const isLost = requests.some(({ state }) => state !== 'pending');
-  return isLost ? `${REMARK}; if this finding stays after that, ${clearingStep}` : undefined;
+function remarkFor({ requests, stuck, clearingStep }: NodeHangs): string | undefined {
+  const states = requests.map(({ state }) => state).filter((state) => state !== 'pending');
+  if (states.length === 0) return undefined;
+  if (stuck !== undefined || states.includes('hangs')) return `${REMARK}; if this finding stays after that, ${clearingStep}`;
+  if (states.includes('too slow'))
+    return `make the storage respond, or list in under 30 s, for example by pruning old backups; then ${clearingStep}`;
+  return `if no worker of pvedaemon is waiting for a program or a mount, ${clearingStep}`;
 }
 
 function ofStatd(node: string, { stuck }: NodeHangs): readonly Finding[] {
@@ -55,6 +59,7 @@ function ofRequests(node: string, { requests, isShutOut }: NodeHangs, now: numbe
       on: onNode(node),
       fault,
       faultTitle: what,
+      headline: state === 'interrupted' ? `Requests to ${node} were interrupted` : undefined,
       severity: state === 'hangs' || isShutOut ? 'warning' : 'info',
       evidence: `no answer about ${what} since ${isoTime(since)}${OUTCOMES[state]}`,
       lasted: now - since,
