@@ -2,6 +2,7 @@ import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../config/settings.ts';
 import { mayPass } from '../findings/compare-findings.ts';
 import { hasAlarm } from '../findings/news.ts';
+import { closeOnSignal } from '../server/close-on-signal.ts';
 import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { subjectOf } from '../server/serve-view.ts';
@@ -112,7 +113,8 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
     if ('error' in seen) return options.failedSince === undefined && SILENCES.has(seen.kind);
     return seen.news.comparison !== undefined && mayPass(seen.news.comparison);
   }
-  return lookUntilSettled(look, isUnsettled, budgetMs).finally(() => runtime.close());
+  const restoreSignals = closeOnSignal(runtime.close);
+  return lookUntilSettled(look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
 function unhurried<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {

@@ -5,6 +5,7 @@ import { StdioServerTransport, serveStdio } from '@modelcontextprotocol/server/s
 import type { Settings } from '../config/settings.ts';
 import { BACKUP_SERVER_TOOLSET, isInToolsets } from '../config/toolsets.ts';
 import type { Audit } from './audit-log.ts';
+import { closeOnSignal } from './close-on-signal.ts';
 import { createMcpServer } from './create-server.ts';
 import { READY_TOOLS } from './ready-tools.ts';
 import type { Runtime } from './runtime.ts';
@@ -38,6 +39,7 @@ export function serveOverStdio(settings: Settings, printLine: (line: string) => 
   });
   // Close the cluster connections when the client disconnects, or they would keep the process alive.
   process.stdin.once('end', () => void opened?.then((r) => r.close()));
+  closeOnSignal(async () => (await opened)?.close());
 }
 
 /** Returns the prebuilt tool list if it applies to these settings, or an empty list otherwise. */

@@ -1,11 +1,16 @@
+import { noticeRestarts } from '../../analysis/health/facts/hangs.ts';
 import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
+import type { Problem } from '../../api/reading.ts';
 import type { ClusterSettings } from '../../config/settings.ts';
 import { readTokenAccess } from '../../pve/access/read-token.ts';
 import type { TokenAccess } from '../../pve/access/token-access.ts';
 import { type Call, createCall } from '../../pve/api/call.ts';
+import { lostError } from '../../pve/api/hang-gate.ts';
+import { lostOn } from '../../pve/api/lost-requests.ts';
+import { isStatdStopped } from '../../pve/api/node-signs.ts';
 import { pve } from '../../pve/api/product.ts';
-import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { parseStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { ProbeResult, ProbeTargets } from '../write-probe.ts';
@@ -17,6 +22,8 @@ export interface ClusterReport extends ConnectionReport {
   readonly storages?: readonly StorageDefinition[] | undefined;
   readonly networks?: Inventory['networks'] | undefined;
   readonly access?: TokenAccess | undefined;
+  /** The nodes that are read only in part, because a request to them was lost. `problems` has the details. */
+  readonly heldBack?: readonly string[] | undefined;
   /** Undefined unless the write probe was requested. */
   readonly writes?: readonly ProbeResult[] | undefined;
 }
@@ -36,7 +43,10 @@ export async function checkCluster(settings: ClusterSettings, options: CheckOpti
     const { inventory, ...read } = await timeRequests(call);
     options.progress("reading the token's privileges");
     const nodes = inventory?.nodes.map(({ node, status }) => ({ node, status }));
-    const known = { ...report, ...read, nodes, networks: inventory?.networks, ...(await readAccess(call)) };
+    const { access, problems } = await readAccess(call);
+    const lost = inventory === undefined ? [] : await readLostRequests(call, inventory);
+    const unread = { problems: [...problems, ...lost], heldBack: lost.flatMap(({ where }) => where.node ?? []) };
+    const known = { ...report, ...read, ...unread, nodes, networks: inventory?.networks, access };
     if (!options.writeProbe) return known;
     options.progress('checking that writes are denied');
     // Loaded on demand, because it is the only module that sends non-GET requests to the cluster.
@@ -80,6 +90,20 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
     const { kind, message } = toApiError(thrown);
     return { access: undefined, problems: [{ where: {}, kind, message }] };
   }
+}
+
+async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly Problem[]> {
+  const { ledger } = call.session;
+  await noticeRestarts(call, inventory);
+  const nodes = onlineNodes(inventory).filter((node) => lostOn(ledger, node).length > 0 || ledger.needsBoot(node));
+  // Like any request that can block, the one for the services first has the gate review the lost requests.
+  await Promise.all(nodes.map((node) => isStatdStopped(call.readSign, node)));
+  return nodes.flatMap((node) => {
+    const lost = lostOn(ledger, node);
+    if (lost.length === 0) return [];
+    const { kind, message } = lostError({ ledger, node }, lost);
+    return [{ where: { node }, kind, message }];
+  });
 }
 
 /**

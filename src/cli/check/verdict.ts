@@ -21,11 +21,12 @@ interface TokenSummary {
 }
 
 export function clusterVerdictOf(report: ClusterReport): Verdict {
-  const { access, writes = [] } = report;
+  const { access, writes = [], heldBack = [] } = report;
   const unneeded = access?.excess.filter((e) => e.effect === 'write' && !e.justified).length ?? 0;
   const holes = writes.filter((w) => w.outcome === 'allowed').length;
   const open = writes.filter((w) => w.outcome === 'inconclusive').length;
   return verdictOf(report, access && { areas: access.areas, unneeded }, [
+    ...heldBack.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
     ...(holes === 0 ? [] : [`${holes} ${holes === 1 ? 'write' : 'writes'} would be allowed`]),
     ...(open === 0 ? [] : [`${open} write ${open === 1 ? 'probe' : 'probes'} gave no clear answer`]),
   ]);

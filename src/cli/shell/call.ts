@@ -4,6 +4,7 @@ import type { Settings } from '../../config/settings.ts';
 import { closest } from '../../config/suggest.ts';
 import { BACKUP_SERVER_TOOLSET } from '../../config/toolsets.ts';
 import { scopeRuntime } from '../../server/caller.ts';
+import { closeOnSignal } from '../../server/close-on-signal.ts';
 import { dispatch } from '../../server/dispatch.ts';
 import { createRuntime } from '../../server/runtime.ts';
 import type { Tool } from '../../tool/define-tool.ts';
@@ -101,6 +102,7 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
     const interrupted = new AbortController();
     const interrupt = (): void => interrupted.abort();
     process.once('SIGINT', interrupt);
+    const restoreSignals = closeOnSignal(runtime.close, ['SIGTERM', 'SIGHUP']);
     const progress = progressLine(process.stderr);
     try {
       const ask = (cursor?: string): Promise<ToolOutcome> =>
@@ -128,7 +130,7 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
       return outcome.errorKind === undefined ? EXIT.ok : exitCodeFor(outcome.errorKind);
     } finally {
       process.off('SIGINT', interrupt);
-      await runtime.close();
+      await runtime.close().finally(restoreSignals);
     }
   } finally {
     await opened.close();
