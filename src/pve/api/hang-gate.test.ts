@@ -290,7 +290,7 @@ test('a request that only waited for a worker costs one slot, until pvedaemon an
   const call = createCall(lab.start({ isUnhurried: true }).session, { budgetMs: 300_000 });
   await lab.run(Promise.allSettled(['zfs', 'lvm'].map((list) => call.get(`/nodes/{node}/disks/${list}`, { node: 'pve1' }))));
   await lose(lab, 'services');
-  expect(lab.files()).toHaveLength(1);
+  expect([lab.files().length, lab.count(/disks/)]).toEqual([1, 1]);
   lab.recover();
   expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
 });
@@ -440,4 +440,40 @@ test('a retry that proved nothing is not repeated for each request', async () =>
   await lose(lab, CONTENT, NAS);
   const { ask } = lab.start();
   expect([await ask('disks/lvm'), await ask('disks/zfs'), lab.count(/content/)]).toEqual(['read', 'read', 3]);
+});
+
+test.each([
+  ['disks/zfs', 'storage'],
+  ['storage', 'disks/zfs'],
+  ['disks/lvm', 'storage'],
+])('while pvestatd goes on reporting, the loss of %s holds back %s', async (first, second) => {
+  const lab = await openWorkers();
+  lab.hang(/disks|pve1\/storage$/);
+  await lose(lab, first);
+  await lose(lab, second);
+  expect(lab.held()).toBe(1);
+});
+
+test("an entry node that has lost both slots doesn't hide Ceph's storages on the others", async () => {
+  const lab = await openWorkers();
+  const { storage } = lab.demo.world.storages.find((one) => Object.values(one).includes('rbd'));
+  lab.hang(/disks/);
+  await lose(lab, 'disks/lvm');
+  await lose(lab, 'disks/zfs');
+  lab.change = ({ path }, data) => (path === '/storage' ? [{ storage, type: 'rbd', pool: 'vm-pool' }] : data);
+  expect(await lab.start().ask(CONTENT, { storage, node: 'pve2' })).toBe('read');
+});
+
+test.each([
+  ['disks/lvm', 'pending', 1],
+  ['disks/lvm', 'lost twice', 1],
+  [CONTENT, 'pending', 0],
+  ['storage', 'lost twice', 0],
+])('if %s is %s on a node, a shared storage is listed through another %i times', async (path, state, times) => {
+  const lab = await openWorkers();
+  lab.hang(/disks|pve1\/storage$|content/);
+  if (state === 'pending') await lab.start().ask(path, NAS);
+  else for (const one of [path, 'disks/smart']) await lose(lab, one);
+  await lab.run(lab.start().call('list_storage_content', { ...NAS, node: 'pve1', content: 'backup' }));
+  expect(lab.count(/pve2.*content/)).toBe(times);
 });

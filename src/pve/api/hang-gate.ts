@@ -1,6 +1,6 @@
 /** Holds back the requests that would probably hang, so that one cause costs a node one worker at most, and usually none. */
 import { isoTime } from '../../answer/units.ts';
-import { ApiError } from '../../api/errors.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import { SLOTS } from '../../api/limiter.ts';
 import type { Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
@@ -53,7 +53,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
     if (signs.at !== undefined && signs.uptime !== undefined) ledger.noteBoot(node, signs.at - 1000 * signs.uptime);
-    return { ledger, read, node, signs, now: now() };
+    return { ledger, read: withCephOf(node, read), node, signs, now: now() };
   }
 
   /** What hangs with a request must be seen when it is lost. The next call may come after the recovery. */
@@ -118,6 +118,15 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   };
 }
 
+/** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
+function withCephOf(node: string, read: GateReader): GateReader {
+  return (request, ...rest) =>
+    read(request, ...rest).catch((thrown: unknown) => {
+      if (request.path !== '/cluster/ceph/status' || !toApiError(thrown).isUnsent) throw thrown;
+      return read({ path: '/nodes/{node}/ceph/status', params: { node } }, ...rest);
+    });
+}
+
 async function throwIfSameCause(request: GateRequest, review: Review, lost: readonly HeldRequest[]): Promise<void> {
   for (const one of lost) {
     if (one.request === undefined) throw lostError(review, lost);
@@ -126,21 +135,31 @@ async function throwIfSameCause(request: GateRequest, review: Review, lost: read
   }
 }
 
-/** The parts that must respond for the request. For the state of the storages, pvestatd's reports vouch for each storage. */
-async function neededBy(request: GateRequest, { read }: Review): Promise<readonly string[]> {
+/** The parts that must respond for the request. For the state of the storages, pvestatd's reports vouch for each mount. */
+async function neededBy(request: GateRequest, { read, signs }: Review): Promise<readonly string[]> {
+  const resources = resourcesOf(request);
+  if (resources.includes('storages')) return [...resources, ...signs.storages.map(runBy).filter(isLvmOrZfs)];
   const storage = textOf(request.params?.['storage']);
-  if (storage === undefined) return resourcesOf(request);
+  if (storage === undefined) return resources;
   const { type, server, portal, base } = (await readDefinition(read, storage)) ?? {};
   const host = textOf(server ?? portal);
   const parts = [storage, textOf(base)?.split(':')[0]].map((name) => name && `storage ${name}`);
   return [...parts, host && `server ${host}`, runBy({ type: textOf(type) })].filter((part) => part !== undefined);
 }
 
-/** The parts that can be why the request got no answer. If LVM or ZFS had held up the state of the storages, pvestatd would show it. */
+function isLvmOrZfs(resource: Resource | undefined): resource is 'lvm' | 'zfs' {
+  return resource === 'lvm' || resource === 'zfs';
+}
+
+/**
+ * The parts that can be why the request got no answer. If LVM had held up the state of the storages, pvestatd would be stuck too.
+ * It kills ZFS's programs after a timeout, and goes on reporting.
+ */
 async function suspectsOf(request: GateRequest, review: Review): Promise<readonly string[]> {
-  if (!resourcesOf(request).includes('storages')) return neededBy(request, review);
-  const mounts = review.signs.storages.filter((one) => runBy(one) !== 'lvm' && runBy(one) !== 'zfs');
-  return ['storages', ...mounts.map(({ storage }) => `storage ${storage}`)];
+  const needed = await neededBy(request, review);
+  if (!needed.includes('storages')) return needed;
+  const mounts = review.signs.storages.filter((one) => !isLvmOrZfs(runBy(one)));
+  return [...needed.filter((part) => part !== 'lvm'), ...mounts.map(({ storage }) => `storage ${storage}`)];
 }
 
 async function throwIfSignOfHang(
