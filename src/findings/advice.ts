@@ -25,6 +25,7 @@ const TOKEN = /(?<!\w)(?:'[^']*'|\\')+|(^|; )(ssh )?|<(\w+)>/g;
 export function adviceFor(check: Advice, finding: Advice & { readonly on: FindingTarget }): Advice {
   const { on, command = check.command, change = check.change, next = check.next, remark = check.remark } = finding;
   return {
+    why: finding.why ?? check.why,
     command: command && filledIn(command, on),
     change: change && changeOn(change, on),
     next: next && callOn(next, on),

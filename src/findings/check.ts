@@ -43,7 +43,6 @@ export interface CheckInfo extends Advice {
   readonly shortTitle?: string;
   /** A finding as a sentence, for a mail's first line. It has the placeholders of `Advice`, and `<label>` for the object. */
   readonly headline?: string;
-  /** Why the problem matters, in one clause. */
   readonly why: Words;
   readonly stake: Stake;
   /**

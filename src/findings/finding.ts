@@ -110,6 +110,8 @@ export interface Change {
  * `<type>` becomes `qemu` or `lxc`, and `<qm>` becomes `qm` or `pct`.
  */
 export interface Advice {
+  /** Why the problem matters, in one clause. */
+  readonly why?: Words | undefined;
   /** Shell commands, separated by `; `, that only look. People paste them into a root shell, so they must run as printed. */
   readonly command?: string | undefined;
   /** Set only where the data shows that it is right. */
@@ -119,6 +121,9 @@ export interface Advice {
   /** What to do, in one sentence of our own, because the mail has it. A check's must be true for each finding that has none. */
   readonly remark?: Words | undefined;
 }
+
+/** What follows from one of the states that a check can report. A finding in that state takes all of it. */
+export type StateAdvice = Pick<Finding, keyof Advice | 'happened' | 'headline' | 'stopsWrites'>;
 
 /** Each field of its advice replaces the check's field of that name. */
 export interface Finding extends Advice {
@@ -146,6 +151,8 @@ export interface Finding extends Advice {
   readonly lasted?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
   readonly isBeingMended?: boolean | undefined;
+  /** Set if writes fail on the storage that it is about, or on those that rest on its object. They are then not called available. */
+  readonly stopsWrites?: 'all' | 'some' | undefined;
   /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;
   /** Overrides the check's default stake. */

@@ -127,7 +127,7 @@ export function explainedRows(
 function needsRowEach({ check, members }: FindingGroup): boolean {
   if (members.length > MAX_SPLIT) return false;
   const advice = members.map(({ finding }) => adviceFor(check, finding));
-  if (unique(advice.map(({ change, remark }) => `${change && changeText(change)} ${remark}`)).length > 1) return true;
+  if (unique(advice.map(({ why, change, remark }) => `${why} ${change && changeText(change)} ${remark}`)).length > 1) return true;
   const findings = members.map(({ finding }) => finding);
   if (unique(findings.map(({ evidence }) => evidence)).join().length <= MAX_CELL_CHARS) return false;
   // One object's faults often share most of their words, and then all fit in one row.
@@ -146,7 +146,7 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
   const findings = members.map(({ finding }) => finding);
   const names = unique(findings.map(({ on }) => on.name));
   const advice = findings.map((finding) => adviceFor(check, finding));
-  const { command, next = '', remark = '' } = advice[0] ?? {};
+  const { why = '', command, next = '', remark = '' } = advice[0] ?? {};
   const variants = variantsOf(advice);
   const shown = command === undefined ? 'call' : 'command';
   const remarks = [textFor(missing, remark), variants > 1 && `the ${shown} is for the first of ${variants}`];
@@ -165,7 +165,7 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
     ...cellsOf(labelled, cellChars),
-    why: textFor(missing, check.why),
+    why: textFor(missing, why),
     command,
     next: stepFor(missing, next) || undefined,
     remark: remarks.filter(Boolean).join('; ') || undefined,

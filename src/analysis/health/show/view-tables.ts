@@ -105,11 +105,11 @@ function evidenceTogether(findings: readonly Finding[]): ReadonlyMap<Finding, st
 
 function detailOf({ check, finding, severity }: Found, context: RowContext) {
   const { on, fault, evidence } = finding;
-  const { command, change, next = '', remark = '' } = adviceFor(check, finding);
+  const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
     what: check.what,
-    why: textFor(context.missing, check.why),
+    why: textFor(context.missing, why),
     severity,
     on: on.name,
     fault,
