@@ -91,7 +91,7 @@ test.each([
 ])('an active storage on a pool that is %s', async (health, isFound) => {
   serve(/cluster\/resources/, (rows) => rows.map((row) => (row.type === 'storage' ? { ...row, disk: 1 } : row)));
   serve(/disks\/zfs$/, (pools) => pools.map((pool) => ({ ...pool, health })));
-  expect(/ZFS pool/.test(await ask('list_storage', { state: 'available', content: 'rootdir' }))).toBe(isFound);
+  expect(/PVE-D03/.test(await ask('list_storage', { state: 'available', content: 'rootdir' }))).toBe(isFound);
 });
 
 test("no snapshots counts the guests that weren't read", async () => {

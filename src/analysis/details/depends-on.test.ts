@@ -369,7 +369,15 @@ test("a failing replication job doesn't blame a storage that it doesn't copy", a
 });
 
 test.each([
-  ['list_storage', {}, ['/cluster/resources', '/nodes/n1/disks/zfs', '/nodes/n1/storage', '/storage']],
+  [
+    'list_storage',
+    {},
+    [
+      '/cluster/resources',
+      ...['disks/lvm', 'disks/lvmthin', 'disks/zfs', 'disks/zfs/tank', 'storage'].map((path) => `/nodes/n1/${path}`),
+      '/storage',
+    ],
+  ],
   ['list_recent_tasks', { state: 'problem' }, ['/cluster/resources', '/nodes/n1/tasks']],
   ['list_replication', {}, ['/cluster/replication', '/cluster/resources', '/nodes/n1/replication']],
   ['list_node_network', { node: 'n1' }, ['/cluster/resources', '/nodes/n1/network']],

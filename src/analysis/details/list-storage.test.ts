@@ -71,12 +71,12 @@ describe('list_storage', () => {
     expect((await rowsFor({ content: 'backup' })).every((r) => r['content']?.includes('backup'))).toBe(true);
   });
 
-  test('takes at most 8 requests while no storage is in trouble, and leads to the checks of the pools', async () => {
+  test('takes at most 11 requests while no storage is in trouble, and leads to the checks of the disks', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
     const { text } = await healthy.call('list_storage');
     await healthy.close();
     expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('check_health')]);
-    expect(healthy.demo.requests.length).toBeLessThanOrEqual(8);
+    expect(healthy.demo.requests.length).toBeLessThanOrEqual(11);
   });
 
   test('with storages in trouble takes at most 30 requests and one per guest, and reports the offline node and hidden storages', async () => {

@@ -36,7 +36,10 @@ import {
   worstFinding,
 } from '../health/subject/show-findings.ts';
 import { isAbout } from '../health/subject/subject.ts';
+import { type JudgedDependency, WRITE_STOPS } from '../health/subject/write-stops.ts';
 import { asSentence, firstLine } from './first-line.ts';
+
+const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 
 export const listStorage = defineTool({
   name: 'list_storage',
@@ -53,7 +56,10 @@ export const listStorage = defineTool({
       .enum([...CONTENT_KINDS, 'none'])
       .meta({ enum: [...CONTENT_KINDS] })
       .optional(),
-    state: z.enum(['available', 'inactive', 'disabled', 'unknown']).optional(),
+    state: z
+      .enum([...STATES, ...WRITE_STOPS])
+      .meta({ enum: [...STATES] })
+      .optional(),
   },
   paged: true,
   output: {
@@ -61,7 +67,7 @@ export const listStorage = defineTool({
       storage: text(),
       type: text(),
       nodes: list('its nodes; "shared" means all'),
-      state: text("inactive: enabled, but its node can't reach it"),
+      state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
       used: percent(),
       free: bytes('some of the unused space may be reserved'),
       total: bytes(),
@@ -83,11 +89,16 @@ export const listStorage = defineTool({
     const here = node === undefined ? all : storagesOf(node, all);
     const reported = here.filter((s) => args.content === undefined || s.content.includes(args.content));
     // In a search for storages that are out of order, free space doesn't count, and local storages would cost a request per node.
-    const wantsSpace = args.state === undefined || args.state === 'available';
+    const wanted = args.state === 'unwritable' || args.state === 'impaired' ? 'available' : args.state;
+    const wantsSpace = wanted === undefined || wanted === 'available';
     const live = await readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory);
-    const { free, silent } = live.data;
+    const { silent } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
-    const found = matching.filter((s) => args.state === undefined || hasState(s, args.state));
+    const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
+    const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: candidates, silent, node });
+    const stateOf = (storage: Storage): string => writeStopOf(storage, examined.stopped) ?? storage.state;
+    const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
+    const free = new Map([...live.data.free].map(([s, left]) => [s, stateOf(s) === 'unwritable' ? 0 : left]));
     const unsure =
       args.state === undefined || args.state === 'disabled'
         ? []
@@ -97,18 +108,18 @@ export const listStorage = defineTool({
     const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
     const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
     const away = found.filter((s) => hasState(s, 'inactive'));
-    const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: found, silent, node });
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
     const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
     const space = room(found, free);
-    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, worst?.severity === 'critical') : ` (state: ${args.state})`}`;
+    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, stateOf, worst?.severity === 'critical') : ` (state: ${args.state})`}`;
     const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
       ...s,
       type: s.plugin,
+      state: stateOf(s),
       nodes: s.shared && s.nodes.length === everyNode ? ['shared'] : s.nodes,
       used: shareOf(s.used, s.total),
       free: free.get(s),
@@ -128,7 +139,7 @@ export const listStorage = defineTool({
       next: [
         ...stepToFacts(worst, 'list_storage'),
         ...outageStep(lost),
-        ...(worst === undefined ? poolsStep(found) : stepToAdvice(worst)),
+        ...(worst === undefined ? disksStep(found) : stepToAdvice(worst)),
         ...optionalSteps(examined.findings),
       ],
       notes: [
@@ -154,8 +165,14 @@ function hasState(storage: Storage, state: Storage['state']): boolean {
   return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
 }
 
+/** A shared storage has one row, which shows the worst that any of its nodes has. */
+function writeStopOf({ storage, nodes }: Storage, stopped: readonly JudgedDependency[]): string | undefined {
+  const own = stopped.filter(({ name, node = '' }) => name === storage && nodes.includes(node));
+  return WRITE_STOPS.find((state) => own.some(({ writeStop }) => writeStop === state));
+}
+
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
-const ORDER: readonly string[] = ['inactive', 'available', 'unknown', 'disabled'];
+const ORDER: readonly string[] = ['inactive', ...WRITE_STOPS, 'available', 'unknown', 'disabled'];
 
 interface Sortable {
   readonly state?: string | null | undefined;
@@ -177,10 +194,10 @@ function examinedSections(examined: Examined, lost: readonly Dependency[]) {
   return findingSections({ ...examined, dependencies });
 }
 
-/** Only the pools under a storage that has a finding were examined. */
-function poolsStep(storages: readonly Storage[]): readonly Words[] {
+/** The disks under the pools weren't read. */
+function disksStep(storages: readonly Storage[]): readonly Words[] {
   const isOnPool = storages.some(({ plugin }) => ['zfspool', 'lvm', 'lvmthin', 'rbd', 'cephfs'].includes(plugin ?? ''));
-  return isOnPool ? [see('check_health', 'adds the pools under them.')] : [];
+  return isOnPool ? [see('check_health', 'adds the disks under them.')] : [];
 }
 
 /** A task that has failed on a storage often says why it is away. */
@@ -228,9 +245,9 @@ function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>):
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
-function counts(storages: readonly Storage[], isCritical: boolean): string {
-  const parts: string[] = (['inactive', 'disabled', 'unknown'] as const).flatMap((state) => {
-    const n = names(storages.filter((s) => s.state === state));
+function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isCritical: boolean): string {
+  const parts: string[] = ['inactive', ...WRITE_STOPS, 'disabled', 'unknown'].flatMap((state) => {
+    const n = names(storages.filter((s) => stateOf(s) === state));
     return n === 0 ? [] : [`${n} ${state}`];
   });
   const halfway = storages.filter((s) => s.unreachableFrom.length > 0).length;

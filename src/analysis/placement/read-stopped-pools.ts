@@ -2,8 +2,8 @@ import type { Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readDependencies } from '../../pve/needs/read-dependencies.ts';
-
-const STOPPED: ReadonlySet<string | undefined> = new Set(['SUSPENDED', 'FAULTED', 'UNAVAIL']);
+import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
+import { hasStopped } from '../../pve/nodes/zfs-health.ts';
 
 /** Names the pools beneath these storages that take no writes. Such a storage can go on reporting that it is active and has room. */
 export async function readStoppedPools(
@@ -16,8 +16,8 @@ export async function readStoppedPools(
   const { data, ...gaps } = await readDependencies(call, inventory, { node, storages: local.map(({ storage }) => storage) });
   const { zfs = [], thin = [] } = data.parts;
   const stopped = [
-    ...zfs.filter(({ health }) => STOPPED.has(health)),
-    ...thin.filter(({ metadataUsed = 0, metadataSize = 0 }) => metadataSize > 0 && metadataUsed >= metadataSize),
+    ...zfs.filter(({ health }) => hasStopped(health)),
+    ...thin.filter(({ metadataUsed, metadataSize }) => isUsedUp(metadataUsed, metadataSize)),
   ];
   const beneath = data.list.filter(({ kind, name }) => kind !== 'storage' && stopped.some((pool) => pool.name === name));
   return { data: beneath.map(({ kind, name }) => `${kind} ${name}`), ...gaps };

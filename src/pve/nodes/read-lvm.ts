@@ -47,6 +47,11 @@ export interface ThinPool {
   readonly created: number | undefined;
 }
 
+/** LVM shows 100% only when the last block has gone. */
+export function isUsedUp(used: number | undefined, size: number | undefined): boolean {
+  return used !== undefined && size !== undefined && size > 0 && used >= size;
+}
+
 /** Source: GET /nodes/{node}/disks/lvmthin (Sys.Audit on /). */
 export async function readThinPools(call: Call, node: string): Promise<readonly ThinPool[]> {
   return parseThinPools((await call.get('/nodes/{node}/disks/lvmthin', { node })).data);

@@ -28,6 +28,11 @@ export function judgePool({ health, detail }: ZfsPool): ZfsVerdict {
   };
 }
 
+/** Whether a pool in this state can be neither read nor written. */
+export function hasStopped(health: string | undefined): boolean {
+  return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
+}
+
 function faultsIn(device: ZfsDevice): readonly ZfsDevice[] {
   const { state, children } = device;
   const below = children.flatMap(faultsIn);

@@ -150,7 +150,9 @@ export const diskChecks: readonly Check[] = [
             const load = storageMap && loadOnPool(storageMap, node, { kind: 'volume group', name: group.name });
             // LVM no longer knows the names of the missing devices.
             const faults = Array.from({ length: missingDevices(group) }, (_, index) => `device ${index + 1}`);
-            return faults.map((fault) => withLoad({ on: onPart(node, group.name), fault, evidence }, load));
+            return faults.map((fault) =>
+              withLoad({ on: onPart(node, group.name), fault, evidence, stopsWrites: 'some' } as const, load),
+            );
           }),
       ),
   }),

@@ -17,6 +17,7 @@ import type { Severity } from '../../../findings/severity.ts';
 import { isOnline, type Node } from '../../../pve/inventory/read-inventory.ts';
 import { reliablyFullIn, type StorageForecast } from '../../../pve/metrics/forecast.ts';
 import { provisionedSize, storagesOn } from '../../../pve/metrics/read-thin-pool-use.ts';
+import { isUsedUp } from '../../../pve/nodes/read-lvm.ts';
 import { byFileSystem, isOnRoot } from '../../../pve/storage/file-systems.ts';
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
@@ -89,6 +90,7 @@ export const storageSpaceChecks: readonly Check[] = [
             severity: gradeFullness(s, severity, outlook, users, by),
             evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
             remark: waste?.remark,
+            stopsWrites: isUsedUp(s.used, s.total) ? 'all' : undefined,
             causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
           },
         ];
@@ -150,7 +152,11 @@ export const storageSpaceChecks: readonly Check[] = [
           const free = volumeGroups?.get(node)?.find((group) => name.startsWith(`${group.name}/`))?.free ?? 0;
           // LVM keeps a spare copy of the same size.
           const canGrow = free >= 2 * GIB && (metadataSize ?? 0) + GIB <= MAX_METADATA;
-          return { ...bytesUsed(onPart(node, name), metadataUsed, metadataSize), change: canGrow ? GROW_METADATA : undefined };
+          return {
+            ...bytesUsed(onPart(node, name), metadataUsed, metadataSize),
+            change: canGrow ? GROW_METADATA : undefined,
+            stopsWrites: isUsedUp(metadataUsed, metadataSize) ? ('all' as const) : undefined,
+          };
         }),
       ),
   }),

@@ -2,7 +2,7 @@ import { formatDuration } from '../../../answer/units.ts';
 import { type Finding, onPart } from '../../../findings/finding.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../../pve/nodes/read-zfs.ts';
-import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
+import { deviceName, faultText, hasStopped, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
 import { zfsPoolOf } from '../../../pve/storage/storage-health.ts';
 import { loadOnPool } from '../../../pve/storage-map/storage-map.ts';
 import { DAY } from '../../../time/durations.ts';
@@ -28,8 +28,9 @@ export const zfsChecks: readonly Check[] = [
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const headline = `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`;
-        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), headline }));
-        if (devices.length === 0) return [{ fault: badState, evidence: state, headline }];
+        const stopsWrites = hasStopped(badState) ? ('all' as const) : undefined;
+        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), headline, stopsWrites }));
+        if (devices.length === 0) return [{ fault: badState, evidence: state, headline, stopsWrites }];
         // A pool that has stopped is a new fault, also if the same devices are to blame.
         return badState === 'DEGRADED' ? devices : devices.map((found) => ({ ...found, fault: `${badState} ${found.fault}` }));
       }),

@@ -1,29 +1,39 @@
-/** Runs the health checks on a list of storages. While their figures show nothing wrong, only their ZFS pools are read. */
+/** Runs the health checks on a list of storages. While their figures show nothing wrong, only the pools under them are read. */
 
-import { eachNode } from '../../../api/fan-out.ts';
 import { NO_GAPS, type Reading, withGaps } from '../../../api/reading.ts';
 import { unique } from '../../../collections/unique.ts';
 import { checkContext, type Judged } from '../../../findings/check.ts';
-import { type Call, impatient } from '../../../pve/api/call.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { assumingFullView } from '../../../pve/api/full-view.ts';
 import { type Inventory, isOnline } from '../../../pve/inventory/read-inventory.ts';
-import { listZfsPools } from '../../../pve/nodes/read-zfs.ts';
+import { type Dependencies, readDependencies } from '../../../pve/needs/read-dependencies.ts';
 import { isOnRoot } from '../../../pve/storage/file-systems.ts';
 import type { SilentStorage } from '../../../pve/storage/read-space.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
-import { zfsPoolOf } from '../../../pve/storage/storage-health.ts';
 import { healthChecks } from '../checks/catalog.ts';
 import type { FactName } from '../facts/catalog.ts';
-import { judgeHealth } from '../judge.ts';
+import { type HealthVerdict, judgeHealth } from '../judge.ts';
 import { NO_BUDGET } from '../read/budget.ts';
 import { readHealthFacts } from '../read/read-facts.ts';
 import { readAcceptedEntries } from '../read-accepted.ts';
 import { compareAdvice } from '../select-checks.ts';
-import { distinctFindings, examineOperations, type Operation } from './examine-operations.ts';
+import { distinctFindings, examineOperations } from './examine-operations.ts';
+import { poolFacts } from './examine-subject.ts';
 import type { Examined } from './show-findings.ts';
 import { isAbout } from './subject.ts';
+import { type JudgedDependency, storagesAffectedBy, withWriteStops } from './write-stops.ts';
 
 /** What a list of storages has read already. */
-const AT_HAND: ReadonlySet<FactName> = new Set(['nodes', 'figures', 'storages', 'definitions', 'silentStorages']);
+const AT_HAND: ReadonlySet<FactName> = new Set([
+  'nodes',
+  'figures',
+  'storages',
+  'definitions',
+  'silentStorages',
+  'zfsPools',
+  'thinPools',
+  'volumeGroups',
+]);
 const SCREENING = healthChecks.filter(({ needs }) => needs.every((name) => AT_HAND.has(name)));
 /** These grade their findings without further facts. */
 const CONCLUSIVE: ReadonlySet<string> = new Set(
@@ -37,12 +47,17 @@ interface StorageList {
   readonly node: string | undefined;
 }
 
-/** A storage with a finding or an unhealthy pool is examined in full, from one node. */
+interface ExaminedStorages extends Examined {
+  /** The storages whose writes fail, also on the nodes that weren't examined in full. */
+  readonly stopped: readonly JudgedDependency[];
+}
+
+/** A storage with a finding, or with an alarm about its pool, is examined in full, from one node. */
 export async function examineStorages(
   call: Call,
   inventory: Inventory,
   { storages, silent, node }: StorageList,
-): Promise<Reading<Examined>> {
+): Promise<Reading<ExaminedStorages>> {
   const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
   const concerns = (found: Judged, storage: Storage, from: string): boolean =>
     isAbout(found, { kind: 'storage', name: storage.storage, node: from, isOnRoot: isOnRoot(storage, inventory.nodes) });
@@ -50,7 +65,10 @@ export async function examineStorages(
   const canBeAsked = (name: string): boolean =>
     isOnline(inventory.nodes, name) && silent.every((one) => one.node !== name || one.how !== 'hangs');
 
-  const screened = distinctFindings(await screen(call, inventory, silent));
+  const available = storages.filter(({ state }) => state === 'available');
+  const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
+  const verdict = await screen(call, inventory, silent, pools.data);
+  const screened = distinctFindings(verdict.findings);
   const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
   const operations = findings.flatMap((found) =>
     storages.flatMap((storage) => {
@@ -58,43 +76,56 @@ export async function examineStorages(
       return from === undefined ? [] : [{ node: from, storages: [storage.storage] }];
     }),
   );
-  const onBadPools = await readOnBadPools(call, storages, canBeAsked);
-  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
-  const examined = await examineOperations(call, inventory, [...onBadPools.data, ...operations], { home, withoutNode: true });
-  const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
-  return withGaps(
-    { ...examined.data, findings: distinctFindings([...examined.data.findings, ...conclusive]) },
-    examined,
-    onBadPools,
+  const ofPools = screened.filter((found) => found.severity !== 'info' && !findings.includes(found));
+  const onBadPools = ofPools.flatMap((found) =>
+    [...pools.data].flatMap(([from, ofNode]) => {
+      const affected = storagesAffectedBy(found, ofNode);
+      return affected.length === 0 ? [] : [{ node: from, storages: affected }];
+    }),
   );
+  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
+  const examined = await examineOperations(call, inventory, [...onBadPools, ...operations], { home, withoutNode: true });
+  const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
+  const all = distinctFindings([...examined.data.findings, ...conclusive]);
+  const judged = [...pools.data.values()].flatMap((ofNode) =>
+    withWriteStops(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
+  );
+  const stopped = [...judged, ...examined.data.dependencies].filter(({ writeStop }) => writeStop !== undefined);
+  return withGaps({ ...examined.data, findings: all, stopped }, examined, pools);
 }
 
-/** Proxmox VE calls a storage active as long as its pool is imported, even if that is suspended. */
-async function readOnBadPools(
+/** What the storages rest on, node by node. */
+async function readPools(
   call: Call,
+  inventory: Inventory,
   storages: readonly Storage[],
-  canBeAsked: (node: string) => boolean,
-): Promise<Reading<readonly Operation[]>> {
-  if (!(await call.rights.has('Sys.Audit', '/'))) return withGaps([]);
-  const onZfs = storages.filter((one) => one.state === 'available' && zfsPoolOf(one) !== undefined);
-  const nodes = unique(onZfs.flatMap((one) => one.nodes)).filter(canBeAsked);
-  const { results, gaps } = await eachNode(impatient(call), nodes, listZfsPools);
-  const operations = results.flatMap(({ item: node, data: pools }) => {
-    const bad = pools.filter(({ health }) => health !== 'ONLINE');
-    const affected = onZfs.filter((one) => one.nodes.includes(node) && bad.some(({ name }) => name === zfsPoolOf(one)));
-    return affected.map(({ storage }) => ({ node, storages: [storage] }));
-  });
-  return withGaps(operations, gaps);
+  nodes: readonly string[],
+): Promise<Reading<ReadonlyMap<string, Dependencies>>> {
+  const readings = await Promise.all(
+    nodes.map(async (node) => {
+      const here = storages.filter((one) => one.nodes.includes(node)).map(({ storage }) => storage);
+      return {
+        node,
+        ...(await readDependencies(assumingFullView(call), inventory, { node, storages: here, withoutNode: true })),
+      };
+    }),
+  );
+  return withGaps(new Map(readings.map(({ node, data }) => [node, data])), ...readings);
 }
 
-async function screen(call: Call, inventory: Inventory, silent: readonly SilentStorage[]): Promise<readonly Judged[]> {
+async function screen(
+  call: Call,
+  inventory: Inventory,
+  silent: readonly SilentStorage[],
+  pools: ReadonlyMap<string, Dependencies>,
+): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
   const scope = { ...focus, base, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
-    readHealthFacts(call, AT_HAND, scope, { silentStorages: { data: silent, omissions: [] } }),
+    readHealthFacts(call, AT_HAND, scope, { ...poolFacts(pools), silentStorages: { data: silent, omissions: [] } }),
     readAcceptedEntries(call, inventory),
   ]);
   const by = checkContext(call.now(), call.session.health.thresholds);
-  return judgeHealth(SCREENING, facts, { by, focus, guests: inventory.guests, acceptances }).findings;
+  return judgeHealth(SCREENING, facts, { by, focus, guests: inventory.guests, acceptances });
 }

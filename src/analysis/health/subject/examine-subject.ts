@@ -6,24 +6,24 @@ import { groupsOf } from '../../../findings/groups.ts';
 import { type Call, impatient } from '../../../pve/api/call.ts';
 import { assumingFullView } from '../../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
-import type { Dependency } from '../../../pve/needs/dependencies.ts';
 import { type Dependencies, readDependencies } from '../../../pve/needs/read-dependencies.ts';
 import type { Check } from '../checks/define-check.ts';
 import { FACT_NAMES, type FactName, type HealthFacts } from '../facts/catalog.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../judge.ts';
 import type { Unchecked } from '../missing-data.ts';
 import { NO_BUDGET } from '../read/budget.ts';
-import type { Fact, HealthBase } from '../read/define-fact.ts';
+import type { Fact, HealthBase, PerNode } from '../read/define-fact.ts';
 import { readHealthFacts } from '../read/read-facts.ts';
 import { readAcceptedEntries } from '../read-accepted.ts';
 import { compareAdvice } from '../select-checks.ts';
 import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
 import { checksFor, concerns, type Subject, type Symptom, symptomOf } from './subject.ts';
 import { isDue, whenToRead } from './when-to-read.ts';
+import { type JudgedDependency, withWriteStops } from './write-stops.ts';
 
 export interface SubjectExamination {
   readonly subject: Subject;
-  readonly dependencies: readonly Dependency[];
+  readonly dependencies: readonly JudgedDependency[];
   /** Those that haven't been accepted, worst first. */
   readonly findings: readonly Judged[];
   readonly symptoms: readonly Symptom[];
@@ -56,7 +56,7 @@ export async function examineSubject(
   ]);
   const { list } = dependencies.data;
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: sees.data ?? true };
-  const known = { ...poolFacts(subject, dependencies.data), ...subject.known };
+  const known = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.known };
   const when = whenToRead(subject, dependencies.data);
   const by = checkContext(call.now(), call.session.health.thresholds);
 
@@ -98,7 +98,8 @@ export async function examineSubject(
   // The checks that compare a guest with the others report these gaps themselves.
   const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
   const isWrong = symptoms.length > 0;
-  return withGaps({ subject, dependencies: list, findings, symptoms, isWrong, run, unchecked }, dependencies, ofOthers);
+  const judged = withWriteStops(dependencies.data, [...findings, ...screened.accepted]);
+  return withGaps({ subject, dependencies: judged, findings, symptoms, isWrong, run, unchecked }, dependencies, ofOthers);
 }
 
 /** How a check that compares with a guest's neighbours grades its finding can't be told without them. */
@@ -107,12 +108,18 @@ function essentialFacts({ needs, uses }: Check): readonly FactName[] {
 }
 
 /** Only the pools that the subject rests on were read in detail. */
-function poolFacts({ needs: { node } }: Subject, { parts }: Dependencies): Partial<HealthFacts> {
-  const ofNode = <T>(data: T | undefined) => (data === undefined ? NOT_READ : { data: new Map([[node, data]]), omissions: [] });
+export function poolFacts(byNode: ReadonlyMap<string, Dependencies>): Partial<HealthFacts> {
+  function factOf<T>(pick: (parts: Dependencies['parts']) => T | undefined): Fact<PerNode<T>> {
+    const read = [...byNode].flatMap(([node, { parts }]) => {
+      const data = pick(parts);
+      return data === undefined ? [] : [[node, data] as const];
+    });
+    return read.length === 0 ? NOT_READ : { data: new Map(read), omissions: [] };
+  }
   return {
-    zfsPools: ofNode(parts.zfs),
-    thinPools: ofNode(parts.thin),
-    volumeGroups: ofNode(parts.groups),
+    zfsPools: factOf(({ zfs }) => zfs),
+    thinPools: factOf(({ thin }) => thin),
+    volumeGroups: factOf(({ groups }) => groups),
   };
 }
 
