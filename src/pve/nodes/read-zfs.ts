@@ -56,7 +56,7 @@ export async function readZfsPools(
   );
 }
 
-export async function listZfsPools(call: Call, node: string): Promise<readonly ZfsPool[]> {
+async function listZfsPools(call: Call, node: string): Promise<readonly ZfsPool[]> {
   try {
     return parseZfsPools((await call.get('/nodes/{node}/disks/zfs', { node })).data);
   } catch (thrown) {

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../../answer/units.ts';
-import { type Finding, onPart } from '../../../findings/finding.ts';
+import { type Finding, onPart, type StateAdvice } from '../../../findings/finding.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../../pve/nodes/read-zfs.ts';
 import { deviceName, faultText, hasStopped, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
@@ -27,10 +27,12 @@ export const zfsChecks: readonly Check[] = [
       eachPool(facts, ({ node, badState, resilvering, faults, disks }) => {
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
-        const headline = `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`;
-        const stopsWrites = hasStopped(badState) ? ('all' as const) : undefined;
-        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), headline, stopsWrites }));
-        if (devices.length === 0) return [{ fault: badState, evidence: state, headline, stopsWrites }];
+        const advice: StateAdvice = {
+          headline: `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`,
+          stopsWrites: hasStopped(badState) ? 'all' : undefined,
+        };
+        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
+        if (devices.length === 0) return [{ fault: badState, evidence: state, ...advice }];
         // A pool that has stopped is a new fault, also if the same devices are to blame.
         return badState === 'DEGRADED' ? devices : devices.map((found) => ({ ...found, fault: `${badState} ${found.fault}` }));
       }),
