@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeDisk } from './disk-health.ts';
+import { judgeDisk, measuredSigns, oddCounters } from './disk-health.ts';
 import { parseDisks } from './read-disks.ts';
 import { parseSmart } from './read-smart.ts';
 
@@ -38,7 +38,28 @@ test.each<[string, Record<string, unknown>, readonly string[]]>([
   expect(signs.map(({ text }) => text)).toEqual(warnings);
 });
 
-test("the wear of a disk that may count it upwards is unknown until the disk's attributes are read", () => {
-  const disks = ['WDC_WDS200T2B0A', 'Samsung_SSD_870'].map((model) => ({ devpath: model, model, type: 'ssd', wearout: 1 }));
-  expect(parseDisks(disks, true).map((disk) => judgeDisk(disk).lifeLeft)).toEqual([0.01, undefined]);
+const withAttributes = (...attributes: object[]) => ({
+  ...parseDisks([{ devpath: '/dev/sda' }], true)[0],
+  smart: parseSmart({ attributes }),
+});
+
+test.each([
+  ['packed figures', 'Reported_Uncorrect', 100, 0x30000, [], true],
+  ['a filler', 'Current_Pending_Sector', 100, 0x64646464, [], true],
+  ['a rate', 'Uncorrectable_Error_Cnt', 110, 30_000_000, [], true],
+  ['the largest plain count', 'Current_Pending_Sector', 100, 65_535, ['critical'], false],
+  ['a huge count that has lowered the value', 'Current_Pending_Sector', 1, 70_000, ['critical'], false],
+  ['packed figures beside a lowered value', 'Reported_Uncorrect', 98, 2 ** 40, ['warning'], true],
+])('a raw value with %s', (_, name, value, raw, severities, isPacked) => {
+  const disk = withAttributes({ name, value, raw: `${raw}` });
+  const { signs } = judgeDisk(disk);
+  expect(signs.map(({ severity }) => severity)).toEqual(severities);
+  expect(signs.some(({ text }) => text.includes(`${raw}`))).toBe(!isPacked);
+  expect(oddCounters(disk)).toHaveLength(isPacked ? 1 : 0);
+  expect(measuredSigns(disk).length === 0).toBe(isPacked);
+});
+
+test('a packed counter hides no other', () => {
+  const disk = withAttributes(attribute('Reported_Uncorrect', '196608'), attribute('Offline_Uncorrectable', '8'));
+  expect(judgeDisk(disk).signs.map(({ text }) => text)).toEqual(['8 uncorrectable errors']);
 });

@@ -1,5 +1,6 @@
 /** Judges a disk by its SMART data. Most dying disks still say PASSED, so the counters matter more than that word. */
 
+import { undecidedWearText, weighWear } from './disk-wear.ts';
 import type { Disk } from './read-disks.ts';
 import type { Smart, SmartAttribute } from './read-smart.ts';
 
@@ -72,9 +73,9 @@ export function judgeDisk(disk: Disk): DiskVerdict {
   return {
     failing: health !== undefined && !/^(?:passed|ok)$/i.test(health) && !isOnlyHot,
     heat: hot !== undefined || (warning & NVME_HEAT) !== 0 ? (temperature ?? 'unknown') : undefined,
-    lifeLeft: lifeLeftOf(disk),
+    lifeLeft: weighWear(disk).lifeLeft,
     signs: [
-      ...counterSigns(values, disk),
+      ...counterSigns(disk),
       ...[...NVME_WARNINGS].flatMap(([bit, text]): DiskSign[] =>
         (warning & bit) === 0 ? [] : [{ what: text, text, severity: 'critical' }],
       ),
@@ -88,7 +89,7 @@ export function judgeDisk(disk: Disk): DiskVerdict {
 
 /** The signs that the disk's SMART data would show, by `what`. Any other sign is unknown. */
 export function measuredSigns({ smart }: Disk): readonly string[] {
-  const names = [...valuesOf(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
+  const names = [...countedValues(smart)].flatMap(([name, raw]) => (/^\d/.test(raw) ? [name] : []));
   return [
     ...COUNTERS.filter(({ named }) => names.some((name) => named.test(name))).map(({ what }) => what),
     ...(names.includes('Critical Warning') ? NVME_WARNINGS.values() : []),
@@ -108,10 +109,13 @@ const ODD_COUNTERS: readonly { readonly named: RegExp; readonly from: number }[]
 ];
 
 /** For example, `Command_Timeout 14`. The raw values are the disk's own, and their meaning differs between makers. */
-export function oddCounters({ smart }: Disk): readonly string[] {
-  return [...valuesOf(smart)]
+export function oddCounters(disk: Disk): readonly string[] {
+  const high = [...valuesOf(disk.smart)]
     .filter(([name, raw]) => ODD_COUNTERS.some(({ named, from }) => named.test(name) && countIn(raw) >= from))
     .map(([name, raw]) => `${name.replace(/ +/g, ' ')} ${raw}`);
+  const packed = packedCounters(disk.smart).map(({ name, raw = '' }) => `${name} 0x${countIn(raw).toString(16)} (not a count)`);
+  const wear = undecidedWearText(weighWear(disk));
+  return [...high, ...packed, ...(wear === undefined ? [] : [wear])];
 }
 
 /** In degrees Celsius. */
@@ -155,10 +159,32 @@ function valuesOf(smart: Smart | undefined): ReadonlyMap<string, string> {
   ]);
 }
 
-function counterSigns(values: ReadonlyMap<string, string>, { model = '' }: Disk): readonly DiskSign[] {
+/**
+ * The error counters whose raw value is no count, because the firmware keeps several figures, a rate or a filler in it. So many
+ * errors would have lowered the normalised value, and no disk counts billions.
+ */
+function packedCounters(smart: Smart | undefined): readonly SmartAttribute[] {
+  return (smart?.attributes ?? [])
+    .filter(({ name }) => COUNTERS.some(({ named }) => named.test(name)))
+    .filter(({ raw = '', value }) => countIn(raw) >= (Number(value) >= 100 ? 2 ** 16 : 2 ** 32));
+}
+
+function countedValues(smart: Smart | undefined): ReadonlyMap<string, string> {
+  const packed = packedCounters(smart);
+  return new Map([...valuesOf(smart)].filter(([name]) => packed.every((counter) => counter.name !== name)));
+}
+
+function counterSigns({ smart, model = '' }: Disk): readonly DiskSign[] {
+  const values = countedValues(smart);
+  const harmed = packedCounters(smart).filter(({ value }) => Number(value) < 100);
   return COUNTERS.flatMap(({ named, what, warning, critical }): DiskSign[] => {
     const counts = [...values].flatMap(([name, raw]) => (named.test(name) ? countIn(raw) : []));
     const count = Math.max(0, ...counts);
+    const uncounted = count < warning ? harmed.find(({ name }) => named.test(name)) : undefined;
+    if (uncounted !== undefined) {
+      const text = `${what} (number unknown, value down to ${uncounted.value})`;
+      return [{ what, text, severity: what === CABLE_ERRORS ? 'info' : 'warning' }];
+    }
     // The firmware of a healthy Crucial MX500 reports one pending sector every now and then.
     if (count === 0 || (count === 1 && what === 'pending sectors' && model.includes('MX500'))) return [];
     return [{ what, text: `${count} ${what}`, severity: count >= critical ? 'critical' : count >= warning ? 'warning' : 'info' }];
@@ -168,26 +194,6 @@ function counterSigns(values: ReadonlyMap<string, string>, { model = '' }: Disk)
 function spareSigns(values: ReadonlyMap<string, string>): readonly DiskSign[] {
   const spare = Number.parseInt(values.get('Available Spare') ?? '', 10);
   const limit = Number.parseInt(values.get('Available Spare Threshold') ?? '10', 10);
-  // Virtual disks and some USB bridges report 0 for both.
-  return limit > 0 && spare <= limit ? [{ what: 'spare', text: `${spare}% spare left`, severity: 'critical' }] : [];
-}
-
-/** SATA SSDs of Western Digital and SanDisk. */
-const COUNTS_WEAR_UP = /^(?:WDC?[ _]+(?:WDS|Blue|Green|Red)|SanDisk)/i;
-
-/**
- * Proxmox VE takes any Media_Wearout_Indicator for the life that is left. As attribute 230 it counts up on some firmware and stays
- * at 100 on other; on both, the first byte of its raw value is the percentage used.
- */
-function lifeLeftOf({ lifeLeft, smart, model = '', type }: Disk): number | undefined {
-  if (smart === undefined) return type === 'ssd' && COUNTS_WEAR_UP.test(model) ? undefined : lifeLeft;
-  const wear = smart.attributes.find(({ id, name }) => id === '230' && name === 'Media_Wearout_Indicator');
-  if (wear === undefined) return smart.attributes.some(contradictsItself) ? undefined : (lifeLeft ?? smart.lifeLeft);
-  const used = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(wear.raw ?? '')?.[1];
-  return used === undefined ? undefined : Math.max(0, 100 - Number.parseInt(used, 16)) / 100;
-}
-
-/** Kingston's firmware differs in what SSD_Life_Left counts. A low value beside a high percentage as raw value proves no wear. */
-function contradictsItself({ name, value, raw }: SmartAttribute): boolean {
-  return name === 'SSD_Life_Left' && Number(raw) <= 100 && Number(raw) - Number(value) > 50;
+  // Some disks have a threshold of 100%. Virtual disks and some USB bridges report 0 for both.
+  return spare < limit ? [{ what: 'spare', text: `${spare}% spare left`, severity: 'critical' }] : [];
 }

@@ -5,7 +5,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Disk, readDisks } from './read-disks.ts';
-import { isUnreadable, lifeLeftOf, MAX_SMART, readSmart, type Smart } from './read-smart.ts';
+import { isUnreadable, MAX_SMART, readSmart } from './read-smart.ts';
 
 export interface CheckedDisk extends Disk {
   /** True if smartctl wasn't run on the disk, or its result didn't arrive. `health` then says nothing about the disk. */
@@ -62,32 +62,10 @@ async function withHealth(call: Call, node: string, disk: Disk): Promise<Disk> {
   try {
     const smart = await readSmart(call, node, disk.path);
     if (smart.health === undefined) return disk;
-    return { ...disk, smart, health: smart.health, lifeLeft: smart.lifeLeft ?? lifeLeftIn(smart) };
+    return { ...disk, smart, health: smart.health };
   } catch (thrown) {
     // The full list also gives such a disk an unknown health, and reports no error.
     if (isUnreadable(toApiError(thrown))) return disk;
     throw thrown;
   }
-}
-
-/** The attributes whose normalised value Proxmox VE shows as a SATA SSD's remaining life. It takes the first that a disk has. */
-const LIFE_ATTRIBUTES = [
-  'Media_Wearout_Indicator',
-  'SSD_Life_Left',
-  'Wear_Leveling_Count',
-  'Perc_Write/Erase_Ct_BC',
-  'Perc_Rated_Life_Remain',
-  'Remaining_Lifetime_Perc',
-  'Percent_Lifetime_Remain',
-  'Lifetime_Left',
-  'PCT_Life_Remaining',
-  'Lifetime_Remaining',
-  'Percent_Life_Remaining',
-  'Percent_Lifetime_Used',
-  'Perc_Rated_Life_Used',
-];
-
-function lifeLeftIn({ attributes }: Smart): number | undefined {
-  const [first] = LIFE_ATTRIBUTES.flatMap((wanted) => attributes.filter(({ name }) => name.includes(wanted)));
-  return lifeLeftOf(first?.value);
 }

@@ -19,7 +19,7 @@ export interface Disk {
   readonly use: string | undefined;
   /** `PASSED`, `OK`, `FAILED!`, ...; undefined if not read or not reported. */
   readonly health: string | undefined;
-  /** Remaining lifetime as Proxmox VE reports it, 0..1. It is wrong for some disks: `judgeDisk` corrects it. */
+  /** Remaining lifetime as Proxmox VE reports it, 0..1. It is wrong for some disks: `weighWear` corrects it. */
   readonly lifeLeft: number | undefined;
   /** Absent unless it was read, which takes a request of its own. */
   readonly smart?: Smart | undefined;

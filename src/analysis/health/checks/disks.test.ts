@@ -41,6 +41,7 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     '/dev/sda has SMART errors',
   ],
   ['a bridge that reports no spare blocks', { disks: [withSpare(0, 0)] }, []],
+  ['all spare blocks left, with a threshold of 100%', { disks: [withSpare(100, 100)] }, []],
   ['spare blocks running out', { disks: [withSpare(4, 10)] }, ['D06 critical'], '/dev/nvme0n1 has SMART errors'],
   ['one reallocated sector', { disks: [sataDisk([[5, 'Reallocated_Sector_Ct', '1']])] }, ['D06 info']],
   [
@@ -60,7 +61,11 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
   ['a disk past its endurance', { disks: [nvmeDisk({ percentUsed: 112 })] }, ['D02 critical'], '/dev/nvme0n1 100% worn'],
   ['a new WD Blue', { disks: [wdBlue(1, '0x012200140122')] }, []],
   ['a worn WD Blue', { disks: [wdBlue(97, '0x612200146122')] }, ['D02 critical'], '/dev/sda 97% worn'],
-  ['wear figures that contradict each other', { disks: [sataDisk([[231, 'SSD_Life_Left', '99', 1]], { wearout: 1 })] }, []],
+  [
+    'wear figures that contradict each other',
+    { disks: [sataDisk([[231, 'SSD_Life_Left', '99', 1]], { wearout: 1 })] },
+    ['D08 info'],
+  ],
   [
     'wear figures that agree',
     { disks: [sataDisk([[231, 'SSD_Life_Left', '1', 1]], { wearout: 1 })] },

@@ -1,7 +1,16 @@
 import { counted, shortList } from '../../../answer/units.ts';
 import { overSsh } from '../../../findings/advice.ts';
-import { type Finding, type FindingTarget, onDisk, onNode, onPart, related } from '../../../findings/finding.ts';
+import {
+  type Finding,
+  type FindingTarget,
+  onDisk,
+  onNode,
+  onPart,
+  related,
+  type StateAdvice,
+} from '../../../findings/finding.ts';
 import { blamesCable, type DiskVerdict, judgeDisk } from '../../../pve/nodes/disk-health.ts';
+import { undecidedWearText, weighWear } from '../../../pve/nodes/disk-wear.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../../pve/nodes/read-lvm.ts';
 import { faultText, judgePool } from '../../../pve/nodes/zfs-health.ts';
@@ -9,6 +18,12 @@ import { loadOnDisk, loadOnPool } from '../../../pve/storage-map/storage-map.ts'
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck, limitCheck } from './define-check.ts';
 import { withLoad } from './storage-users.ts';
+
+const WEAR_UNKNOWN: StateAdvice = {
+  why: "its wear attributes contradict each other or don't count, so it could wear out unnoticed here",
+  remark: "compare the data written with the maker's rating, or ask the maker's own tool",
+  command: 'ssh <node> smartctl -a <name>',
+};
 
 export const diskChecks: readonly Check[] = [
   defineCheck({
@@ -120,8 +135,9 @@ export const diskChecks: readonly Check[] = [
     what: 'Disk health unknown',
     why: 'a RAID controller or USB enclosure hides the disk, or SMART is off, so a failure would go unnoticed here',
     needs: ['disks'],
-    judge: ({ disks }) =>
-      [...disks].flatMap(([node, list]) => {
+    uses: ['smart'],
+    judge: ({ disks, smart }) => [
+      ...[...disks].flatMap(([node, list]) => {
         const mute = list.filter(({ health, use, smartSkipped }) => health === undefined && use !== undefined && !smartSkipped);
         const [first] = mute;
         if (first === undefined) return [];
@@ -129,6 +145,11 @@ export const diskChecks: readonly Check[] = [
         const evidence = `no SMART status for ${shortList(names, 3)}`;
         return [{ on: onNode(node), evidence, command: overSsh(node, 'smartctl', '-a', first.path) }];
       }),
+      ...judged(disks, smart).flatMap(({ on, disk }) => {
+        const evidence = undecidedWearText(weighWear(disk));
+        return evidence === undefined ? [] : [{ on, evidence: `${evidence}, ${modelOf(disk)}`, ...WEAR_UNKNOWN }];
+      }),
+    ],
   }),
   defineCheck({
     id: 'PVE-D13',

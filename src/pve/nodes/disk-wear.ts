@@ -1,0 +1,139 @@
+/**
+ * How much of an SSD's rated life is left. Makers disagree on what a SATA attribute's normalised and raw values mean, and smartctl
+ * gives its default names to the attributes of drives that it doesn't know. So all of them are weighed, and none is taken on trust.
+ */
+
+import type { Disk } from './read-disks.ts';
+import type { SmartAttribute } from './read-smart.ts';
+
+export interface Wear {
+  /** From 0 to 1; undefined if unknown. */
+  readonly lifeLeft: number | undefined;
+  /** The wear attributes, if the drive has some and they don't settle it. */
+  readonly undecided: readonly SmartAttribute[];
+}
+
+/** The percentages of life left that an attribute can stand for: none if it says nothing, two if it can be read both ways. */
+type Meanings = readonly number[];
+
+interface Figures {
+  readonly value: number;
+  /** NaN unless it is one decimal number. */
+  readonly raw: number;
+  readonly rawText: string;
+  /** Only a value that counts down can have a threshold. */
+  readonly hasThreshold: boolean;
+}
+
+/** By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that matches decides. */
+const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meanings])[] = [
+  [/^230 (?:Media_Wearout_Indicator|Perc_Write\/Erase_Count)$/, usedInRawBytes],
+  [/^202 Percent_Lifetime_Remain$|(?:Life|Lifetime)_Used%?$/, usedInRaw],
+  [/ Wear_Leveling_Count$/, leftInValue],
+  [/ Media_Wearout_Indicator$/, leftInValueOrMirrored],
+  // With a threshold, the value counts, and the raw value may hold flags.
+  [/ SSD_Life_Left$/, (figures) => (figures.hasThreshold ? leftInValue(figures) : leftInEither(figures))],
+  [/(?:Life|Lifetime)_(?:Left|Remain)|Remaining_Life/, leftInEither],
+  [/^(?:202|231) Unknown_SSD_Attribute$/, (figures) => (figures.hasThreshold ? leftInValue(figures) : [])],
+];
+
+/** The attributes whose raw value says how often the flash has been erased, the more exact first. */
+const ERASE_COUNTS = [/^(?:Max)?(?:Avg|Ave|Average)_?(?:Block-|Write\/|Program\/)?(?:Erase|PE)_C/, /^Wear_Leveling_Count$/];
+
+/** Hardly any flash is rated for fewer erase cycles, and on all but SLC so many use up more than 1% of its life. */
+const FEWEST_RATED_CYCLES = 500;
+
+/** Attributes that are further apart, in percentage points, contradict each other. */
+const MAX_SPREAD = 25;
+
+export function weighWear({ type, smart, lifeLeft }: Disk): Wear {
+  // For a SATA SSD, Proxmox VE's own figure is the value of one attribute, unchecked.
+  if (smart === undefined) return { lifeLeft: type === 'ssd' ? undefined : lifeLeft, undecided: [] };
+  const read = smart.attributes.flatMap((attribute) => {
+    const meaningsOf = WEAR_ATTRIBUTES.find(([named]) => named.test(`${attribute.id} ${attribute.name}`))?.[1];
+    return meaningsOf === undefined ? [] : [{ attribute, meanings: meaningsOf(figuresOf(attribute)) }];
+  });
+  // NVMe and SAS disks report one standard figure.
+  if (read.length === 0) return { lifeLeft: lifeLeft ?? smart.lifeLeft, undecided: [] };
+  const cycles = eraseCycles(smart.attributes);
+  const percent = agreedOn(read.map(({ meanings }) => plausible(meanings, cycles)));
+  if (percent !== undefined) return { lifeLeft: percent / 100, undecided: [] };
+  return { lifeLeft: undefined, undecided: read.map(({ attribute }) => attribute) };
+}
+
+/** For example, `wear unknown: SSD_Life_Left 5 (raw 95)`. Undefined if there is no doubt to show. */
+export function undecidedWearText({ undecided }: Wear): string | undefined {
+  const figures = undecided.map(({ name, value, raw }) => `${name} ${value ?? '?'} (raw ${raw ?? '?'})`);
+  return figures.length === 0 ? undefined : `wear unknown: ${figures.join(' and ')}`;
+}
+
+function figuresOf({ value, raw = '', threshold }: SmartAttribute): Figures {
+  return { value: Number(value), raw: /^\d+$/.test(raw) ? Number(raw) : NaN, rawText: raw, hasThreshold: Number(threshold) > 0 };
+}
+
+/** An attribute that the firmware doesn't use often stays at 0, so that value can also mean a new drive. */
+function leftInValue({ value, hasThreshold }: Figures): Meanings {
+  if (value === 0 && !hasThreshold) return [0, 100];
+  return value <= 100 ? [value] : [];
+}
+
+/** If the two add up to 100, one is the life used and the other the life left. Which is which depends on the firmware. */
+function leftInValueOrMirrored(figures: Figures): Meanings {
+  const { value, raw, hasThreshold } = figures;
+  const isMirrored = !hasThreshold && raw > 0 && value < 100 && Math.abs(value + raw - 100) <= 2;
+  return isMirrored ? [value, Math.min(raw, 100)] : leftInValue(figures);
+}
+
+/** Many controllers keep the value at 100 or 0, and count down in the raw value. There, 0 and 1 may be a new drive's life used. */
+function leftInEither(figures: Figures): Meanings {
+  const { value, raw } = figures;
+  if (value === 100 && raw <= 1) return [raw, 100];
+  if (value === 100 && raw <= 100) return [raw];
+  return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : leftInValueOrMirrored(figures);
+}
+
+/** The raw value goes on past 100, while the normalised one stops or wraps around. */
+function usedInRaw(figures: Figures): Meanings {
+  const { value, raw } = figures;
+  const hasPassedTheEnd = raw >= 100 && (value <= 1 || (value + raw) % 256 === 100);
+  if (hasPassedTheEnd) return [0];
+  return value === 100 && raw < 100 ? [100 - raw] : leftInValue(figures);
+}
+
+/** The life used is the upper byte of a word, in hexadecimal or as three words; as one number, it is in hundredths of a percent. */
+function usedInRawBytes({ raw, rawText }: Figures): Meanings {
+  const hex = /^0x([\da-f]{2})[\da-f]{10}$/i.exec(rawText)?.[1];
+  const word = /^\d+ \d+ (\d+)$/.exec(rawText)?.[1];
+  const forms = [Number(`0x${hex}`), Number(word) / 256, raw < 2 ** 16 ? raw / 100 : NaN];
+  return forms.filter(Number.isFinite).map((used) => Math.max(0, 100 - Math.floor(used)));
+}
+
+function eraseCycles(attributes: readonly SmartAttribute[]): number | undefined {
+  const [counter] = ERASE_COUNTS.flatMap((named) => attributes.filter(({ name }) => named.test(name)));
+  const cycles = Number.parseInt(counter?.raw ?? '', 10);
+  // A larger number is several counts in one.
+  return cycles < 2 ** 24 ? cycles : undefined;
+}
+
+/** Drops what the erase count rules out: a much-erased drive isn't new, and a little-erased one isn't mostly worn. */
+function plausible(meanings: Meanings, cycles: number | undefined): Meanings {
+  if (cycles === undefined) return meanings;
+  if (cycles >= FEWEST_RATED_CYCLES) return meanings.filter((left) => left < 100);
+  // Not every such counter counts cycles, so a low one only chooses between two meanings.
+  return meanings.length === 1
+    ? meanings
+    : meanings.filter((left) => left >= Math.min(50, 100 - (100 * cycles) / FEWEST_RATED_CYCLES));
+}
+
+/** Attributes that have moved decide. One that stands at 100 may just not be counting, so it decides only if none casts doubt. */
+function agreedOn(attributes: readonly Meanings[]): number | undefined {
+  const clear = attributes.filter((meanings) => spreadOf(meanings) <= MAX_SPREAD).flat();
+  const moved = clear.filter((left) => left < 100);
+  if (moved.length > 0) return spreadOf(moved) <= MAX_SPREAD ? Math.min(...moved) : undefined;
+  const isDoubted = attributes.some((meanings) => meanings.length > 0 && !meanings.includes(100));
+  return clear.length > 0 && !isDoubted ? 100 : undefined;
+}
+
+function spreadOf(percentages: Meanings): number {
+  return Math.max(...percentages) - Math.min(...percentages);
+}
