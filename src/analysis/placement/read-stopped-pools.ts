@@ -1,9 +1,9 @@
 import type { Reading } from '../../api/reading.ts';
+import { hasStopped } from '../../findings/zfs-advice.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readDependencies } from '../../pve/needs/read-dependencies.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
-import { hasStopped } from '../../pve/nodes/zfs-health.ts';
 
 /** Names the pools beneath these storages that take no writes. Such a storage can go on reporting that it is active and has room. */
 export async function readStoppedPools(

@@ -37,7 +37,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Datastore in maintenance',
     why: "it refuses new backups, and while it is offline its backups can't be restored",
-    remark: "end the maintenance in the datastore's options",
+    remark: "once the work on it is done and its file system is mounted, end the maintenance in the datastore's options",
     parts: ['datastores'],
     reads: [],
     judge: ({ datastores }) =>
@@ -122,6 +122,9 @@ function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups 
   return isListed && groups.every((group) => group.datastore !== datastore);
 }
 
+const NO_ROOM_TO_COLLECT =
+  'garbage collection needs some room too, so first enlarge its file system or quota, or move other files off it, but delete no chunks by hand; then prune and collect';
+
 function fillFindings(store: DatastoreReport, { survey, datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
   const { datastore, space, isS3, state, collection } = store;
   // The space of an S3 datastore is that of its cache, which is meant to be full.
@@ -152,6 +155,7 @@ function fillFindings(store: DatastoreReport, { survey, datastores }: ServerRepo
       on: datastore,
       severity: state === 'read-only' ? 'info' : severity,
       evidence: facts.filter(Boolean).join(', '),
+      remark: space.free === 0 ? NO_ROOM_TO_COLLECT : undefined,
       causedBy,
       next: see('get_backup_server', `datastore=${datastore}`),
     },

@@ -1,4 +1,5 @@
 import { formatBytes, formatDuration, shareOf } from '../../answer/units.ts';
+import { stoppedPoolAdvice } from '../../findings/zfs-advice.ts';
 import { DAY } from '../../time/durations.ts';
 import { shellWord } from '../../words/shell-word.ts';
 import { isSameFileSystem } from '../datastores/read-space.ts';
@@ -12,13 +13,16 @@ export const hostChecks: readonly ServerCheck[] = [
     what: "Backup server's ZFS pool is not healthy",
     why: 'another failure could take the backups with it',
     command: 'zpool status -v',
-    remark: 'look at the pool on the backup server, and reconnect or replace the failed disk',
+    remark:
+      "read in the pool's status on the backup server which disk is affected and what ZFS advises; remove no disk during a resilver",
     parts: ['host'],
     quotesNothing: true,
     reads: [],
     judge: ({ host }) =>
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
-        health === 'ONLINE' || health === 'unknown' ? [] : [{ on: `pool ${name}`, evidence: `the pool is ${health}` }],
+        health === 'ONLINE' || health === 'unknown'
+          ? []
+          : [{ on: `pool ${name}`, evidence: `the pool is ${health}`, ...stoppedPoolAdvice(health) }],
       ),
   },
   {

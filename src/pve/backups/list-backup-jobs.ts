@@ -6,7 +6,7 @@ import { see } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { labelOf } from '../inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
-import { RESERVED, readFreeSpace } from '../storage/read-space.ts';
+import { noRoomText, readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../storage/read-storage.ts';
 import { failureRecipients, mailsDirectly } from '../tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../tasks/read-notifications.ts';
@@ -139,7 +139,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
         `${where} can't be reached, so ${failing.length === 1 ? 'job' : 'jobs'} ${failing.join(', ')} will fail${s.shared ? '' : ' on that node'}.`,
       ];
     }
-    return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${RESERVED}.`] : [];
+    return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${noRoomText(s)}.`] : [];
   });
   return { data: messages, ...gaps };
 }

@@ -86,6 +86,9 @@ export const listNodeDisks = defineTool({
       scan: text('last scrub or resilver'),
       errors: text(),
       status: text(),
+      action: text('what ZFS advises'),
+      expansion: text(),
+      removal: text(),
     }),
     zfs_faults: table({
       node: text(),
@@ -303,6 +306,9 @@ function zfsRow(p: ZfsPool) {
     ...p,
     ...p.detail,
     pool: p.name,
+    scan: p.detail?.scan ?? p.detail?.errorScrub,
+    // ZFS suggests an upgrade for sound pools. That can't be undone, and can keep a node from booting.
+    action: p.detail?.action?.includes('zpool upgrade') === true ? undefined : p.detail?.action,
     layout: nonEmpty(layoutOf(p)),
     used: shareOf(p.used, p.size),
     dedup: p.dedup === 1 ? undefined : p.dedup,

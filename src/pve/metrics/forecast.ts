@@ -109,7 +109,7 @@ export interface StorageForecast {
   readonly resized?: SizeChange | undefined;
 }
 
-export type Outlook = Partial<Pick<StorageForecast, 'free' | 'forecast'>>;
+export type Outlook = Partial<Pick<StorageForecast, 'storage' | 'free' | 'forecast'>>;
 
 /**
  * Forecasts when each storage will be full. Storages on the same file system fill up together, so they all use the forecast with

@@ -98,6 +98,12 @@ export interface ZfsDetail {
   readonly action: string | undefined;
   /** Last scrub or resilver, as ZFS reports it. */
   readonly scan: string | undefined;
+  /** The last scrub of only the damaged blocks, if no full one has followed. */
+  readonly errorScrub?: string | undefined;
+  /** The last expansion of a RAIDZ group. */
+  readonly expansion?: string | undefined;
+  /** The last removal of a device. */
+  readonly removal?: string | undefined;
   readonly errors: string | undefined;
   /** The pool itself, then the headings `dedup`, `special`, `logs`, `cache` and `spares`, if it has such devices. */
   readonly tree: readonly ZfsDevice[];
@@ -119,6 +125,9 @@ export function parseZfsDetail(data: unknown): ZfsDetail {
     status: cleaned(row['status']),
     action: cleaned(row['action']),
     scan: cleaned(row['scan']),
+    errorScrub: cleaned(row['scrub']),
+    expansion: cleaned(row['expand']),
+    removal: cleaned(row['remove']),
     errors: cleaned(row['errors']),
     tree: childrenOf(row, 0),
   };

@@ -21,16 +21,11 @@ export function judgePool({ health, detail }: ZfsPool): ZfsVerdict {
   const tree = detail?.tree ?? [];
   return {
     badState: health === 'ONLINE' ? undefined : health,
-    resilvering: detail?.scan?.startsWith('resilver in progress') === true,
+    resilvering: /^resilver (?:\(\S+\) )?in progress/.test(detail?.scan ?? ''),
     dataErrors: /^(?:\d+ data errors?|Permanent errors)/.exec(detail?.errors ?? '')?.[0],
     faults: tree.flatMap((top) => top.children.flatMap(faultsIn)),
     unprotected: unprotectedIn(tree),
   };
-}
-
-/** Whether a pool in this state can be neither read nor written. */
-export function hasStopped(health: string | undefined): boolean {
-  return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
 }
 
 function faultsIn(device: ZfsDevice): readonly ZfsDevice[] {
@@ -45,6 +40,11 @@ function faultsIn(device: ZfsDevice): readonly ZfsDevice[] {
 /** Headings whose devices a pool can live without. */
 const EXPENDABLE: ReadonlySet<string> = new Set(['logs', 'cache', 'spares']);
 
+export function isExpendable({ detail }: ZfsPool, device: ZfsDevice): boolean {
+  const holds = (parent: ZfsDevice): boolean => parent === device || parent.children.some(holds);
+  return detail?.tree.some((top) => top.state === undefined && EXPENDABLE.has(top.name) && holds(top)) === true;
+}
+
 function unprotectedIn(tree: readonly ZfsDevice[]): readonly ZfsDevice[] {
   const isRedundant = ({ name }: ZfsDevice): boolean => /^(?:mirror|raidz|draid)/.test(name);
   // A pool whose data disks are all single has no redundancy on purpose.
@@ -55,15 +55,39 @@ function unprotectedIn(tree: readonly ZfsDevice[]): readonly ZfsDevice[] {
     .filter((device) => !isRedundant(device) && !device.name.startsWith('indirect-'));
 }
 
-/**
- * When the last scrub or resilver ended, in seconds since the epoch: `never` if none is recorded, and undefined if one is running
- * or the pool's details weren't read. ZFS prints the node's local time, so the result can be off by some hours.
- */
-export function lastScan({ detail }: ZfsPool): number | 'never' | undefined {
+/** A pool's last scan. ZFS keeps only that one, so any but a finished scrub hides when the last full scrub was. */
+interface Scan {
+  readonly kind: 'scrub' | 'resilver';
+  readonly outcome: 'finished' | 'cancelled' | 'paused';
+  /** In seconds since the epoch. ZFS prints the node's local time, so this can be off by some hours. */
+  readonly time: number;
+}
+
+/** How each form of the scan line begins. A sequential resilver names its group, as in `resilvered (mirror-0)`. */
+const SCAN_FORMS: readonly (readonly [RegExp, Scan['kind'], Scan['outcome']])[] = [
+  [/^(?:thorough )?scrub repaired /, 'scrub', 'finished'],
+  [/^(?:thorough )?scrub canceled /, 'scrub', 'cancelled'],
+  [/^(?:thorough )?scrub paused /, 'scrub', 'paused'],
+  [/^resilvered /, 'resilver', 'finished'],
+  [/^resilver (?:\(\S+\) )?canceled /, 'resilver', 'cancelled'],
+];
+
+/** `never` if no scan is recorded. Undefined if one is running, or if it can't be told. */
+export function lastScan({ detail }: ZfsPool): Scan | 'never' | undefined {
   if (detail === undefined) return undefined;
-  if (detail.scan === undefined || detail.scan === 'none requested') return 'never';
-  const ended = Date.parse(`${/ errors on (.+)$/.exec(detail.scan)?.[1]} UTC`);
-  return Number.isNaN(ended) ? undefined : ended / 1000;
+  const { scan = 'none requested', errorScrub } = detail;
+  // After a scrub of only the damaged blocks, ZFS leaves out the scan line.
+  if (scan === 'none requested') return errorScrub === undefined ? 'never' : undefined;
+  const form = SCAN_FORMS.find(([beginning]) => beginning.test(scan));
+  // The API appends the lines that follow, such as the start of a paused scrub or a warning about a checkpoint.
+  const time = Date.parse(`${/\w{3} +\d+ \d\d:\d\d:\d\d \d{4}/.exec(scan)?.[0]} UTC`) / 1000;
+  return form === undefined || Number.isNaN(time) ? undefined : { kind: form[1], outcome: form[2], time };
+}
+
+/** The state of a RAIDZ expansion that hasn't finished. It pauses after a disk's errors, until a resilver or a clear. */
+export function expansionOf({ detail }: ZfsPool): 'running' | 'paused' | undefined {
+  if (detail?.expansion?.includes(' in progress ') !== true) return undefined;
+  return detail.expansion.includes(', paused ') ? 'paused' : 'running';
 }
 
 /** How a pool is built, e.g. `2 × mirror of 2` and `logs: single disk`. That decides its speed, and what it survives. */

@@ -125,8 +125,11 @@ export function withLiveState(storage: Storage, silent: readonly SilentStorage[]
   return { ...storage, state: 'inactive', unreachableFrom: [], used: undefined, total: undefined };
 }
 
-/** Shown when the only unused space is reserved by the file system or a quota. */
-export const RESERVED = 'the remaining space is reserved, so writes fail';
+/** Describes a storage without free space. Any that is unused is reserved by the file system or a quota. */
+export function noRoomText(storage: Storage | undefined): string {
+  const hasUnused = (storage?.used ?? 0) < (storage?.total ?? 0);
+  return `${hasUnused ? 'the remaining space is reserved' : 'no space is left'}, so writes fail`;
+}
 
 /** Free bytes by storage, as reported by one node. Source: GET /nodes/{node}/storage. */
 export async function readFreeOn(call: Call, node: string): Promise<ReadonlyMap<string, number>> {

@@ -4,7 +4,7 @@ import type { Area, CheckContext, CheckInfo, CheckOn } from '../../../findings/c
 import type { Finding, FindingTarget } from '../../../findings/finding.ts';
 import type { Severity, Stake } from '../../../findings/severity.ts';
 import { type Outlook, reliablyFullIn, type StorageForecast, soonest } from '../../../pve/metrics/forecast.ts';
-import { RESERVED } from '../../../pve/storage/read-space.ts';
+import { noRoomText } from '../../../pve/storage/read-space.ts';
 import { entryOf, type FactData, type FactName, type HealthFacts } from '../facts/catalog.ts';
 
 const USUAL_ABOUT: Partial<Record<Area, Check['about']>> = {
@@ -104,7 +104,7 @@ export function bytesUsed(on: FindingTarget, used: number | undefined, total: nu
 export function whenFull(outlook: Outlook | undefined, { now }: CheckContext): readonly string[] {
   const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
   if (seconds === undefined) return [];
-  return [seconds === 0 ? RESERVED : fullText(seconds, now)];
+  return [seconds === 0 ? noRoomText(outlook?.storage) : fullText(seconds, now)];
 }
 
 interface LimitDefinition<N extends FactName, U extends FactName>

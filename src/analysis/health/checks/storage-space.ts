@@ -5,12 +5,12 @@ import { groupBy } from '../../../collections/group-by.ts';
 import type { CheckContext } from '../../../findings/check.ts';
 import {
   type Cause,
-  type Change,
   type Finding,
   type FindingTarget,
   onPart,
   onStorage,
   related,
+  type StateAdvice,
   sameFault,
 } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
@@ -30,12 +30,11 @@ import type { FactData } from '../facts/catalog.ts';
 import { withAmpleRoom } from './ample-room.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, whenFull } from './define-check.ts';
 import { disksOf } from './each-guest.ts';
+import { ALL_ALLOCATED, DATASTORE_FILLING, metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 import { wasteOn } from './storage-waste.ts';
 
 const GIB = 2 ** 30;
-/** LVM can't use more metadata than about this. */
-const MAX_METADATA = 15.8 * GIB;
 /** Leftover disks are worth the trouble on a tight storage if they take up this share of it. */
 const WORTH_DELETING = 0.05;
 
@@ -49,11 +48,6 @@ const EARLIER_BY = 5;
 const AMPLE = 1024 * GIB;
 /** The kinds of content that guests and jobs write. The others are uploaded by hand. */
 const WRITTEN: ReadonlySet<string> = new Set(['images', 'rootdir', 'backup']);
-
-const GROW_METADATA: Change = {
-  steps: ['ssh <node> lvextend --poolmetadatasize +1G <name>'],
-  risk: "This takes up to 2 GiB of the volume group's free space for good. If the pool has already run full, repair it first",
-};
 
 export const storageSpaceChecks: readonly Check[] = [
   defineCheck({
@@ -81,7 +75,14 @@ export const storageSpaceChecks: readonly Check[] = [
         const usage = `${wholePercent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
         const isReserved = isMostlyReserved(s, users, facts.storageMap);
         if (isThick(s) || (isReserved && hasOnlyVmDisks(users)))
-          return [{ on, severity: 'info', evidence: `${usage} allocated; that stops new disks and snapshots, but no guest` }];
+          return [
+            {
+              on,
+              severity: 'info',
+              evidence: `${usage} allocated; that stops new disks and snapshots, but no guest`,
+              ...ALL_ALLOCATED,
+            },
+          ];
         const filling = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
         const waste = wasteOn(s, users, fileSystems);
         return [
@@ -90,7 +91,7 @@ export const storageSpaceChecks: readonly Check[] = [
             severity: gradeFullness(s, severity, outlook, users, by),
             evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
             remark: waste?.remark,
-            stopsWrites: isUsedUp(s.used, s.total) ? 'all' : undefined,
+            ...fullStorageAdvice(s, isReserved),
             causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
           },
         ];
@@ -148,15 +149,11 @@ export const storageSpaceChecks: readonly Check[] = [
     limits: ['metadata-warning', 'metadata-critical'],
     measure: ({ thinPools, volumeGroups }) =>
       [...thinPools].flatMap(([node, pools]) =>
-        pools.map(({ name, metadataUsed, metadataSize }) => {
-          const free = volumeGroups?.get(node)?.find((group) => name.startsWith(`${group.name}/`))?.free ?? 0;
-          // LVM keeps a spare copy of the same size.
-          const canGrow = free >= 2 * GIB && (metadataSize ?? 0) + GIB <= MAX_METADATA;
-          return {
-            ...bytesUsed(onPart(node, name), metadataUsed, metadataSize),
-            change: canGrow ? GROW_METADATA : undefined,
-            stopsWrites: isUsedUp(metadataUsed, metadataSize) ? ('all' as const) : undefined,
-          };
+        pools.map((pool) => {
+          const group = volumeGroups?.get(node)?.find(({ name }) => pool.name.startsWith(`${name}/`));
+          const usage = bytesUsed(onPart(node, pool.name), pool.metadataUsed, pool.metadataSize);
+          const advice = metadataAdvice(pool, group?.free);
+          return { ...usage, ...advice, of: advice.stopsWrites === undefined ? usage.of : `${usage.of}, so writes fail` };
         }),
       ),
   }),
@@ -174,7 +171,12 @@ export const storageSpaceChecks: readonly Check[] = [
       // Skip thin pools that back a storage: their usage is already reported for the storage.
       const behind = new Set(allStorages.map((d) => `${d.vgname ?? ''}/${d.thinpool ?? ''}`));
       return [...thinPools].flatMap(([node, pools]) =>
-        pools.filter((p) => !behind.has(p.name)).map((p) => bytesUsed(onPart(node, p.name), p.used, p.size)),
+        pools
+          .filter((p) => !behind.has(p.name))
+          .map(({ name, used, size }) => ({
+            ...bytesUsed(onPart(node, name), used, size),
+            ...(isUsedUp(used, size) ? THIN_POOL_FULL : {}),
+          })),
       );
     },
   }),
@@ -259,6 +261,13 @@ export const storageSpaceChecks: readonly Check[] = [
 /** Finds a storage's forecast. Facts are read separately, so the same storage is a different object in each. */
 export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[] = []): StorageForecast | undefined {
   return outlooks.find((f) => f.storage.storage === storage.storage && f.storage.nodes[0] === storage.nodes[0]);
+}
+
+/** @param isReserved whether VM disks have their space set aside, and so can still be written */
+function fullStorageAdvice({ plugin, used, total }: Storage, isReserved: boolean): StateAdvice {
+  const byKind = plugin === 'pbs' ? DATASTORE_FILLING : {};
+  if (!isUsedUp(used, total)) return byKind;
+  return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...byKind, stopsWrites: isReserved ? 'some' : 'all' };
 }
 
 /** @param byShare what the percentage alone would make it */

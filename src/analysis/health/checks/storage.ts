@@ -2,7 +2,7 @@
 
 import { formatBytes, shortList } from '../../../answer/units.ts';
 import type { CheckId } from '../../../findings/check-ids.ts';
-import { type Cause, type Change, type Finding, onPart, onStorage } from '../../../findings/finding.ts';
+import { type Cause, type Change, type Finding, onPart, onStorage, type StateAdvice } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { targetsOf } from '../../../pve/backups/read-jobs.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
@@ -35,6 +35,17 @@ const MAX_USERS = 8;
 /** The kinds of content that a guest's configuration can name. */
 const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'iso', 'snippets']);
 
+const NOT_ACTIVATED: StateAdvice = {
+  headline: "Storage <label> can't be activated",
+  remark: "read in the node's journal why it can't be activated, and don't remove or recreate its pool",
+};
+
+const THIN_POOL_INACTIVE: StateAdvice = {
+  ...NOT_ACTIVATED,
+  remark:
+    "read the reason in the node's journal; repair the thin pool only if LVM asks for that, and don't recreate it; if it was removed on purpose, disable the storage",
+};
+
 export const storageChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-S01',
@@ -64,16 +75,18 @@ export const storageChecks: readonly Check[] = [
           const users = usersOf(storage, nodes, facts);
           const server = served.find((one) => one.storage === storage);
           const { severity, because } = gradeOutage(inactive, users, facts);
+          const { lacks, ...advice } = baseOf(inactive, storageMap);
           const evidence = [
             `${plugin}, inactive on ${node ?? 'all nodes'}`,
             server && serverText(server),
-            missingBase(inactive, storageMap),
+            lacks,
             usersText(inactive, users),
             because,
           ];
           return {
             // Earlier releases made one finding of a local storage that was away on several nodes.
             on: { ...onStorage(storage, node), nodes, formerNames: shared ? undefined : [storage] },
+            ...advice,
             severity,
             evidence: evidence.filter(Boolean).join(', '),
             lasted: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
@@ -291,13 +304,21 @@ function poolCauses({ storage, nodes: [node, another] }: Storage, map: FactData[
   return [{ check: pool.kind === 'ZFS pool' ? 'PVE-D03' : 'PVE-D13', name: onPart(node, pool.name).name }];
 }
 
-/** Says what an inactive storage lacks on all its nodes, as far as the cluster shows it. */
-function missingBase({ storage, mountPoint, nodes }: Storage, map: FactData['storageMap'] | undefined) {
+/** Says what an inactive storage lacks on all its nodes, as far as the cluster shows it. With its pool there, no cable is to blame. */
+function baseOf(
+  { storage, plugin, mountPoint, nodes }: Storage,
+  map: FactData['storageMap'] | undefined,
+): StateAdvice & { readonly lacks?: string | undefined } {
   const pool = poolOf(storage, map);
-  if (pool === undefined) return mountPoint && `needs a mount at ${mountPoint}`;
-  const byNode = pool.kind === 'ZFS pool' ? map?.zfsPools : map?.volumeGroups;
-  if (!nodes.every((node) => byNode?.get(node)?.every(({ name }) => name !== pool.name) === true)) return undefined;
-  return pool.kind === 'ZFS pool' ? `ZFS pool ${pool.name} isn't imported` : `volume group ${pool.name} isn't there`;
+  if (pool === undefined) return { lacks: mountPoint && `needs a mount at ${mountPoint}` };
+  const isZfs = pool.kind === 'ZFS pool';
+  const byNode = isZfs ? map?.zfsPools : map?.volumeGroups;
+  const listed = nodes.map((node) => byNode?.get(node)?.some(({ name }) => name === pool.name));
+  const named = `${pool.kind} ${pool.name}`;
+  if (listed.every((isListed) => isListed === false)) return { lacks: `${named} isn't ${isZfs ? 'imported' : 'there'}` };
+  if (!listed.every((isListed) => isListed === true)) return {};
+  if (plugin !== 'lvmthin') return { ...NOT_ACTIVATED, lacks: `although ${named} is there` };
+  return { ...THIN_POOL_INACTIVE, lacks: `${named} is there, but its thin pool can't be activated` };
 }
 
 function holdsDisks({ content }: Storage): boolean {

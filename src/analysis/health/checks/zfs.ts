@@ -2,13 +2,14 @@ import { formatDuration } from '../../../answer/units.ts';
 import { type Finding, onPart, type StateAdvice } from '../../../findings/finding.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../../pve/nodes/read-zfs.ts';
-import { deviceName, faultText, hasStopped, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
+import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from '../../../pve/nodes/zfs-health.ts';
 import { zfsPoolOf } from '../../../pve/storage/storage-health.ts';
 import { loadOnPool } from '../../../pve/storage-map/storage-map.ts';
 import { DAY } from '../../../time/durations.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from './define-check.ts';
 import { withLoad } from './storage-users.ts';
+import { deviceAdvice, fullPoolAdvice, unhealthyPoolAdvice } from './zfs-states.ts';
 
 export const zfsChecks: readonly Check[] = [
   defineCheck({
@@ -17,19 +18,19 @@ export const zfsChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     what: 'ZFS pool not healthy',
-    why: 'redundancy is reduced or lost: the next disk failure may destroy data',
-    remark: 'make sure that your backups are current, then reconnect or replace the failed disk, unless it is resilvering',
+    why: 'it has lost redundancy or has stopped, so its data is at risk',
+    remark: "make sure that your backups are current, and read in the pool's status which disk is affected and what ZFS advises",
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
     reads: [],
     judge: (facts) =>
-      eachPool(facts, ({ node, badState, resilvering, faults, disks }) => {
+      eachPool(facts, ({ node, pool, badState, resilvering, faults, disks }) => {
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const advice: StateAdvice = {
           headline: `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`,
-          stopsWrites: hasStopped(badState) ? 'all' : undefined,
+          ...unhealthyPoolAdvice(pool),
         };
         const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
         if (devices.length === 0) return [{ fault: badState, evidence: state, ...advice }];
@@ -44,16 +45,18 @@ export const zfsChecks: readonly Check[] = [
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
-    remark: 'delete snapshots and disks that you no longer need, or add disks to the pool',
+    remark:
+      'delete snapshots and disks that you no longer need, or enlarge the pool with larger disks or a whole mirror or RAIDZ group; a single added disk has no redundancy',
     command: 'ssh <node> zfs list -o space -r <name>',
     needs: ['zfsPools'],
     uses: ['storageOutlooks'],
     limits: ['zfs-warning', 'zfs-critical'],
     measure: ({ zfsPools, storageOutlooks }) =>
       [...zfsPools].flatMap(([node, pools]) =>
-        pools.map(({ name, used, size }) => ({
-          ...bytesUsed(onPart(node, name), used, size),
-          outlooks: storageOutlooks?.filter(({ storage }) => storage.nodes[0] === node && zfsPoolOf(storage) === name),
+        pools.map((pool) => ({
+          ...bytesUsed(onPart(node, pool.name), pool.used, pool.size),
+          ...fullPoolAdvice(pool),
+          outlooks: storageOutlooks?.filter(({ storage }) => storage.nodes[0] === node && zfsPoolOf(storage) === pool.name),
         })),
       ),
   }),
@@ -104,9 +107,10 @@ export const zfsChecks: readonly Check[] = [
     uses: ['disks', 'storageMap'],
     reads: ['counts'],
     judge: (facts) =>
-      eachPool(facts, ({ node, badState, dataErrors, faults, disks }) =>
-        badState !== undefined || dataErrors !== undefined ? [] : faults.map((device) => deviceFault(node, device, disks)),
-      ),
+      eachPool(facts, ({ node, pool, badState, dataErrors, faults, disks }) => {
+        if (badState !== undefined || dataErrors !== undefined) return [];
+        return faults.map((device) => ({ ...deviceFault(node, device, disks), ...deviceAdvice(pool, device) }));
+      }),
   }),
   defineCheck({
     id: 'PVE-D11',
@@ -121,13 +125,19 @@ export const zfsChecks: readonly Check[] = [
     },
     needs: ['zfsPools'],
     thresholds: ['scrub-days'],
+    unknown: ({ zfsPools }) =>
+      [...zfsPools].flatMap(([node, pools]) =>
+        pools.filter((pool) => !hasFinishedScrub(pool)).map(({ name }) => onPart(node, name)),
+      ),
     judge: (facts, by) =>
       eachPool(facts, ({ pool, badState }) => {
         const last = lastScan(pool);
         if (badState !== undefined || last === undefined) return [];
         if (last === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
-        const age = by.now - last;
-        return age < by.threshold('scrub-days') * DAY ? [] : [{ evidence: `no scrub for ${formatDuration(age)}` }];
+        const age = by.now - last.time;
+        if (age < by.threshold('scrub-days') * DAY) return [];
+        const since = `no scrub for ${formatDuration(age)}`;
+        return [{ evidence: hasFinishedScrub(pool) ? since : `${since} or more: a ${last.kind} was ${last.outcome} then` }];
       }),
   }),
   defineCheck({
@@ -149,6 +159,11 @@ export const zfsChecks: readonly Check[] = [
       ),
   }),
 ];
+
+function hasFinishedScrub(pool: ZfsPool): boolean {
+  const last = lastScan(pool);
+  return typeof last === 'object' && last.kind === 'scrub' && last.outcome === 'finished';
+}
 
 interface JudgedPool extends ZfsVerdict {
   readonly node: string;
