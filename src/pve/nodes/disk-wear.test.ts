@@ -34,6 +34,8 @@ test.each<[string, string[], number | undefined]>([
   ['a mirrored pair that a threshold decides', ['231 SSD_Life_Left 16 10 84'], 16],
   ['a mirrored pair that nothing decides', ['231 SSD_Life_Left 6 0 94', '233 Media_Wearout_Indicator 100 0 7000'], undefined],
   ['unused attributes', [levelling(0, 2), '233 Media_Wearout_Indicator 0 0 3000', '231 Unknown_SSD_Attribute 95 10 0'], 95],
+  ['a high raw value without a name', ['231 Unknown_SSD_Attribute 100 0 88'], 88],
+  ['a low one', ['231 Unknown_SSD_Attribute 100 0 8'], undefined],
   ['a value of 0 after many erasures', [levelling(0, 3000)], 0],
   ['attributes that contradict each other', [levelling(5, 900), '233 Media_Wearout_Indicator 90 0 0'], undefined],
   ['a value of 100 after many erasures', [levelling(100, 4000)], undefined],

@@ -34,7 +34,7 @@ const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meaning
   // With a threshold, the value counts, and the raw value may hold flags.
   [/ SSD_Life_Left$/, (figures) => (figures.hasThreshold ? leftInValue(figures) : leftInEither(figures))],
   [/(?:Life|Lifetime)_(?:Left|Remain)|Remaining_Life/, leftInEither],
-  [/^(?:202|231) Unknown_SSD_Attribute$/, (figures) => (figures.hasThreshold ? leftInValue(figures) : [])],
+  [/^(?:202|231) Unknown_SSD_Attribute$/, leftIfUnmistakable],
 ];
 
 /** The attributes whose raw value says how often the flash has been erased, the more exact first. */
@@ -90,6 +90,12 @@ function leftInEither(figures: Figures): Meanings {
   if (value === 100 && raw <= 1) return [raw, 100];
   if (value === 100 && raw <= 100) return [raw];
   return value === 0 && raw > 1 && raw <= 100 ? [0, raw] : leftInValueOrMirrored(figures);
+}
+
+/** These ids usually hold the life left. Without a name to confirm that, only a value with a threshold can raise an alarm. */
+function leftIfUnmistakable(figures: Figures): Meanings {
+  if (figures.hasThreshold) return leftInValue(figures);
+  return figures.value >= figures.raw && figures.raw > 50 && figures.value <= 100 ? [figures.raw] : [];
 }
 
 /** The raw value goes on past 100, while the normalised one stops or wraps around. */
