@@ -42,10 +42,11 @@ const NVME_TEXT = [
   '',
 ].join('\n');
 
-const ATA_GOOD = [
+/** Only an SSD has a life left. */
+const ataGood = (lifeLeft?: number) => [
   attribute('5', 'Reallocated_Sector_Ct', '100', '0'),
   attribute('9', 'Power_On_Hours', '95', '23110'),
-  attribute('177', 'Wear_Leveling_Count', '71', '611'),
+  ...(lifeLeft === undefined ? [] : [attribute('177', 'Wear_Leveling_Count', `${lifeLeft}`, '611')]),
   attribute('194', 'Temperature_Celsius', '67', '33 (Min/Max 19/48)'),
 ];
 
@@ -116,7 +117,7 @@ function pve1Disks(): NodeDisks {
           model: 'WDC_WD40EFRX-68N32N0',
           type: 'hdd',
           used: 'ZFS',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood() },
         },
         'pve1/sda',
       ),
@@ -141,7 +142,7 @@ function pve1Disks(): NodeDisks {
           type: 'ssd',
           wearout: 71,
           used: 'ext4',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood(71) },
           byIdLink: '/dev/disk/by-id/ata-DEMO_SSD_870_S5Y1',
         },
         'pve1/sdc',
@@ -155,7 +156,7 @@ function pve1Disks(): NodeDisks {
           wearout: 4,
           osdid: '0',
           used: 'LVM',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood(4) },
         },
         'pve1/sdd',
       ),
@@ -268,7 +269,7 @@ function pve2Disks(): NodeDisks {
           type: 'ssd',
           wearout: 38,
           used: 'BIOS boot',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood(38) },
         },
         'pve2/sda',
       ),
@@ -281,7 +282,7 @@ function pve2Disks(): NodeDisks {
           wearout: 88,
           osdid: 1,
           used: 'LVM',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood(88) },
         },
         'pve2/sdb',
       ),
@@ -320,7 +321,7 @@ export function generatedDisks(node: string): NodeDisks {
           type: 'ssd',
           wearout: 95,
           used: 'LVM',
-          smart: { type: 'ata', attributes: ATA_GOOD },
+          smart: { type: 'ata', attributes: ataGood(95) },
         },
         `${node}/sd${letter}`,
       ),

@@ -40,7 +40,17 @@ test.each<[GivenFacts, string]>([
     { storages: inactive('zfspool'), ...mapOf({ definitions: tank, zfsPools: pools('rpool') }) },
     "zfspool, inactive on n1, ZFS pool tank isn't imported",
   ],
-  [{ storages: inactive('zfspool'), ...mapOf({ definitions: tank, zfsPools: pools('tank') }) }, 'zfspool, inactive on n1'],
+  [
+    { storages: inactive('zfspool'), ...mapOf({ definitions: tank, zfsPools: pools('tank') }) },
+    'zfspool, inactive on n1, although ZFS pool tank is there',
+  ],
+  [
+    {
+      storages: inactive('lvmthin'),
+      ...mapOf({ definitions: [definition('s', { vgname: 'pve' })], volumeGroups: new Map([['n1', [{ name: 'pve' }]]]) }),
+    },
+    "lvmthin, inactive on n1, volume group pve is there, but its thin pool can't be activated",
+  ],
   [{ storages: inactive('zfspool'), ...mapOf({ definitions: tank, zfsPools: new Map() }) }, 'zfspool, inactive on n1'],
   [
     {
