@@ -18,6 +18,8 @@ export interface FindingTarget {
   readonly vmids?: readonly number[] | undefined;
   readonly type?: 'qemu' | 'lxc' | undefined;
   readonly storage?: string | undefined;
+  /** The storages that rest on it, or may. */
+  readonly storages?: readonly string[] | undefined;
   /** Identifies a disk, whose name can pass to another disk at the next boot. */
   readonly device?: string | undefined;
   /** The backup server that the object is on. */
@@ -125,6 +127,16 @@ export interface Advice {
 /** What follows from one of the states that a check can report. A finding in that state takes all of it. */
 export type StateAdvice = Pick<Finding, keyof Advice | 'happened' | 'headline' | 'stopsWrites'>;
 
+/** What a finding knows of the state that it reports. Times are in seconds since the epoch. */
+export interface LastingState {
+  /** The first line that shows it. */
+  readonly since: number;
+  /** False if it may be older than that line. */
+  readonly isOnset: boolean;
+  /** Now, unless its device has been stopped or its node has rebooted since. */
+  readonly knownUntil: number;
+}
+
 /** Each field of its advice replaces the check's field of that name. */
 export interface Finding extends Advice {
   readonly on: FindingTarget;
@@ -147,6 +159,8 @@ export interface Finding extends Advice {
   readonly reason?: string | undefined;
   /** When it last happened, if it is an event or a failed run, in seconds since the epoch. */
   readonly at?: number | undefined;
+  /** Set if the journal shows a state, which holds until a later line ends it. */
+  readonly state?: LastingState | undefined;
   /** For a check that `mayPass`: for at least how many seconds the state has lasted, if that is known. */
   readonly lasted?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */

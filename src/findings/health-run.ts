@@ -2,7 +2,7 @@
 
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
-import type { Cause } from './finding.ts';
+import type { Cause, LastingState } from './finding.ts';
 import type { FactReadings } from './readings.ts';
 import type { Severity } from './severity.ts';
 
@@ -32,6 +32,8 @@ export interface SavedFinding {
   readonly untoldFor?: number | undefined;
   /** Set if its news was held back: the severity that the reader last heard of. */
   readonly toldAs?: Severity | 'nothing' | undefined;
+  /** Set for a state that only a later line of the journal ends: when it was last known to hold, in seconds since the epoch. */
+  readonly knownUntil?: number | undefined;
   /** For a finding of an earlier release that names no fault: the evidence on its page. */
   readonly shown?: string | undefined;
 }
@@ -47,6 +49,9 @@ export type Pointer = Omit<Cause, 'check'> & { readonly check: string };
 /** A finding of today's run, with what needn't be saved. */
 export interface CurrentFinding extends SavedFinding {
   readonly formerNames?: readonly string[] | undefined;
+  readonly state?: LastingState | undefined;
+  /** True for a state that only the earlier report knows of. */
+  readonly isRemembered?: boolean | undefined;
   /** Whether its evidence has the key of its fault. */
   readonly namesFault?: boolean | undefined;
   /** The key of the entry that accepts it. */
@@ -140,6 +145,8 @@ export interface HealthRun {
   readonly unsure?: readonly IncompleteCheck[] | undefined;
   /** The evidence for passes. It isn't saved, because only today's run needs it. */
   readonly readings?: readonly FactReadings[] | undefined;
+  /** The evidence for the end of a state. It isn't saved either. */
+  readonly watches?: readonly Watch[] | undefined;
   /** The nodes that are down, or whose pvestatd doesn't report. */
   readonly notReporting?: readonly string[] | undefined;
   /** Names of the nodes, storages, guests and servers that couldn't be seen. */
@@ -161,3 +168,21 @@ export interface HealthRun {
 
 /** The part of a run that the health check knows by itself. */
 export type RunResults = Omit<HealthRun, 'asOf' | 'release' | 'carried' | 'unseen' | 'permissions'>;
+
+/** What today's read of a node's journal shows of the states that were found on it earlier. */
+export interface Watch {
+  readonly node: string;
+  /** Since when no line was missed and the node hasn't rebooted. Undefined if lines were skipped. */
+  readonly since: number | undefined;
+  readonly objects: readonly WatchedObject[];
+}
+
+interface WatchedObject {
+  /** As in a finding's target. */
+  readonly name: string;
+  readonly device: string | undefined;
+  /** The faults that its lines can end. */
+  readonly faults: readonly string[];
+  readonly endedAt: number | undefined;
+  readonly wasStopped: boolean;
+}

@@ -25,8 +25,7 @@ const UNIT_FAILED =
 const STORAGE_OR_NETWORK_DRIVER =
   /^(?:nvme|ahci|mpt\dsas|megaraid_sas|hpsa|smartpqi|e1000e|igb|igc|ixgbe|i40e|ice|bnx\w+|tg3|r81\d\d|mlx\d_core|atlantic|ata\d+|vfio-pci)\b/;
 const DRIVER_GAVE_UP = /probe (?:of \S+ |with driver \S+ )?failed|failed to load because/;
-const KERNEL_LACKS =
-  /^md\/raid.* active with (\d+) out of (?!\1 )|^kvm\w*: .*(?:disabled by|not enabled in) (?:bios|BIOS)|^kvm\w*: .*\bguest\b.* not be reliable/;
+const KERNEL_LACKS = /^kvm\w*: .*(?:disabled by|not enabled in) (?:bios|BIOS)|^kvm\w*: .*\bguest\b.* not be reliable/;
 
 /** Of the daemons whose complaints at a boot count, these are printed while the node waits for its network and its cluster. */
 const WHILE_STARTING = /quor(?:um|ate)|Dirty bit|Connection refused|\/var\/lib\/nfs|^warning: |no pools available/i;

@@ -20,7 +20,7 @@ test.each([
 test('a percentage that moves is given as it last was', () => {
   const filling = (step: number) => repeated(3, 900, 200, (n) => `dmeventd[5]: WARNING: pool is ${80 + step * n}.5% full`);
   const [moved, steady] = [7, 0].map((step) => digest(...filling(step)).news[0]);
-  expect([moved?.lastShare, steady?.lastShare]).toEqual(['94.5%', undefined]);
+  expect([moved?.lastValue, steady?.lastValue]).toEqual(['94.5%', undefined]);
   expect(moved && groupText(moved)).toContain('94.5%');
 });
 
@@ -119,7 +119,7 @@ test.each([
   ["pvedaemon[5]: VM 140 qmp command 'guest-fsfreeze-thaw' failed - got timeout", 'error'],
   ['kernel: the second GPT is invalid', 'info'],
   ['lxc-start[5]:   Failed to activate the volume', 'error'],
-  ['mdadm[5]: DegradedArray event detected on md device /dev/md3', 'warning'],
+  ['mdadm[5]: DegradedArray event detected on md device /dev/md3', 'error'],
   ['multipathd[5]: data: remaining active paths: 0', 'warning'],
   ['multipathd[5]: data: remaining active paths: 2', 'info'],
   ['kernel: nvme2n1: detected capacity change from 4096 to 0', 'warning'],

@@ -32,14 +32,14 @@ export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[]
 
 /** `kernel: I/O error, dev sda (12 times in 5 min)`. The time of the first line is left to the caller. */
 export function groupText(group: LineGroup): string {
-  const { program, example, count, first, last, history, lastShare, alike, related, isProvoked } = group;
+  const { program, example, count, first, last, history, lastValue, alike, related, isProvoked } = group;
   const span = last - first < 1 ? '' : ` in ${formatDuration(last - first)}`;
   if (example === undefined) return `${program}: ${counted(count, 'line')}${priorityText(group)}${span}, not quoted`;
   const remarks = [
     ...(isProvoked ? ['logged only when a client asked'] : []),
     ...(count > 1 && !isProvoked ? [`${count} ${group.isMixed ? 'similar lines' : 'times'}${span}`] : []),
     ...(history === undefined ? [] : [historyText(history)]),
-    ...(lastShare === undefined ? [] : [`last ${lastShare}`]),
+    ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
     ...(alike.length > 0 ? [`also ${shortList(alike)}`] : []),
     ...(related > 0 ? [`with ${counted(related, 'more line')}`] : []),
   ];

@@ -3,6 +3,7 @@
 import type { Period } from '../time/period.ts';
 import type { FaultKind, NamedFault } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
+import type { LoggedStates } from './states.ts';
 import type { StuckMail } from './stuck-mail.ts';
 
 /** A fault that can't be mistaken for anything else. It holds no text from the journal, except for the name of a device. */
@@ -38,8 +39,8 @@ export interface LineGroup {
   readonly example: string | undefined;
   /** Set if the example lacks something that may matter. A search shows a `shortened` line whole, but not what is `withheld`. */
   readonly cut?: 'withheld' | 'shortened';
-  /** The percentage in the last of the lines, if the example has another. */
-  readonly lastShare?: string | undefined;
+  /** The percentage or other measure in the last of the lines, if the example has another. */
+  readonly lastValue?: string | undefined;
   readonly count: number;
   /** True if some of the lines differ from the example in more than their numbers. */
   readonly isMixed?: boolean;
@@ -93,7 +94,7 @@ export interface Boot {
   readonly kernels?: { readonly before: string; readonly after: string } | undefined;
 }
 
-export interface Digest {
+export interface Digest extends LoggedStates {
   /** What stands out, most telling first: a first cause stands ahead of its effects. Show as many as there is room for. */
   readonly news: readonly LineGroup[];
   /** Complaints of ordinary days that report no failure, or aren't quoted. Most frequent first. They belong on one line. */

@@ -14,15 +14,16 @@ export interface FaultType {
    */
   readonly grade: 'serious' | 'suspect' | 'mild';
   /** What is at fault. The node's `memory` concerns all its guests. For a `disk`, its use can raise or lower the finding. */
-  readonly part: 'memory' | 'guest' | 'disk' | 'sectors' | 'thin pool' | 'network' | 'kernel' | 'machine';
+  readonly part: 'memory' | 'guest' | 'disk' | 'array' | 'sectors' | 'thin pool' | 'network' | 'kernel' | 'machine';
   /**
    * - `fatal`: a process has died, so each time is a finding of its own, and a VM whose process it was has ended
-   * - `lasting`: a state, which is logged again and again
-   * - `late`: a state that is first logged minutes after it began
+   * - `lasting`: it is logged again and again, and is one finding
+   * - `state`: it is logged once, and holds until a line ends it: see states.ts
+   * - `late`: it is first logged minutes after it began
    * - `final`: the node is about to be reset, for a reason that came earlier; the finding about its boot names it
    * - `background`: it is repeated all day, often for years, so it explains no incident; another check judges it
    */
-  readonly course: 'fatal' | 'lasting' | 'late' | 'final' | 'background';
+  readonly course: 'fatal' | 'lasting' | 'state' | 'late' | 'final' | 'background';
   /** A pattern's first group is the device. Case matters: healthy boots speak of bugs, panics and timeouts too. */
   readonly patterns: Partial<Record<ProgramFamily, readonly RegExp[]>>;
 }
@@ -58,6 +59,7 @@ const TABLE = {
         /^Buffer I\/O error on dev ([\w-]+), .*lost a?sync page write/,
         /^Buffer I\/O error on device ([\w-]+)|^([\w-]+): writeback error on inode/,
         /^(ata\d+)[.\d]*: failed command: (?:WRITE|FLUSH)/,
+        /^(?=.*: lost [a-z ]+ write due to IO error on \/dev\/(?:mapper\/)?([\w-]+))BTRFS \w+ \(device (?<label>[\w-]+)/,
       ],
     },
   },
@@ -80,6 +82,7 @@ const TABLE = {
         /^nvme (nvme\d+): (?:controller is down|Disabling device|Removing after|Device not ready|I\/O .* reset controller)/,
         /^(ata\d+)[.\d]*: (?:failed command: READ|disable device|error: \{ (?:UNC|ICRC))/,
         /\[(sd[a-z]+)\] .*Sense Key : (?:Medium|Hardware) Error/,
+        /^(?=.*(?:: bdev| on dev) \/dev\/(?:mapper\/)?([\w-]+))BTRFS error \(device (?<label>[\w-]+)/,
         /^zio pool=(\S+) vdev=/,
         /^WARNING: Pool '([^']+)' has encountered an uncorrectable I\/O failure/,
       ],
@@ -92,8 +95,40 @@ const TABLE = {
     part: 'disk',
     course: 'lasting',
     patterns: {
-      kernel: [/^(?=.*: Disk failure on ([\w-]+))md\/raid\w*:(?<array>\w+):/, /^md: kicking non-fresh ([\w-]+) from array/],
+      kernel: [
+        /^(?=.*: Disk failure on ([\w-]+))md\/(?:raid\d*|linear):?(?<array>md\w+):/,
+        /^md: kicking non-fresh ([\w-]+) from array/,
+      ],
     },
+  },
+  'raid-failed': {
+    name: 'a RAID array that has failed',
+    grade: 'serious',
+    part: 'array',
+    course: 'state',
+    patterns: {
+      kernel: [
+        /^md\/raid\d*:(md\w+): (?:Cannot continue operation|not enough operational|cannot start dirty degraded)/,
+        /^md: (md\w+): \w+ array has a missing\/failed member/,
+      ],
+    },
+  },
+  'raid-degraded': {
+    name: 'a degraded RAID array',
+    grade: 'serious',
+    part: 'array',
+    course: 'state',
+    patterns: {
+      kernel: [/^md\/raid\d*:(md\w+):.* active with (\d+) out of (?!\2 )/],
+      storage: [/^(?:mdadm: )?DegradedArray event detected on md device \/dev\/(?:md\/)?([\w.:-]*\w)/],
+    },
+  },
+  'missing-member': {
+    name: 'a btrfs file system that lacks a member',
+    grade: 'serious',
+    part: 'array',
+    course: 'state',
+    patterns: { kernel: [/^BTRFS (?:warning|error) \(device ([\w-]+)[^)]*\): devid \d+ uuid \S+ is missing/] },
   },
   'bad-sectors': {
     name: 'unreadable sectors',
@@ -101,6 +136,19 @@ const TABLE = {
     part: 'sectors',
     course: 'background',
     patterns: { storage: [/^Device: \/dev\/(\w+).*, \d+ \w+ (?:unreadable \(pending\)|(?:offline )?uncorrectable) sectors/] },
+  },
+  'read-only': {
+    name: 'a file system that stopped taking writes',
+    grade: 'serious',
+    part: 'disk',
+    course: 'state',
+    patterns: {
+      kernel: [
+        /^EXT4-fs \(([\w-]+)\): (?:Remounting filesystem read-only|shut down requested)/,
+        /^XFS \(([\w-]+)\): .*(?:been shut down|Shutting down filesystem)/,
+        /^BTRFS info \(device ([\w-]+)[^)]*\): forced readonly/,
+      ],
+    },
   },
   'file-system': {
     name: 'file system errors',
@@ -111,7 +159,7 @@ const TABLE = {
       kernel: [
         /^(?:EXT4-fs error|BTRFS:? (?:error|critical)) \(device ([\w-]+)/,
         /^Aborting journal on device (dm-\d+|\w+)/,
-        /^(?:EXT4-fs|XFS) \(([\w-]+)\): (?:Remounting filesystem read-only|(?:Metadata c|C)orruption|.*been shut down)/,
+        /^XFS \(([\w-]+)\): (?:Metadata c|C)orruption/,
       ],
     },
   },
@@ -120,7 +168,21 @@ const TABLE = {
     grade: 'serious',
     part: 'thin pool',
     course: 'lasting',
-    patterns: { kernel: [/^device-mapper: thin: [\d:]+ switching pool to (?:out-of-data-space|read-only|fail)/] },
+    patterns: { kernel: [/^device-mapper: thin: [\d:]+ switching pool to out-of-data-space/] },
+  },
+  'pool-read-only': {
+    name: 'a thin pool that went read-only',
+    grade: 'serious',
+    part: 'thin pool',
+    course: 'state',
+    patterns: { kernel: [/^device-mapper: thin: (\d+:\d+): switching pool to read-only/] },
+  },
+  'pool-failed': {
+    name: 'a thin pool that has failed',
+    grade: 'serious',
+    part: 'thin pool',
+    course: 'state',
+    patterns: { kernel: [/^device-mapper: thin: (\d+:\d+): switching pool to fail/] },
   },
   hardware: {
     name: 'hardware errors',
@@ -208,6 +270,10 @@ export interface NamedFault {
   readonly device: string | undefined;
   /** The RAID that the device was a member of. */
   readonly array?: string | undefined;
+  /** The btrfs file system that the device is a member of. The kernel calls it after any one of its members. */
+  readonly label?: string | undefined;
+  /** The device with its partition. */
+  readonly volume?: string | undefined;
 }
 
 export function faultTypeOf(lines: { readonly fault: FaultKind | undefined } | undefined): FaultType | undefined {
@@ -260,11 +326,17 @@ export function faultIn(family: ProgramFamily, message: string): NamedFault | un
     if (family === 'kernel' && part !== 'guest' && NAMES_PROCESS.test(message)) continue;
     const device = match.slice(1).find(Boolean);
     if (device !== undefined && NO_DISK.test(device)) return undefined;
-    return {
-      kind,
-      array: match.groups?.['array'],
-      device: device?.replace(/^(sd[a-z]+)\d+$|^((?:nvme\d+n|zd|md|mmcblk)\d+)p\d+$/, '$1$2'),
-    };
+    const { array, label } = match.groups ?? {};
+    return { kind, array, label, volume: device, device: device && withoutPartition(device) };
   }
   return undefined;
+}
+
+export function withoutPartition(device: string): string {
+  return device.replace(/^([shv]d[a-z]+)\d+$|^((?:nvme\d+n|zd|md|mmcblk)\d+)p\d+$/, '$1$2');
+}
+
+/** True for what a file system says of itself. It doesn't show that a disk is at fault. */
+export function isOfFileSystem({ kind }: Pick<NamedFault, 'kind'>): boolean {
+  return kind === 'file-system' || kind === 'read-only';
 }

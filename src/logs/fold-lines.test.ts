@@ -54,3 +54,19 @@ test('nor are the same words from the units of two guests', () => {
   });
   expect(withoutCopies([candidate(100), candidate(101)])).toHaveLength(2);
 });
+
+test('the last value is that of the last line, for each pool', () => {
+  const filling = (pool, ago, share) => [
+    ago,
+    `dmeventd[3]: WARNING: Thin pool ${pool}-data-tpool data is now ${share}% full.`,
+    4,
+  ];
+  const rows = [filling('vg1', 900, 83), filling('vg1', 880, 93), filling('vg1', 870, 100), filling('vg2', 860, 81)];
+  expect(news(...rows).map(({ lastValue }) => lastValue)).toEqual(['100%', undefined]);
+});
+
+test('the most severe line of a burst stays, however many faults came first', () => {
+  const failed = ['sda', 'sdb', 'sdc', 'sdd'].map((disk) => `I/O error, dev ${disk}, sector 8 op 0x0:(READ)`);
+  const lines = [...failed, 'EXT4-fs (dm-1): Remounting filesystem read-only', 'I/O error, dev sde, sector 8 op 0x0:(READ)'];
+  expect(news(...lines.map((line, at) => [500 - at / 10, `kernel: ${line}`])).map(({ fault }) => fault)).toContain('read-only');
+});

@@ -3,12 +3,15 @@
 import { groupBy } from '../collections/group-by.ts';
 import { HOUR } from '../time/durations.ts';
 import type { LineGroup } from './digest.ts';
+import { faultTypeOf } from './faults.ts';
+import { PRIORITIES } from './journal-entry.ts';
 import { episodesOf, linesIn } from './line-group.ts';
 import type { Candidate } from './unusual-lines.ts';
 
 /** Up to so many devices, guests or addresses of one shape keep a group each. */
 const MAX_APART = 3;
 const REPORT_SECONDS = 2;
+const ERROR_PRIORITY = PRIORITIES.indexOf('err');
 const KEPT_OF_REPORT = { faults: 3, others: 2 };
 export const UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
 
@@ -71,7 +74,7 @@ export function foldReports(candidates: readonly Candidate[]): readonly Candidat
 }
 
 function foldReport(report: Some): readonly Candidate[] {
-  const [lead = report[0], ...others] = keyLinesOf(report);
+  const [lead = report[0], ...others] = withMostSevere(keyLinesOf(report), report);
   const kept = [lead, ...others];
   const end = Math.max(...kept.map(({ group }) => group.last)) + REPORT_SECONDS;
   const rest = report.filter((candidate) => !kept.includes(candidate));
@@ -84,6 +87,22 @@ function foldReport(report: Some): readonly Candidate[] {
 
 function isTroubleOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candidate[]): boolean {
   return level !== 'info' && vmids.some((vmid) => !kept.some(({ group }) => group.vmids.includes(vmid)));
+}
+
+/** No line is folded away behind milder ones. */
+function withMostSevere(kept: readonly Candidate[], report: Some): readonly Candidate[] {
+  const highest = Math.max(...kept.map(severityOf));
+  const worst = report.reduce((one, other) => (severityOf(other) > severityOf(one) ? other : one));
+  return severityOf(worst) > highest ? [...kept, worst] : kept;
+}
+
+/** Among errors that aren't faults, the priority decides. */
+function severityOf({ group }: Candidate): number {
+  const fault = faultTypeOf(group);
+  if (fault?.course === 'state') return 5;
+  if (fault?.grade === 'serious') return 4;
+  if (group.level !== 'error') return group.level === 'warning' ? 1 : 0;
+  return fault !== undefined || (group.priority ?? ERROR_PRIORITY) < ERROR_PRIORITY ? 3 : 2;
 }
 
 /** In the journal's order. */

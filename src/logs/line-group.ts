@@ -7,7 +7,7 @@ import type { Category, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { FAULTS } from './faults.ts';
 import { startsContainer } from './guests-of-lines.ts';
-import { namesIn, wholeFirstLineOf } from './line-shape.ts';
+import { changedValue, namesIn, wholeFirstLineOf } from './line-shape.ts';
 import { withShortReply } from './postfix-lines.ts';
 import { quoteOfLine } from './quoted-programs.ts';
 import type { Bucket } from './tally.ts';
@@ -28,7 +28,6 @@ const MAX_EXAMPLE_CHARS = 180;
 const MANY_LINES = 10;
 /** After a longer pause, lines have come back. Those of an hourly job just go on. */
 const PAUSE = 1.5 * HOUR;
-const SHARE = /\b\d{1,3}(?:\.\d+)?%/;
 
 const FIGURES: readonly RegExp[] = [
   // Ceph repeats the time, and adds its thread and level.
@@ -53,7 +52,7 @@ export function groupOf(buckets: Buckets, category: Category, vmid: number | und
     family,
     priority,
     ...exampleOf(quote),
-    lastShare: lastShareOf(quote?.text, buckets),
+    lastValue: lastValueOf(quote, buckets),
     count,
     isMixed: buckets.some((bucket) => bucket.template.isMixed),
     first,
@@ -94,13 +93,10 @@ function withoutFigures(message: string): string {
   return FIGURES.reduce((text, pattern) => text.replace(pattern, ''), message);
 }
 
-/** A pool that was 80% full in the example can be full by the last line. */
-function lastShareOf(quote: string | undefined, buckets: Buckets): string | undefined {
-  const first = quote?.match(SHARE)?.[0];
-  if (first === undefined) return undefined;
-  const { template, message } = buckets.at(-1) ?? buckets[0];
-  const last = quoteOf(template, message)?.text.match(SHARE)?.[0];
-  return last === first ? undefined : last;
+function lastValueOf(quote: Quote | undefined, buckets: Buckets): string | undefined {
+  if (linesIn(buckets) === 1) return undefined;
+  const { template, lastMessage } = buckets.reduce((newest, bucket) => (bucket.lastPlace > newest.lastPlace ? bucket : newest));
+  return changedValue(quote?.text, quoteOf(template, lastMessage)?.text);
 }
 
 export function episodesOf(periods: readonly Period[]): readonly Period[] {

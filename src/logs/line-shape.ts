@@ -25,6 +25,7 @@ const OTHERS: readonly string[] = [
   String.raw`\d{1,3}(?:\.\d{1,3}){3}\b|(?:[\da-f]{1,4}:){1,6}:[\da-f:]{1,30}\b`,
   String.raw`(?:[Ss]torage|[Pp]ool|node) '[\w.-]+'|pool=[\w.-]+|(?:host|link): \d+|(?<=fstype=")(?:nfs|cifs|fuse)`,
   String.raw`(?<=server )[\w.-]+(?= not responding)|(?<=/mnt/pve/)[\w.-]+|(?<=@)[\w.-]+(?=\.service)`,
+  String.raw`(?<=Thin pool )[\w.+-]+(?= (?:meta)?data is now)`,
 ];
 
 const NAME = new RegExp(String.raw`\b(?:${[...GUESTS, ...OTHERS].join('|')})`, 'g');
@@ -35,9 +36,32 @@ const MAX_NAMES = 3;
 const VARIABLE =
   /(?<![\w/])\/[^\s'":,]+|"[^"]*"|<[^\s>]*>|\b(?:(?:[\da-f]{2}:){5}[\da-f]{2}|sd[a-z]{1,2}\b|[a-z_]*\d[\w.:+/-]*)/gi;
 
+const DATE = String.raw`\d{4}[-/]\d\d[-/]\d\d[T ]|(?:[A-Z][a-z]{2},? )?(?:[A-Z][a-z]{2} +\d\d?|\d\d? [A-Z][a-z]{2} \d{4}) `;
+const STAMPS: readonly string[] = [
+  // Ceph follows the time with its thread, and Open vSwitch with a serial number.
+  String.raw`\b(?:${DATE})?(?<!:)\d\d:\d\d:\d\d(?!:\w)(?:[.,]\d+)?(?:Z|[+-]\d\d:?\d\d)?(?: [\da-f]{8,16}\b|\|\d+)?`,
+  String.raw`(?<=\[) *\d+\.\d{3,}(?=\])|(?<=audit\()[\d.:]+|(?<=^ovs\|)\d+`,
+  String.raw`(?<=\b(?:[Tt]hread|tid)[ =:#-])(?:0x)?[\da-f]*\d[\da-f]*\b`,
+];
+const STAMP = new RegExp(STAMPS.join('|'), 'g');
+
+/** Without the times and thread ids that a program writes into its own messages. */
+export function withoutStamps(message: string): string {
+  return message.replace(STAMP, '#');
+}
+
 /** The same for all lines that say the same, of whatever they say it. */
 export function journalShapeOf(message: string): string {
-  return shapeOf(message.replace(VARIABLE, '#'));
+  return shapeOf(withoutStamps(message).replace(VARIABLE, '#'));
+}
+
+/** A measure that a daemon reports again and again: how full something is, or how many sectors are bad. */
+const VALUE = /\b\d{1,3}(?:\.\d+)?%|\b\d+(?= (?:Currently unreadable|Offline uncorrectable))/;
+
+/** A pool that was 80% full in the first line can be full by the last. */
+export function changedValue(first: string | undefined, last: string | undefined): string | undefined {
+  const value = last?.match(VALUE)?.[0];
+  return value === first?.match(VALUE)?.[0] ? undefined : value;
 }
 
 /** The devices, guests and addresses that tell two faults of one shape apart. */

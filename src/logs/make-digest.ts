@@ -7,6 +7,7 @@ import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';
 import type { Digest, Fault, LineGroup } from './digest.ts';
+import { isOfFileSystem } from './faults.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
 import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts';
 import { linesIn } from './line-group.ts';
@@ -14,6 +15,7 @@ import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
 import { revealedIn, withProvokedMarked } from './provoked-lines.ts';
 import { ranked } from './rank-lines.ts';
+import { statesIn } from './states.ts';
 import { stuckMailIn } from './stuck-mail.ts';
 import type { Bucket } from './tally.ts';
 import { withTasks } from './task-workers.ts';
@@ -65,6 +67,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     ...linesAbout(() => true),
     linesAbout,
     faults: faultsIn(ofPeriod, scope),
+    ...statesIn(buckets),
     stuckMail: stuckMailIn(buckets, period),
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
@@ -112,7 +115,10 @@ function faultsIn(buckets: readonly Bucket[], { guestOf }: Scope): readonly Faul
     const { fault } = bucket.template;
     return fault === undefined ? [] : [{ fault: { ...fault, vmid: guestOf(bucket) }, bucket }];
   });
-  const alike = groupBy(faults, ({ fault: { kind, device, array, vmid } }) => `${kind} ${device} ${array} ${vmid}`);
+  const alike = groupBy(faults, ({ fault }) => {
+    const { kind, device, volume, array, vmid } = fault;
+    return `${kind} ${isOfFileSystem(fault) ? volume : device} ${array} ${vmid}`;
+  });
   return [...alike.values()].map((all) => {
     const [{ fault, bucket: oldest }] = all;
     const own = all.map(({ bucket }) => bucket);

@@ -27,6 +27,7 @@ export interface Bucket {
   count: number;
   /** The first line's. */
   message: SealedText;
+  readonly lastMessage: SealedText;
 }
 
 interface Tally {
@@ -75,7 +76,8 @@ export function createTally(period: Period): Tally {
       bucket.message = message;
       return;
     }
-    const begun: Bucket = { template, boot, process, pid, place, lastPlace: place, first: time, last: time, count: 1, message };
+    const ofLast = { lastPlace: place, last: time, lastMessage: message };
+    const begun: Bucket = { template, boot, process, pid, place, first: time, count: 1, message, ...ofLast };
     open.set(template, begun);
     buckets.push(begun);
   }

@@ -27,5 +27,5 @@ test('endless variety is counted together, and leaves room for trouble', () => {
 test('endless addresses leave room for other shapes', () => {
   const { size, sort } = sorterAfter(400, (n) => `kernel: martian source 10.0.${n >> 8}.${n & 255}`);
   expect(size).toBe(301);
-  expect(sort('kernel: I/O error, dev sda, sector 8').fault).toEqual({ kind: 'disk', device: 'sda' });
+  expect(sort('kernel: I/O error, dev sda, sector 8').fault).toEqual({ kind: 'disk', device: 'sda', volume: 'sda' });
 });

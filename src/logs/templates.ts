@@ -9,6 +9,7 @@ import type { JournalEntry } from './journal-entry.ts';
 import { firstLineOf, guestNamedIn, journalShapeOf, namesIn, processNamedIn } from './line-shape.ts';
 import { familyOf, type ProgramFamily, programNameOf } from './quoted-programs.ts';
 import { isChildOfSystemd, isSpawnFailure } from './spawn-failures.ts';
+import { stateKeyOf } from './state-lines.ts';
 import { isTrouble, soundsBad, type Tone, toneOf } from './tone.ts';
 
 /** A log template: the lines of one program that differ only in their numbers, and name the same devices and guests. */
@@ -151,7 +152,7 @@ function createNamesHasher(): (message: string) => string {
   const found = new Map<string, string>();
   return (message) => {
     const key = hashOf(message.replace(LONG_FIGURES, ''));
-    const namesKey = found.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}`);
+    const namesKey = found.get(key) ?? hashOf(`${namesIn(message)} ${processNamedIn(message)}${stateKeyOf(message)}`);
     if (found.size >= MAX_REMEMBERED) found.clear();
     found.set(key, namesKey);
     return namesKey;

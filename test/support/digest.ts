@@ -9,12 +9,12 @@ export type Row = readonly [secondsAgo: number, line: string, priority?: number]
 export const NOW = 1_800_000_000;
 
 /** The digest of the last day. A line `kernel: Linux version …` starts a boot. */
-export function digestOfRows(rows: readonly Row[]): Digest {
-  const period = { from: NOW - DAY, to: NOW };
+export function digestOfRows(rows: readonly Row[], now = NOW): Digest {
+  const period = { from: now - DAY, to: now };
   const tally = createTally(period);
   let boot = 0;
   for (const [ago, line, priority] of rows.toSorted(([a], [b]) => b - a).reverse()) {
-    tally.add(journalEntry(NOW - ago, line, { priority, boot }));
+    tally.add(journalEntry(now - ago, line, { priority, boot }));
     if (line.startsWith('kernel: Linux version')) boot += 1;
   }
   return digestOf(tally.buckets(), period);

@@ -2,8 +2,8 @@
 
 import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { FAULTS, faultIn } from '../../logs/faults.ts';
-import { guestNamedIn } from '../../logs/line-shape.ts';
+import { FAULTS, faultIn, type NamedFault } from '../../logs/faults.ts';
+import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
 import { isTrouble, toneOf, WARNING_PRIORITY } from '../../logs/tone.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
@@ -30,8 +30,17 @@ export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
 
 /** @param lines in the order in which they are listed */
 export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
-  const same = groupBy(lines, (line) => keyOf(line, line.text));
-  const groups = same.size <= FEW_ROWS ? same : groupBy(lines, (line) => keyOf(line, line.kind));
+  const same = groupBy(lines, (line) => keyOf(line, wordsOf(line)));
+  if (same.size <= FEW_ROWS) return eventsOf(node, same);
+  // A number can make a fault of a line, as in `active with 1 out of 2 mirrors`.
+  const faults = new Set([...same.values()].filter(([line]) => faultOf(line) !== undefined).flat());
+  return eventsOf(
+    node,
+    groupBy(lines, (line) => keyOf(line, `${faults.has(line)} ${line.kind}`)),
+  );
+}
+
+function eventsOf(node: string, groups: ReadonlyMap<string, Lines>): readonly FoundEvent[] {
   return [...groups.values()].map((group, place) => {
     const [first] = group;
     return {
@@ -49,6 +58,14 @@ export function foundEvents(node: string, lines: readonly FoundLine[]): readonly
   });
 }
 
+function wordsOf({ text }: FoundLine): string | undefined {
+  return text && withoutStamps(text);
+}
+
+function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
+  return family && faultIn(family, text);
+}
+
 function keyOf({ boot, program, priority }: FoundLine, text: string | undefined): string {
   return JSON.stringify([boot, program, priority, text]);
 }
@@ -56,7 +73,7 @@ function keyOf({ boot, program, priority }: FoundLine, text: string | undefined)
 /** As in the digest, but words don't make an error of a line that was logged as less than a warning: a boot has many such. */
 export function gradeOf(line: FoundLine): Grade {
   const { priority, family, text = '' } = line;
-  const fault = family && faultIn(family, text);
+  const fault = faultOf(line);
   if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
   const tone = toneOf(line, family, text);
   if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
@@ -71,10 +88,13 @@ function endOf(lines: Lines): number {
 function textOf(lines: Lines): string {
   const [{ program, text, time }] = lines;
   const end = endOf(lines);
+  const words = wordsOf(lines[0]);
+  const lastValue = end > time ? changedValue(text, lines.at(-1)?.text) : undefined;
   const span = Math.abs(end - time);
   const remarks = [
     ...(text === undefined || lines.length === 1 ? [] : [`${lines.length} times`]),
-    ...(lines.some((line) => line.text !== text) ? ['with other numbers'] : []),
+    ...(lines.some((line) => wordsOf(line) !== words) ? ['with other numbers'] : []),
+    ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
     ...rhythmOf(lines, span),
     ...(span < 1 ? [] : [`${end > time ? 'last' : 'first'} at ${isoTime(end)}`]),
   ];

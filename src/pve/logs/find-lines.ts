@@ -6,7 +6,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import { chooseReadings, type Grep, type Hit, type Matched, matcherOf, parseGrep } from '../../logs/grep.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { type Quote, quoteOf } from '../../logs/line-group.ts';
-import { namesIn } from '../../logs/line-shape.ts';
+import { namesIn, withoutStamps } from '../../logs/line-shape.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
 import type { Pattern } from '../../logs/pattern.ts';
 import { familyOf, type ProgramFamily, programNameOf } from '../../logs/quoted-programs.ts';
@@ -172,5 +172,5 @@ function shortened(quote: Quote | undefined): Pick<FoundLine, 'text' | 'isCut' |
   if (quote === undefined) return { text: undefined, isCut: true, kind: undefined };
   const line = lineOf(quote.text, Number.POSITIVE_INFINITY);
   const text = shortenError(line, MAX_LINE_CHARS);
-  return { text, isCut: quote.isCut || line.length > MAX_LINE_CHARS, kind: `${shapeOf(text)} ${namesIn(text)}` };
+  return { text, isCut: quote.isCut || line.length > MAX_LINE_CHARS, kind: `${shapeOf(withoutStamps(text))} ${namesIn(text)}` };
 }

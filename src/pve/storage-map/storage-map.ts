@@ -67,6 +67,27 @@ export function loadOnDisk(map: StorageMap, node: string, disk: Disk): Load {
   return loadOn(map, node, pools, ({ volume }) => isDevice(volume) && isThisDisk(volume));
 }
 
+/** For a device that isn't listed as a disk, such as the array `md0`. */
+export function loadOnDevice(map: StorageMap, node: string, name: string): Load {
+  const isThisDevice = (device: string) => device.replace(/^\/dev\/|p\d+$/g, '') === name;
+  const pools = poolsOf(map, node).filter((pool) => devicesOf(map, node, pool).some(isThisDevice));
+  return loadOn(map, node, pools, ({ volume }) => isDevice(volume) && isThisDevice(volume));
+}
+
+/** A storage in a directory of one node. The API doesn't name the device of its file system. */
+export interface Directory {
+  readonly storage: string;
+  readonly pool: DiskPool | undefined;
+  readonly isOnSystemDisk: boolean;
+}
+
+export function directoriesOn(map: StorageMap, node: string): readonly Directory[] {
+  const local = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.shared !== true);
+  return local
+    .filter(({ plugin }) => plugin === 'dir' || plugin === 'btrfs')
+    .map((d) => ({ storage: d.storage, pool: poolUnder(map, node, d), isOnSystemDisk: isOnSystemDisk(map, node, d) }));
+}
+
 export function loadOnPool(map: StorageMap, node: string, pool: DiskPool): Load {
   return loadOn(map, node, [pool], () => false);
 }

@@ -6,6 +6,7 @@
 const LOOKING = `
 apt list --upgradable
 apt-cache policy
+btrfs filesystem show
 cat *
 ceph df
 ceph health detail
@@ -28,7 +29,6 @@ ip address show
 ip link show ...
 ip route show
 journalctl -b -1 -n *
-journalctl -p warning --since yesterday --no-pager
 journalctl -t * -t * --since yesterday --no-pager
 journalctl -u * -n * --no-pager
 ls *

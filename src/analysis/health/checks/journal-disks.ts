@@ -3,17 +3,17 @@
 import { formatDuration, inSentence } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import { unique } from '../../../collections/unique.ts';
-import { type Cause, type Finding, onNode, onPart, related } from '../../../findings/finding.ts';
+import { type Cause, type Finding, type FindingTarget, onNode, onPart, related } from '../../../findings/finding.ts';
 import type { Fault } from '../../../logs/digest.ts';
-import { FAULTS } from '../../../logs/faults.ts';
+import { FAULTS, isOfFileSystem, withoutPartition } from '../../../logs/faults.ts';
 import { type Disk, diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { loadOnDisk, type StorageMap } from '../../../pve/storage-map/storage-map.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import type { LoggedFaults } from '../facts/journal.ts';
 import { adviceOnFault } from './journal-advice.ts';
+import { onFileSystem, REAL_DISK, type StateFinding } from './journal-states.ts';
 import { withLoad } from './storage-users.ts';
 
-const REAL_DISK = /^(?:[shv]d[a-z]+|nvme\d+n\d+|mmcblk\d+)$/;
 /** One that is idle or being removed fails to read on a healthy node too. */
 const VOLUME = /^(?:dm-|zd|loop|rbd|md|drbd)\d/;
 /** What a node itself keeps data on. A stick has FAT, NTFS or an installer. */
@@ -25,6 +25,7 @@ const SATA_PORT = /^ata\d/;
 const KEEPS_RESETTING = { occasions: 3, count: 10 };
 
 const CHECK_CABLE = 'find the disk on that port with ls -l /sys/block, check its SMART values, and reseat or replace its cables';
+const CHECK_POOL = "see the pool's state, and what ZFS advises for it, before you replace any disk";
 const CHECK_VOLUME = 'find the volume with lsblk, and check the storage under it before you repair anything on it';
 
 /** All errors of one device. */
@@ -44,22 +45,38 @@ export function whenText({ count, last }: Pick<Fault, 'count' | 'last'>, now: nu
   return count === 1 ? ago : `${count} times, last ${ago}`;
 }
 
-export function diskFindings(node: string, logged: LoggedFaults, map: StorageMap | undefined, now: number): readonly Finding[] {
+export function diskFindings(
+  node: string,
+  logged: LoggedFaults,
+  states: readonly StateFinding[],
+  map: StorageMap | undefined,
+  now: number,
+): readonly Finding[] {
   const all = byDevice(logged.faults.filter(isOfDisk));
   const real = all.filter(({ device = '' }) => REAL_DISK.test(device));
   const others = all.filter((errors) => !real.includes(errors));
-  const fullPools = logged.faults.filter(({ kind }) => FAULTS[kind].part === 'thin pool');
+  // A pool that has recovered from being read-only has no finding left to stand for its volumes' errors.
+  const hasFinding = ({ kind, device }: Fault): boolean =>
+    kind === 'pool-full' || states.some((state) => state.device === device);
+  const fullPools = logged.faults.filter((fault) => FAULTS[fault.kind].part === 'thin pool' && hasFinding(fault));
 
   function ofDisk(errors: DeviceErrors): Finding {
-    const on = onPart(node, `/dev/${errors.device}`);
+    const { name } = onPart(node, `/dev/${errors.device}`);
     const disk = diskNamed(errors.device ?? '', logged.disks ?? []);
-    const causedBy = related<Cause>({ check: 'PVE-D01', name: on.name }, { check: 'PVE-D06', name: on.name });
-    const finding = { on, fault: 'errors', stake: 'data', reason: 'disk', causedBy, ...wordsFor(errors, now) } as const;
+    const causedBy = related<Cause>({ check: 'PVE-D01', name }, { check: 'PVE-D06', name });
+    const finding: Finding = {
+      on: targetOf(node, errors),
+      fault: 'errors',
+      stake: 'data',
+      reason: 'disk',
+      causedBy,
+      ...wordsFor(errors, now),
+    };
     const adding = (words: string): Finding => ({ ...finding, evidence: `${finding.evidence}; ${words}` });
     if (errors.arrays.length > 0) return adding(`${inSentence(errors.arrays)} disabled it`);
     if (errors.faults.every(isReset) && !errors.faults.some(keepsResetting)) return { ...finding, severity: 'info' };
     const isMissed = others.some((other) => showsUse(other) && beganTogether(other, errors));
-    const isNoStick = isMissed || errors.device?.startsWith('nvme') === true;
+    const isNoStick = isMissed || stateOf(errors, states) !== undefined || errors.device?.startsWith('nvme') === true;
     if (logged.isLate === true && !isNoStick)
       return { ...adding('no time was left to see whether it is in use'), severity: 'info' };
     if (logged.disks === undefined) return adding("can't tell whether it is in use");
@@ -69,7 +86,8 @@ export function diskFindings(node: string, logged: LoggedFaults, map: StorageMap
     }
     const load = map && loadOnDisk(map, node, disk);
     const hasLoad = load !== undefined && load.guests.length + load.storages.length > 0;
-    return hasLoad || isInUse(disk) ? withLoad(finding, load) : { ...adding('the node does not use it'), severity: 'info' };
+    const isUsed = hasLoad || isInUse(disk) || stateOf(errors, states) !== undefined;
+    return isUsed ? withLoad(finding, load) : { ...adding('the node does not use it'), severity: 'info' };
   }
 
   const disks = real.map((errors) => ({ errors, finding: ofDisk(errors) }));
@@ -101,15 +119,42 @@ export function diskFindings(node: string, logged: LoggedFaults, map: StorageMap
     ];
   }
 
-  return [...disks.map(({ finding }) => finding), ...others.flatMap(ofOther)];
+  const ofOthers = others.flatMap((errors) => ofOther(errors).map((finding) => ({ errors, finding })));
+  return [...disks, ...ofOthers].map(({ errors, finding }) => underState(finding, stateOf(errors, states)));
 }
 
-/** The `fault` of a finding about a state. */
+/** A disk is blamed only if a line names it, and not merely a file system that is called after it. */
+function targetOf(node: string, { device, faults }: DeviceErrors): FindingTarget {
+  if (faults.every(isOfFileSystem)) return onFileSystem(node, faults[0]?.volume ?? '');
+  const labels = unique(faults.flatMap(({ label }) => label ?? []));
+  const formerNames = labels.flatMap((label) => onFileSystem(node, label).formerNames ?? []);
+  return { ...onPart(node, `/dev/${device}`), formerNames };
+}
+
+/** The state of the array or file system that the device is, holds or was a member of. */
+function stateOf({ device, faults }: DeviceErrors, states: readonly StateFinding[]): StateFinding | undefined {
+  const wholes = faults.flatMap(({ array, label }) => array ?? label ?? []);
+  const own = states.find((one) => wholes.includes(one.device) || withoutPartition(one.device) === device);
+  // A member that an array leaves out at its start is logged without the array's name.
+  const leftOut = faults.find(({ kind, array }) => kind === 'raid-member' && array === undefined);
+  return own ?? states.find(({ layer, state }) => layer === 'array' && leftOut !== undefined && beganTogether(leftOut, state));
+}
+
+/** The state heads the row, and decides what to do: the disk that a failed array has dropped must not be replaced. */
+function underState(finding: Finding, state: StateFinding | undefined): Finding {
+  if (state === undefined) return finding;
+  const { on, fault, why, remark, command } = state.finding;
+  const causedBy = [...related<Cause>({ check: 'PVE-N18', name: on.name, fault }), ...(finding.causedBy ?? [])];
+  return { ...finding, why, remark, command, causedBy };
+}
+
+/** The `fault` of a finding about lines that keep coming. */
 export function faultKey({ kind, device }: Pick<Fault, 'kind' | 'device'>): string {
   return device === undefined ? kind : `${kind} ${device}`;
 }
 
 function poolCause(node: string, pool: Fault): Cause {
+  if (pool.device !== undefined) return { check: 'PVE-N18', name: onPart(node, `thin pool ${pool.device}`).name };
   return { check: 'PVE-N18', node, fault: faultKey(pool) };
 }
 
@@ -168,5 +213,6 @@ function wordsFor(errors: DeviceErrors, now: number): Pick<Finding, 'evidence' |
   const lead = serious ?? faults.filter(isReset).find(keepsResetting) ?? faults.find((fault) => !isReset(fault)) ?? faults[0];
   const advice = adviceOnFault(lead?.kind ?? 'disk');
   if (SATA_PORT.test(device)) return { evidence, ...advice, remark: CHECK_CABLE };
-  return { evidence, ...advice, remark: VOLUME.test(device) ? CHECK_VOLUME : advice.remark };
+  if (REAL_DISK.test(device) || faults.every(isOfFileSystem)) return { evidence, ...advice };
+  return { evidence, ...advice, remark: VOLUME.test(device) || device === '' ? CHECK_VOLUME : CHECK_POOL };
 }

@@ -1,4 +1,4 @@
-import { type Cause, type Finding, onNode, onObject, related } from '../../../findings/finding.ts';
+import { type Finding, onNode, onObject } from '../../../findings/finding.ts';
 import type { Fault } from '../../../logs/digest.ts';
 import { FAULTS } from '../../../logs/faults.ts';
 import type { StorageMap } from '../../../pve/storage-map/storage-map.ts';
@@ -6,6 +6,7 @@ import { see } from '../../../words/phrase.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { adviceOnFault } from './journal-advice.ts';
 import { diskFindings, faultKey, isOfDisk, whenText } from './journal-disks.ts';
+import { fullThinPools, stateFindings } from './journal-states.ts';
 
 export const journalChecks: readonly Check[] = [
   defineCheck({
@@ -19,22 +20,29 @@ export const journalChecks: readonly Check[] = [
     what: 'Fault logged in the last 24 hours',
     why: "the node's journal reports a fault, which can happen again until its cause is removed",
     remark: "read the node's journal around that time, and remove the cause before it strikes again",
-    command: 'ssh <node> journalctl -p warning --since yesterday --no-pager',
+    // The kernel logs a thin pool's change of mode and a degraded array's start with the priority info.
+    command: 'ssh <node> journalctl -t kernel -t QEMU --since yesterday --no-pager',
     next: see('get_incident_timeline', 'node=<node> since=24h'),
     needs: ['journal'],
     uses: ['storageMap'],
     quotesNothing: true,
     judge: ({ journal, storageMap }, { now }) =>
-      [...journal].flatMap(([node, logged]) => [
-        ...diskFindings(node, logged, storageMap, now),
-        ...logged.faults.filter(hasOwnFinding).map((fault) => findingOf(node, fault, storageMap, now)),
-      ]),
+      [...journal].flatMap(([node, logged]) => {
+        const states = stateFindings(node, logged, storageMap, now);
+        const events = logged.faults.filter(hasOwnFinding);
+        return [
+          ...states.map(({ finding }) => finding),
+          ...diskFindings(node, logged, states, storageMap, now),
+          ...events.map((fault) => findingOf(node, fault, storageMap, now)),
+        ];
+      }),
   }),
 ];
 
+/** An array or a thin pool has a finding only while it is in its state. */
 function hasOwnFinding(fault: Fault): boolean {
   const { course } = FAULTS[fault.kind];
-  return !isOfDisk(fault) && course !== 'background' && course !== 'final';
+  return !isOfDisk(fault) && course !== 'background' && course !== 'final' && course !== 'state';
 }
 
 function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now: number): Finding {
@@ -55,10 +63,4 @@ function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now:
     at: isEvent ? last : undefined,
     causedBy: part === 'thin pool' ? fullThinPools(node, map) : undefined,
   };
-}
-
-/** The kernel names a thin pool only by its number. */
-function fullThinPools(node: string, map: StorageMap | undefined): readonly Cause[] {
-  const thin = (map?.definitions ?? []).filter(({ plugin }) => plugin === 'lvmthin');
-  return related(...thin.map(({ storage }): Cause => ({ check: 'PVE-S03', node, storage })));
 }

@@ -8,6 +8,7 @@ import type { Fault } from '../../../logs/digest.ts';
 import { troubleIn } from '../../../logs/digest-lines.ts';
 import { FAULTS, troubleName } from '../../../logs/faults.ts';
 import { canEndNode } from '../../../logs/incidents.ts';
+import type { LoggedStates } from '../../../logs/states.ts';
 import type { StuckMail } from '../../../logs/stuck-mail.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { type NodeDigest, readBootDigest, readLastDayDigests } from '../../../pve/logs/read-digest.ts';
@@ -27,7 +28,7 @@ import {
 } from '../read/define-fact.ts';
 import { taskFacts } from './tasks.ts';
 
-export interface LoggedFaults {
+export interface LoggedFaults extends Partial<LoggedStates> {
   readonly faults: readonly Fault[];
   readonly stuckMail?: StuckMail | undefined;
   /** The node's disks, without SMART. Undefined if no fault concerns one, or if they couldn't be read. */
@@ -101,9 +102,13 @@ async function readCrashCauses({ call, brief, once }: ReadContext): Promise<Fact
 /** Adds the list of a node's disks where a fault concerns one. */
 export async function withDisks(
   call: Call,
-  digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail'>[],
+  digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail' | 'isWhole' | keyof LoggedStates>[],
 ): Promise<Fact<PerNode<LoggedFaults>>> {
-  const troubled = digests.filter(({ faults }) => faults.some(({ kind }) => FAULTS[kind].part === 'disk'));
+  const troubled = digests.filter(
+    ({ faults, histories }) =>
+      faults.some(({ kind }) => FAULTS[kind].part === 'disk') ||
+      histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
+  );
   // If the request fails, the finding says that it can't tell whether the disk is in use.
   const { results, left } = await eachNode(
     call,
@@ -114,9 +119,16 @@ export async function withDisks(
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
   return {
     data: new Map(
-      digests.map(({ node, faults, stuckMail }) => [
+      digests.map(({ node, faults, stuckMail, histories, watchedSince, isWhole }) => [
         node,
-        { faults, stuckMail, disks: disks.get(node), isLate: left.includes(node) },
+        {
+          faults,
+          stuckMail,
+          histories,
+          watchedSince: isWhole ? watchedSince : undefined,
+          disks: disks.get(node),
+          isLate: left.includes(node),
+        },
       ]),
     ),
     omissions: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],

@@ -1,0 +1,145 @@
+/** Follows each array, file system and thin pool through all the lines that were read, and says what state it was left in. */
+
+import { groupBy } from '../collections/group-by.ts';
+import { MINUTE } from '../time/durations.ts';
+import { type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
+import type { Bucket } from './tally.ts';
+
+/** It holds no text from the journal. */
+export interface State {
+  readonly kind: StateKind;
+  /** The first and the last line that show it. */
+  readonly first: number;
+  readonly last: number;
+  /** False if it may be older than its first line. */
+  readonly isOnset: boolean;
+  /** How many members an array lacks, at least. */
+  readonly missing: number;
+  readonly isRebuilding?: boolean;
+}
+
+export interface DeviceHistory extends Pick<StateLine, 'layer' | 'device' | 'uuid'> {
+  /** The state that no line has ended. */
+  readonly state?: State | undefined;
+  /** When a line last showed it healthy. */
+  readonly endedAt?: number | undefined;
+  /** When it was first stopped or unmounted, or the node rebooted, after the last line about its state. */
+  readonly stoppedAt?: number | undefined;
+}
+
+export interface LoggedStates {
+  readonly histories: readonly DeviceHistory[];
+  /** Since when the lines that were read are of the running boot. */
+  readonly watchedSince: number | undefined;
+}
+
+interface Change extends StateLine {
+  readonly bucket: Bucket;
+}
+
+/** btrfs announces a mount before it says that a member is missing, or that the mount has failed. */
+const ONE_MOUNT = { seconds: MINUTE, lines: 4 };
+/** An array that has copied a member to its replacement drops the old one at once, in the words of a failure. */
+const ONE_REPLACEMENT = 5;
+/** A container's image gets any free loop device at each start, so its lines can't be followed. */
+const LOOP = /^loop\d/;
+
+/** @param buckets oldest first */
+export function statesIn(buckets: readonly Bucket[]): LoggedStates {
+  const histories = new Map<string, DeviceHistory>();
+  const changes = changesIn(buckets);
+  const bootEnds = new Map(buckets.map(({ boot, last }) => [boot, last]));
+  for (const [boot, ofBoot] of groupBy(changes, ({ bucket }) => bucket.boot)) {
+    for (const change of ofBoot) apply(histories, change);
+    if (boot === 0) continue;
+    for (const [key, history] of histories)
+      histories.set(key, { ...history, stoppedAt: history.stoppedAt ?? bootEnds.get(boot) });
+  }
+  return { histories: withoutAliases([...histories.values()]), watchedSince: buckets.find(({ boot }) => boot === 0)?.first };
+}
+
+/** In the journal's order, without the lines that only seem to begin or to end a state. */
+function changesIn(buckets: readonly Bucket[]): readonly Change[] {
+  const changes = [...groupBy(buckets, ({ template }) => template)].flatMap(([{ family, text }, own]) => {
+    const line = stateLineIn(family, text);
+    return line === undefined || LOOP.test(line.device) ? [] : own.map((bucket) => ({ ...line, bucket }));
+  });
+  changes.sort((a, b) => a.bucket.lastPlace - b.bucket.lastPlace);
+  const ofDevices = [...groupBy(changes, keyOf).values()];
+  const misleading = new Set(ofDevices.flatMap((own) => own.filter((change, at) => misleads(change, own, at))));
+  return changes.filter((change) => !misleading.has(change));
+}
+
+/** @param own the changes of its device, among which it is at `at` */
+function misleads({ effect, bucket }: Change, own: readonly Change[], at: number): boolean {
+  const previous = own.slice(Math.max(0, at - 1), at);
+  const next = own.slice(at + 1, at + 1 + ONE_MOUNT.lines);
+  const isNear = (others: readonly Change[], effects: readonly string[], seconds: number): boolean =>
+    others.some((other) => effects.includes(other.effect) && Math.abs(other.bucket.last - bucket.last) <= seconds);
+  if (effect === 'begins') return isNear(previous, ['rebuilt'], ONE_REPLACEMENT);
+  if (effect !== 'ends') return false;
+  return isNear(previous, ['taints'], ONE_MOUNT.seconds) || isNear(next, ['taints', 'holds'], ONE_MOUNT.seconds);
+}
+
+function keyOf({ layer, device }: Pick<StateLine, 'layer' | 'device'>): string {
+  return `${layer} ${device}`;
+}
+
+function apply(histories: Map<string, DeviceHistory>, change: Change): void {
+  const { layer, device, effect } = change;
+  const own = histories.get(keyOf(change)) ?? { layer, device };
+  const uuid = change.uuid ?? own.uuid;
+  // The device's name has passed to another file system.
+  const isOther = own.state !== undefined && uuid !== (own.uuid ?? uuid);
+  if (!isOther) histories.set(keyOf(change), { ...after(own, change), uuid });
+  if (effect !== 'ends' || uuid === undefined) return;
+  for (const [key, other] of histories) if (other.uuid === uuid) histories.set(key, after(other, change));
+}
+
+function after(history: DeviceHistory, change: Change): DeviceHistory {
+  const { state } = history;
+  const { last } = change.bucket;
+  const ended = { ...history, state: undefined, endedAt: last };
+  switch (change.effect) {
+    case 'begins':
+    case 'holds':
+      return { ...history, state: worsened(history, change), stoppedAt: undefined };
+    case 'rebuilds':
+      return { ...history, state: state && { ...state, isRebuilding: true } };
+    case 'rebuilt':
+      if (state === undefined || state.missing <= 1) return ended;
+      // One rebuild can fill several places, and the kernel doesn't say how many.
+      return { ...history, state: { ...state, missing: state.missing - 1, isRebuilding: false }, stoppedAt: last };
+    case 'stops':
+    case 'taints':
+      return { ...history, stoppedAt: history.stoppedAt ?? last };
+    case 'ends':
+      return ended;
+  }
+}
+
+function worsened({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
+  const { kind, effect, bucket } = change;
+  if (kind === undefined) return state;
+  const lacked = state?.missing ?? 0;
+  const missing = change.missing ?? (effect === 'begins' ? lacked + 1 : Math.max(lacked, 1));
+  const isOnset = effect === 'begins' || endedAt !== undefined;
+  const begun = { kind, first: bucket.first, last: bucket.last, isOnset, missing };
+  if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return begun;
+  // What is logged after a restart is the state now, even if it is milder.
+  if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return begun;
+  return { ...state, last: bucket.last, missing, isRebuilding: state.isRebuilding === true && effect === 'holds' };
+}
+
+function rankOf(layer: Layer, kind: StateKind): number {
+  const kinds: readonly StateKind[] = STATES[layer];
+  return kinds.indexOf(kind);
+}
+
+/** mdadm calls an array by the name that its owner gave it, and the kernel by its number. Nothing links the two. */
+function withoutAliases(histories: readonly DeviceHistory[]): readonly DeviceHistory[] {
+  const arrays = histories.filter(({ layer }) => layer === 'array');
+  const numbered = arrays.filter(({ device }) => /^md(?:\d+|X)$/.test(device));
+  if (numbered.every(({ state }) => state === undefined)) return histories;
+  return histories.filter((history) => !arrays.includes(history) || numbered.includes(history));
+}
