@@ -14,6 +14,7 @@ import {
 } from './compare-visibility.ts';
 import type { CarriedFinding, CurrentFinding, HealthRun, SavedEntry, SavedFinding } from './health-run.ts';
 import { holdsAfter } from './hold-back.ts';
+import { courseOf, isState } from './lasting-states.ts';
 import { emptiedPlaces, lostBackups } from './lost-backups.ts';
 import { mendedBy } from './mended.ts';
 import { type EarlierRelease, type KeyOf, pairFindings } from './pair-findings.ts';
@@ -108,15 +109,17 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const resultOf = resultsFrom(now.readings ?? [], checkById);
   const isOfSilentNode = ({ node = '', vmid, accepted }: CarriedFinding): boolean =>
     vmid === undefined && accepted !== true && now.notReporting?.includes(node) === true;
-  const isUnknown = (old: CarriedFinding): boolean => resultOf(old) === 'unknown' || isOfSilentNode(old);
+  const isUnknown = (old: CarriedFinding): boolean =>
+    resultOf(old) === 'unknown' || isOfSilentNode(old) || (isState(old) && courseOf(old, now) !== 'ended');
   const isUnchecked = (old: CarriedFinding): boolean =>
     lacksMore(old) || !today.wouldFind(old, nodeOf(old)) || isInDoubt(old) || isUnknown(old);
   const lost = lostBackups(before, now);
-  const isEvent = ({ check }: SavedFinding): boolean => checkById.get(check)?.resolves === 'silently';
+  const isEvent = (finding: SavedFinding): boolean => checkById.get(finding.check)?.resolves === 'silently' && !isState(finding);
 
   function kindOfAppeared(finding: CurrentFinding): ChangeKind | undefined {
     if (finding.accepted === true) return isByNewEntry(finding) ? 'accepted' : undefined;
-    const wasOverlooked = !isSameRelease && finding.at !== undefined && finding.at < before.asOf;
+    const at = finding.state?.since ?? finding.at;
+    const wasOverlooked = !isSameRelease && at !== undefined && at < before.asOf;
     return wasOverlooked || then.missed(finding.check, nodeOf(finding)) ? 'first_seen' : 'new';
   }
 
@@ -125,7 +128,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     const isBetter = isWorse(old, finding) && isSameRelease && !isUnchecked(old) && !isEvent(old);
     if (finding.accepted === true) return kindOfAccepted(old, finding, isBetter);
     if (isWorse(finding, old)) return isSameRelease ? 'worse' : 'regraded';
-    if (old.accepted === true) return 'new';
+    if (old.accepted === true || hasRecurred(old, finding)) return 'new';
     return isBetter ? 'better' : undefined;
   }
 
@@ -196,6 +199,11 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
 /** A failing disk doesn't recover by staying mute, so it is remembered until it passes or has gone. */
 function isRemembered(old: CarriedFinding, { asOf }: HealthRun): boolean {
   return asOf - old.seenAt < CARRIED_FOR || (old.device !== undefined && isOpenCritical(old));
+}
+
+/** A state that began after it was last seen has ended in between, and is a new fault. */
+function hasRecurred({ seenAt }: CarriedFinding, { state }: CurrentFinding): boolean {
+  return state?.isOnset === true && state.since > seenAt;
 }
 
 /** What a run could see of the data that only names, grades or excuses findings. */

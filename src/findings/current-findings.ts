@@ -84,6 +84,8 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     within: on.within,
     at: finding.at,
     formerNames: on.formerNames,
+    state: finding.state,
+    knownUntil: finding.state?.knownUntil,
     namesFault: fault !== undefined && mentions(finding.evidence, fault),
     figures: figures && oneLine(figures, MAX_FIGURES),
     // Half of a command can do something else than all of it.

@@ -3,6 +3,7 @@
 import { MINUTE } from '../time/durations.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
+import { statesThatLast } from './lasting-states.ts';
 import { backupsToKeep } from './lost-backups.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
@@ -39,10 +40,11 @@ export interface News {
   readonly saved: SavedRun;
 }
 
-export function newsOf(run: NamedRun, newsOptions: NewsOptions, context: ComparisonContext): News {
+export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: ComparisonContext): News {
   const { previous, failedSince, remindAfter, others = [] } = newsOptions;
-  const isOther = previous !== undefined && isOtherCluster(previous, run, others);
+  const isOther = previous !== undefined && isOtherCluster(previous, found, others);
   const before = isOther ? undefined : previous;
+  const run = { ...found, findings: [...found.findings, ...(before === undefined ? [] : statesThatLast(before, found))] };
   const comparison = before && compareFindings(before, run, context);
   const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));

@@ -7,6 +7,7 @@ import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange, NO_
 import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
+import { isoDay } from '../time/typed-times.ts';
 import { count } from './format.ts';
 
 export const WORDS: Readonly<Record<ChangeKind, { readonly heading: string; readonly counted: string }>> = {
@@ -34,6 +35,8 @@ export interface ChangeLine {
   readonly findings: readonly CurrentFinding[];
   /** The findings that changed with them, as part of the same trouble. */
   readonly alongWith: readonly CurrentFinding[];
+  /** Set for states that can't be checked. */
+  readonly lastSeen: string | undefined;
 }
 
 export interface ChangeSection {
@@ -64,11 +67,13 @@ function linesOf(changes: readonly FindingChange[]): readonly ChangeLine[] {
       ({ finding, was }) => `${finding.severity} ${was}`,
     );
     return [...own.values()].map((same, index): ChangeLine => {
-      const [{ finding, was }] = same;
+      const [{ finding, was, kind }] = same;
+      const findings = same.map((change) => change.finding);
       return {
         severity: index === 0 ? trouble[0].finding.severity : finding.severity,
         was,
-        findings: same.map((change) => change.finding),
+        findings,
+        lastSeen: kind === 'unchecked' ? lastSeenText(findings) : undefined,
         alongWith: index === 0 ? consequences : [],
       };
     });
@@ -85,6 +90,12 @@ export function objectsText(findings: readonly CurrentFinding[], most: number): 
     return faults.length === 0 ? label : `${label} [${shortList(faults, MAX_FAULTS)}]`;
   });
   return shortList(objects, most);
+}
+
+/** When the states among findings that can't be checked were last known to hold. */
+function lastSeenText(findings: readonly CurrentFinding[]): string | undefined {
+  const days = unique(findings.flatMap(({ knownUntil }) => (knownUntil === undefined ? [] : isoDay(knownUntil * 1000))));
+  return days.length === 0 ? undefined : `last seen on ${inSentence(days)}, can't be checked`;
 }
 
 export function titlesOf(findings: readonly CurrentFinding[]): readonly string[] {

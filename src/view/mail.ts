@@ -74,11 +74,14 @@ function alarmLines(alarms: readonly Alarm[], headingOf: (own: string) => string
   });
 }
 
-/** What has ended or got better, and the critical findings that can't be checked, because no reminder covers those. */
+/** What has ended or got better, and the critical findings and states that can't be checked, because no reminder covers those. */
 function otherChanges(comparison: Comparison): readonly string[] {
   const unchecked = sectionsOf(comparison)
     .filter(({ kind }) => kind === 'unchecked')
-    .map((section) => ({ ...section, lines: section.lines.filter(({ severity }) => severity === 'critical') }));
+    .map((section) => ({
+      ...section,
+      lines: section.lines.filter(({ severity, lastSeen }) => severity === 'critical' || lastSeen !== undefined),
+    }));
   return [...closingNews(comparison), ...unchecked].flatMap(({ kind, heading, lines }) => {
     const shown = lines.slice(0, UNCERTAIN.includes(kind) ? FEW_LINES : MAX_LINES);
     return listed(heading, shown.flatMap(named), lines.length - shown.length);
@@ -90,9 +93,9 @@ function listed(heading: string, lines: readonly string[], leftOut: number): rea
   return [`${heading}:`, ...lines, ...(leftOut > 0 ? [`- ${leftOut} more in the report`] : [])];
 }
 
-function named({ severity, was, findings, alongWith }: ChangeLine): readonly string[] {
+function named({ severity, was, findings, alongWith, lastSeen }: ChangeLine): readonly string[] {
   const grade = was === undefined ? severity : `${severity}, was ${was}`;
-  const title = `- ${titleOf(findings)}: ${objectsText(findings, MAX_NAMED)} (${grade})`;
+  const title = `- ${titleOf(findings)}: ${objectsText(findings, MAX_NAMED)} (${grade})${lastSeen === undefined ? '' : `, ${lastSeen}`}`;
   return alongWith.length === 0 ? [title] : [title, asDetail(`with it: ${titleOf(alongWith)}`)];
 }
 

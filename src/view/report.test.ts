@@ -42,6 +42,30 @@ test('what was held back, doubted or counted is saved', () => {
   expect(saved?.backups).toContainEqual(expect.objectContaining({ place: 'storage nas-backup' }));
 });
 
+test('a state is saved, and is counted while it lasts', () => {
+  const knownUntil = first.saved?.asOf;
+  const state = {
+    check: 'PVE-N18',
+    on: 'pve1 md0',
+    label: 'pve1 md0',
+    node: 'pve1',
+    what: '',
+    severity: 'warning',
+    knownUntil,
+  } as const;
+  const { saved } = reportOf({ ...data, checked: { ...data.checked, findings: [...data.checked.findings, state] } });
+  const after = (since: number | undefined) =>
+    reportOf({ ...data, checked: { ...data.checked, watches: [{ node: 'pve1', since, objects: [] }] } }, saved);
+  const [lasting, afterGap] = [after(0), after(undefined)];
+  expect(lasting).toMatchObject({ changes: [], isNews: false });
+  expect(lasting.json).toMatchObject({ troubles: expect.arrayContaining([expect.objectContaining({ on: [state.on] })]) });
+  expect(afterGap).toMatchObject({
+    changes: ['unchecked PVE-N18 pve1 md0'],
+    isNews: false,
+    saved: { carried: [{ knownUntil }] },
+  });
+});
+
 test('programs still find an emptied namespace under lost_sight', () => {
   const lost = { place: 'pbs bulk/office', owner: 'vm/1', count: 3, isUnused: false };
   const backups = [lost, { ...lost, owner: 'vm/2' }, { ...lost, place: 'storage nas-backup' }];

@@ -17,13 +17,13 @@ import {
   number,
   type Question,
   type Replies,
-  record,
   rows,
   text,
   time,
 } from './answers.ts';
 import { backupQuestions, backupsBody } from './backups-view.ts';
 import { type ChangeLine, changeCounts, findingsIn, objectsText, remarksOf, sectionsOf, titlesOf, UNCERTAIN } from './changes.ts';
+import { withEarlierAlarms } from './earlier-alarms.ts';
 import { noticesPart, noticeTexts } from './entry-notices.ts';
 import { severityMark } from './findings.ts';
 import { count, dateTime } from './format.ts';
@@ -110,7 +110,7 @@ export function makeReport(
   const [header, doFirst, ...overview] = drawOverview(place, replies);
   const entries = noticesPart(place, noticeTexts(run.notices ?? [], configured));
   const days = hasCluster(replies) && [h('h2.day', 'Backups by day'), backupsBody(place, replies)];
-  const open = run.findings.filter(({ accepted }) => accepted !== true);
+  const open = news.saved.findings.filter(({ accepted }) => accepted !== true);
   return {
     html: page({
       title: `${cluster}: ${verdict(replies)}`,
@@ -125,23 +125,6 @@ export function makeReport(
     isBadNews: hasBadNews(news),
     news,
   };
-}
-
-/** Takes back the all-clear of the health check, which knows nothing of earlier reports. */
-function withEarlierAlarms(replies: Replies, { comparison }: News): Replies {
-  const { changes = [], lostBackups = [] } = comparison ?? {};
-  const open = changes.filter(({ kind, finding }) => kind === 'unchecked' && finding.severity !== 'info');
-  const health = answerOf(replies['Health']);
-  const judged = record(health?.['verdict']);
-  if (judged['all_clear'] !== true || open.length + lostBackups.length === 0) return replies;
-  const critical = open.filter(({ finding }) => finding.severity === 'critical').length;
-  const sentences = [
-    lostBackups.length > 0 && 'Backups have vanished.',
-    critical > 0 && `${count(critical, 'critical finding')} can't be checked now.`,
-    verdict(replies),
-  ];
-  const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };
-  return { ...replies, Health: { answer: { ...health, verdict: corrected } } };
 }
 
 /** A mail can't know its reader's zone, so it names its own with every time. */
@@ -179,8 +162,12 @@ export function changesPart(place: ViewContext, news: News): Child {
   return part(place, `Since ${isoTime(comparison.since)}`, isEmpty ? 'no change' : changeCounts(comparison), !isEmpty && list);
 }
 
-function line({ severity, was, findings, alongWith }: ChangeLine): Element {
-  const remarks = [was !== undefined && `was ${was}`, alongWith.length > 0 && `with it: ${titlesOf(alongWith).join('; ')}`];
+function line({ severity, was, findings, alongWith, lastSeen }: ChangeLine): Element {
+  const remarks = [
+    lastSeen,
+    was !== undefined && `was ${was}`,
+    alongWith.length > 0 && `with it: ${titlesOf(alongWith).join('; ')}`,
+  ];
   return h(
     'p',
     severityMark(severity),

@@ -24,7 +24,7 @@ import { severityOf } from './troubles.ts';
 const META_NAME = 'mcp-proxmox-findings';
 
 /** Raise it also when findings are named or graded differently while the version stays, so that nothing is "resolved" by that. */
-const FORMAT = 4;
+const FORMAT = 5;
 
 const TOLD_AS = [...SEVERITIES, 'nothing'] as const;
 
@@ -37,13 +37,15 @@ export function releaseOf(version: string): string {
   return `${version}+${FORMAT}.${createHash('sha256').update(JSON.stringify(outline)).digest('hex').slice(0, 8)}`;
 }
 
-export function savedFindingsTag({ findings, permissions, notices: _, readings: __, ...run }: SavedRun): Element {
+export function savedFindingsTag({ findings, permissions, notices: _, readings: __, watches: ___, ...run }: SavedRun): Element {
   const saved = {
     format: FORMAT,
     ...run,
     findings: findings.map(
       ({
         formerNames,
+        state,
+        isRemembered,
         namesFault,
         acceptedBy,
         isByTag,
@@ -138,6 +140,7 @@ function findingIn(row: Row): SavedFinding {
     under: text(row, 'under') ?? texts(row, 'caused_by')[0],
     accepted: row['accepted'] === true || undefined,
     untoldFor: number(row, 'untoldFor'),
+    knownUntil: 'knownUntil' in row ? timeIn(row, 'knownUntil') : undefined,
     toldAs: TOLD_AS.find((each) => each === row['toldAs']),
   };
 }

@@ -3,13 +3,14 @@
 import type { Acceptance } from '../../config/settings.ts';
 import type { ClusterObjects, TaggedGuest } from '../../findings/accepting.ts';
 import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
+import type { HealthRun } from '../../findings/health-run.ts';
 import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
-import type { FactReadings } from '../../findings/readings.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { creationTimeOf } from '../backups/read-creation-times.ts';
 import { healthChecks } from './checks/catalog.ts';
 import type { Check } from './checks/define-check.ts';
 import { usageOf } from './checks/guest-intent.ts';
+import { watchOf } from './checks/journal-states.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
 import type { Unchecked } from './missing-data.ts';
@@ -26,7 +27,7 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** Only a report needs these. */
-  forReport(): { readonly inSight: InSight; readonly readings: readonly FactReadings[]; readonly unsure: readonly Unchecked[] };
+  forReport(): Pick<HealthRun, 'readings' | 'watches'> & { readonly inSight: InSight; readonly unsure: readonly Unchecked[] };
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -87,6 +88,7 @@ export function judgeHealth(
   const forReport = () => ({
     inSight: inSightOf(facts, guests),
     readings: readingsOf(judgement.run, { facts, guests }, options.by),
+    watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
     unsure: unsureOf(judgement.run, facts),
   });
   return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };

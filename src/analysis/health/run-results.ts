@@ -19,7 +19,7 @@ interface Result {
 
 export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): RunResults {
   const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);
-  const { inSight, readings, unsure } = verdict.forReport();
+  const { inSight, readings, watches, unsure } = verdict.forReport();
   return {
     findings: currentFindingsOf(verdict, labelOf),
     judged: verdict.run.map(({ id }) => id),
@@ -29,6 +29,7 @@ export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: 
     denied: uniqueBy(denied, requirementText),
     ...inSight,
     readings,
+    watches,
     entries: savedEntriesOf(verdict.entries),
     notices: noticesOf(verdict, acceptedFault),
   };

@@ -1,0 +1,49 @@
+/** Adds what earlier reports have found to the health check, which knows nothing of them. */
+
+import { unique } from '../collections/unique.ts';
+import type { CurrentFinding } from '../findings/health-run.ts';
+import { isState } from '../findings/lasting-states.ts';
+import type { News } from '../findings/news.ts';
+import { rankOf } from '../findings/severity.ts';
+import { type Answer, answerOf, type Replies, type Row, record, rows } from './answers.ts';
+import { count } from './format.ts';
+import { titleWithObjects } from './mail-alarms.ts';
+import { verdict } from './overview.ts';
+import { severityOf } from './troubles.ts';
+
+export function withEarlierAlarms(replies: Replies, { comparison, saved }: News): Replies {
+  const today = answerOf(replies['Health']);
+  if (today === undefined || comparison === undefined) return replies;
+  const { changes, lostBackups } = comparison;
+  const remembered = saved.findings.filter(({ isRemembered }) => isRemembered === true);
+  const unchecked = changes.flatMap(({ kind, finding }) => (kind === 'unchecked' && finding.severity !== 'info' ? finding : []));
+  if (unchecked.length + lostBackups.length + remembered.length === 0) return replies;
+  const critical = unchecked.filter(({ severity }) => severity === 'critical').length;
+  const lostStates = unchecked.filter(isState);
+  const sentences = [
+    lostBackups.length > 0 && 'Backups have vanished.',
+    critical > 0 && `${count(critical, 'critical finding')} can't be checked now.`,
+    remembered.length > 0 && `Still open: ${titleWithObjects(remembered)}.`,
+    lostStates.length > 0 && `Can't be checked: ${titleWithObjects(lostStates)}.`,
+    remembered.length + lostStates.length === 0 && verdict(replies),
+  ];
+  const judged = record(today['verdict']);
+  const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };
+  const answer = { ...withTroubles(today, remembered), verdict: judged['all_clear'] === true ? corrected : judged };
+  return { ...replies, Health: { answer } };
+}
+
+/** Each of the findings is listed and counted as a trouble of its own. */
+function withTroubles(health: Answer, findings: readonly CurrentFinding[]): Answer {
+  const added = findings.map(({ check, severity, what, title = what, on, label, figures }) => {
+    return { trouble: `${check} ${on}`, id: check, check, severity, what: title, on, label, evidence: figures };
+  });
+  const troubles = [...rows(health, 'troubles'), ...added].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
+  return { ...health, troubles: inColumns(troubles), details: inColumns([...rows(health, 'details'), ...added]) };
+}
+
+/** The reverse of `rows`. */
+function inColumns(table: readonly Row[]): Row {
+  const keys = unique(table.flatMap((row) => Object.keys(row)));
+  return Object.fromEntries(keys.map((key) => [key, table.map((row) => row[key] ?? null)]));
+}
