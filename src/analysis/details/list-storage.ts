@@ -112,8 +112,9 @@ export const listStorage = defineTool({
     const journal = await readStorageLines(call, away, lost, examined);
     const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
+    const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
     const space = room(found, free);
-    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, stateOf, worst?.severity === 'critical') : ` (state: ${args.state})`}`;
+    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, stateOf, isInDoubt) : ` (state: ${args.state})`}`;
     const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
@@ -245,7 +246,7 @@ function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>):
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
-function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isCritical: boolean): string {
+function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isInDoubt: boolean): string {
   const parts: string[] = ['inactive', ...WRITE_STOPS, 'disabled', 'unknown'].flatMap((state) => {
     const n = names(storages.filter((s) => stateOf(s) === state));
     return n === 0 ? [] : [`${n} ${state}`];
@@ -254,6 +255,6 @@ function counts(storages: readonly Storage[], stateOf: (storage: Storage) => str
   if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
   if (storages.length === 0) return '';
   if (parts.length > 0) return `: ${parts.join(', ')}`;
-  if (isCritical) return '';
+  if (isInDoubt) return '';
   return names(storages) === 1 ? ', available' : ', all available';
 }

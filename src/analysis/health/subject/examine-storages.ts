@@ -19,6 +19,7 @@ import { readAcceptedEntries } from '../read-accepted.ts';
 import { compareAdvice } from '../select-checks.ts';
 import { distinctFindings, examineOperations } from './examine-operations.ts';
 import { poolFacts } from './examine-subject.ts';
+import { readWithLoggedStates } from './logged-states.ts';
 import type { Examined } from './show-findings.ts';
 import { isAbout } from './subject.ts';
 import { type JudgedDependency, storagesAffectedBy, withWriteStops } from './write-stops.ts';
@@ -67,7 +68,10 @@ export async function examineStorages(
 
   const available = storages.filter(({ state }) => state === 'available');
   const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
-  const verdict = await screen(call, inventory, silent, pools.data);
+  const [verdict, logged] = await Promise.all([
+    screen(call, inventory, silent, pools.data),
+    readWithLoggedStates(call, pools.data),
+  ]);
   const screened = distinctFindings(verdict.findings);
   const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
   const operations = findings.flatMap((found) =>
@@ -84,14 +88,17 @@ export async function examineStorages(
     }),
   );
   const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
-  const examined = await examineOperations(call, inventory, [...onBadPools, ...operations], { home, withoutNode: true });
+  const examined = await examineOperations(call, inventory, [...onBadPools, ...logged.data, ...operations], {
+    home,
+    withoutNode: true,
+  });
   const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
   const all = distinctFindings([...examined.data.findings, ...conclusive]);
   const judged = [...pools.data.values()].flatMap((ofNode) =>
     withWriteStops(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
   );
   const stopped = [...judged, ...examined.data.dependencies].filter(({ writeStop }) => writeStop !== undefined);
-  return withGaps({ ...examined.data, findings: all, stopped }, examined, pools);
+  return withGaps({ ...examined.data, findings: all, stopped }, examined, pools, logged);
 }
 
 /** What the storages rest on, node by node. */

@@ -106,6 +106,7 @@ export function isAbout(found: Found, { kind, name, node = '', devices = [], isO
       // A node's network matters only through the interfaces that the subject uses.
       return on.name === name && found.severity !== 'info' && area !== 'network';
     case 'storage':
+      if (on.storages?.includes(name) === true) return true;
       // The root file system's check stands for the storages on it.
       if (isOnRoot === true && found.check.id === 'PVE-N02') return true;
       // Nothing shows which of its storages a node hangs on.
