@@ -29,6 +29,8 @@ ip address show
 ip link show ...
 ip route show
 journalctl -b -1 -n *
+journalctl --since yesterday --no-pager
+journalctl -t kernel --since yesterday --no-pager
 journalctl -t * -t * --since yesterday --no-pager
 journalctl -u * -n * --no-pager
 ls *

@@ -6,8 +6,9 @@ import type { StateKind } from '../../../logs/state-lines.ts';
 import { capitalise } from '../../../words/capitalise.ts';
 
 const SEE_ARRAYS = 'ssh <node> cat /proc/mdstat';
+const SEE_ALL_LINES = 'ssh <node> journalctl --since yesterday --no-pager';
 const SEE_MOUNTS = 'ssh <node> findmnt --real';
-export const SEE_VOLUMES = 'ssh <node> lvs -a';
+const SEE_VOLUMES = 'ssh <node> lvs -a';
 
 const CHECK_FILE_SYSTEM =
   "rule out a failing disk or a full pool under it, copy what has no backup, then unmount it and check the file system; for btrfs, don't use the check's repair option";
@@ -25,6 +26,9 @@ export const DISK_GONE: StateAdvice = {
   remark: 'stop what uses it and unmount it, then reconnect the disk, check the file system and mount it again',
   command: SEE_MOUNTS,
 };
+
+/** /proc/mdstat doesn't list LVM's RAID volumes, and no line says which of them it is. */
+export const OF_LVM_RAID: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 
 /** `is` says in the evidence what the device is. */
 export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: string }>> = {
@@ -109,5 +113,6 @@ const REMARKS: Readonly<Record<FaultKind, string | undefined>> = {
 };
 
 export function adviceOnFault(kind: FaultKind): StateAdvice {
-  return { happened: capitalise(FAULTS[kind].name.replace(/^(?:an?|the) /, '')), remark: REMARKS[kind] };
+  const advice = { happened: capitalise(FAULTS[kind].name.replace(/^(?:an?|the) /, '')), remark: REMARKS[kind] };
+  return kind === 'guest-crash' ? { ...advice, command: SEE_ALL_LINES } : advice;
 }

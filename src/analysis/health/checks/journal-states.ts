@@ -12,7 +12,7 @@ import { diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { type Directory, directoriesOn, isOnNode, loadOnDevice, type StorageMap } from '../../../pve/storage-map/storage-map.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import type { LoggedFaults } from '../facts/journal.ts';
-import { DISK_GONE, OF_STATES, SEE_VOLUMES } from './journal-advice.ts';
+import { DISK_GONE, OF_LVM_RAID, OF_STATES } from './journal-advice.ts';
 import { withLoad } from './storage-users.ts';
 
 export const REAL_DISK = /^(?:[shv]d[a-z]+|nvme\d+n\d+|mmcblk\d+)$/;
@@ -58,7 +58,7 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
 
   function ofArray(open: Open): Finding {
     const finding = findingOf(node, open, now);
-    if (open.device === LVM_RAID) return { ...finding, command: SEE_VOLUMES, stopsWrites: undefined };
+    if (open.device === LVM_RAID) return { ...finding, ...OF_LVM_RAID };
     const load = map && loadOnDevice(map, node, open.device);
     if (load === undefined || load.pools.length === 0) return mayHold(finding, storagesThatMayBeOn(open.device, directories));
     return withLoad({ ...finding, on: { ...finding.on, storages: load.storages } }, load);

@@ -21,7 +21,7 @@ export const journalChecks: readonly Check[] = [
     why: "the node's journal reports a fault, which can happen again until its cause is removed",
     remark: "read the node's journal around that time, and remove the cause before it strikes again",
     // The kernel logs a thin pool's change of mode and a degraded array's start with the priority info.
-    command: 'ssh <node> journalctl -t kernel -t QEMU --since yesterday --no-pager',
+    command: 'ssh <node> journalctl -t kernel --since yesterday --no-pager',
     next: see('get_incident_timeline', 'node=<node> since=24h'),
     needs: ['journal'],
     uses: ['storageMap'],
