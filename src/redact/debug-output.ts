@@ -1,6 +1,6 @@
 /** A program that is being debugged repeats the credentials that it reads and sends, in sentences of its own. */
 
-import { isHarmless } from './harmless.ts';
+import { isHarmless, looksLikePassword } from './harmless.ts';
 import { applyScrubbers, type Candidate, hideAfterPrefix } from './hide.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
 
@@ -21,6 +21,11 @@ const AT_END: readonly RegExp[] = [
   `(?: ${ALGORITHM}){0,2} `,
 ].map((between) => new RegExp(`(${CREDENTIAL}${between})(${LAST_WORD})`, 'gi'));
 
+const PAIR_LABEL = String.raw`\b(?:credentials?|creds|login|user(?:name)?(?:/| and )password)(?: for \S{1,80}?)?`;
+const ACCOUNT = String.raw`(?:\[redacted\]|["']?[\w.@\\-]{1,64}["']?),? `;
+/** An account, perhaps with its domain, and then its password. The rules for free text take the first word for the secret. */
+const AFTER_ACCOUNT = new RegExp(String.raw`(${PAIR_LABEL}(?::| =>?| are)? \(?(?:${ACCOUNT}){1,2})(${LAST_WORD})`, 'gi');
+
 /** Lines in which only its place marks the secret: those of mount.cifs, mount.ceph, iSCSI, NUT, apcupsd, NTP and SMTP. */
 const BY_PLACE: readonly RegExp[] = [
   /(\bCredential formatted incorrectly: )(.+)/g,
@@ -40,6 +45,15 @@ function isValue({ value, rest }: Candidate): boolean {
   return !value.includes(REDACTED) && !isHarmless(value, rest) && !REMARK.test(value);
 }
 
+/** Two words can also be prose, as in `checking credentials against realm`, or the system's reason for a failure. */
+function isPasswordOfAccount(candidate: Candidate): boolean {
+  const { value, before, lead } = candidate;
+  if (!isValue(candidate)) return false;
+  if (looksLikePassword(value)) return true;
+  if (/^login/i.test(before)) return false;
+  return before.includes(REDACTED) || /^['"]/.test(value) || /\b(?:using|with) $/i.test(lead) || / are \S+ $/.test(before);
+}
+
 const MENTION = new RegExp(NAMES, 'i');
 
 export function scrubDebugOutput(line: string): Scrubbed {
@@ -48,5 +62,6 @@ export function scrubDebugOutput(line: string): Scrubbed {
   return applyScrubbers(line, [
     ...certain.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, () => true)),
     ...likely.map((pattern) => (text: string) => hideAfterPrefix(text, pattern, isValue)),
+    (text) => hideAfterPrefix(text, AFTER_ACCOUNT, isPasswordOfAccount),
   ]);
 }
