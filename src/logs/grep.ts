@@ -31,11 +31,13 @@ const SYNTAX = /[\\^$*+?()[{"]|(?<!\d)\.|\.(?!\d)/;
 const SURELY_PATTERN = /a-[fz]\]|0-9\]|\\[bdsw]|\.[*+]|\|/;
 /** As a regular expression, a lone `[sda]` or `[TOTEM]` would match nearly every line. */
 const TAG = /^\[(?:[\w .:]+|[a-z]{2,}-[a-z]{2,})\]:?$/i;
+/** A line that is pasted from `journalctl` begins with the local time and the host, which no searched line has. */
+const PASTED_HEAD = /^(?:[A-Z][a-z]{2} {1,2}\d{1,2} |\d{4}-\d\d-\d\dT)\d\d:\d\d:\d\d\S* [\w.-]+ (?=\S+:(?: |$))/;
 const OPERATOR = /(?:^|\s)(?:[-!&']|(?:AND|NOT|or)\s)|\/i?$|\w,\w/;
 
 /** @param ownSyntax what the tool's literal reading understands, and so calls for no regular expression */
 export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep> {
-  const texts = alternativesOf(grep).filter((text) => text.trim() !== '');
+  const texts = alternativesOf(withoutShellQuotes(grep).replace(PASTED_HEAD, '')).filter((text) => text.trim() !== '');
   return Promise.all(
     (texts.length === 0 ? [grep] : texts).map(async (text) => {
       const rest = ownSyntax === undefined ? text : text.replace(ownSyntax, '');
@@ -43,6 +45,12 @@ export async function parseGrep(grep: string, ownSyntax?: RegExp): Promise<Grep>
       return { text, pattern: mayBePattern ? await compilePattern(expressionOf(text)) : undefined };
     }),
   );
+}
+
+/** Logs put names in single quotes, so those are the shell's only around a pattern. */
+function withoutShellQuotes(grep: string): string {
+  const inner = /^'([^']+)'$/.exec(grep)?.[1];
+  return inner !== undefined && (SURELY_PATTERN.test(inner) || /[\^[]/.test(inner)) ? inner : grep;
 }
 
 function alternativesOf(grep: string): readonly string[] {
@@ -65,13 +73,14 @@ function splitOutsideGroups(grep: string): readonly string[] | undefined {
   return depth === 0 ? parts : undefined;
 }
 
-/** Also takes the shell's quotes, a leading `*`, GNU's ends of a word, and the backslashes that `grep` needs without `-E`. */
+/** Also takes the shell's quotes, a leading `*`, GNU's `{,n}` and ends of a word, and the backslashes that `grep` needs without `-E`. */
 function expressionOf(text: string): string {
   const isBasic = /\\\||\]\\[+{]/.test(text);
   const extended = isBasic ? text.replace(/\\([(){}|+?])/g, '$1') : text;
   return extended
     .replace(/^"([^"]*)"?$|^([^"]*)"$/, '$1$2')
     .replace(/^\*/, '.*')
+    .replace(/(?<!\\)\{(?=,\d+\})/g, '{0')
     .replace(/\\[<>]/g, '\\b');
 }
 

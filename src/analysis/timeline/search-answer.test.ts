@@ -56,6 +56,8 @@ describe('what is found', () => {
     [{ grep: 'sda|' }, [1]],
     [{ grep: 'sda OR eno2' }, [1, 3]],
     [{ grep: '"sda|eno2"' }, [1, 3]],
+    [{ grep: "'sda|eno2'" }, [1, 3]],
+    [{ grep: 'Nov  3 06:00:01 pve1 pvestatd[1]: server' }, [6]],
     [{ grep: '"such file or directory"' }, [7]],
     [{ grep: 'Link or directory' }, []],
     [{ grep: "command 'zpool import …' failed" }, [7]],
