@@ -85,6 +85,7 @@ describe('stuck mail', () => {
     ['outlasts a local delivery', [mail(HOUR, 'deferred', 3 * DAY), mail(MINUTE, 'sent', 0, 'local')], 3],
     ["counts root's own mail", [mail(HOUR, 'deferred', 3 * DAY, 'local')], 3],
     ['ends for root with its delivery', [mail(HOUR, 'deferred', 3 * DAY, 'local'), mail(MINUTE, 'sent', 0, 'local')], undefined],
+    ['is not a bounce to a local user', [mail(HOUR, 'bounced', 3 * DAY, 'local')], undefined],
     ['ends with a delivery', [mail(HOUR, 'deferred', 3 * DAY), mail(MINUTE, 'sent')], undefined],
     ['begins after the last delivery', [mail(HOUR + DAY, 'sent'), mail(HOUR, 'deferred', 3 * DAY)], 1],
     ['ends if nothing is tried for a day', [mail(2 * DAY, 'deferred', 3 * DAY)], undefined],

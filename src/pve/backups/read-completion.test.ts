@@ -123,7 +123,7 @@ test('all tools pass over the snapshot of a failed run', async () => {
     '/nodes/{node}/tasks/{upid}/log': numbered(BROKEN.log),
   };
   const ask = async (tool: string, args = {}) => (await askLive({ vms: [{}], responses }, tool, { vmid: 100, ...args })).answer;
-  expect(await ask('check_backup_coverage')).toMatchObject({ guests: [{ state: 'stale' }] });
+  expect(await ask('check_backup_coverage')).toMatchObject({ guests: [{ state: 'stale', backups: 1 }] });
   expect(await ask('check_health', { check: ['B09'] })).toMatchObject({ findings: [{ id: 'PVE-B09' }] });
   expect(await ask('get_guest', { sections: ['backups'] })).toMatchObject({ backups: [{ newest: iso(good), backups: 1 }] });
   expect(await ask('list_storage_content', { storage: 'pbs' })).toMatchObject({ volumes: [{ flags: ['unfinished'] }, {}] });

@@ -47,6 +47,21 @@ test("the node's patterns add to those of its jobs", async () => {
   expect(await ask('check_health', [[]], { check: ['B13'] }, '/srv,/mnt')).toMatchObject({ findings: [{ id: 'PVE-B13' }] });
 });
 
+test("a space doesn't end one of the node's patterns", async () => {
+  expect(await ask('get_guest_config', [[]], {}, '/srv/old data1')).toMatchObject({ disks: [{ backup: true }] });
+});
+
+test("a node that doesn't answer isn't asked again", async () => {
+  let requests = 0;
+  const call = stubCall(() => {
+    requests += 1;
+    return new ApiError('timeout', 'no answer');
+  });
+  const guest = { vmid: 100, node: 'n1', type: 'lxc' };
+  const read = await readNodePatterns(call, [guest], parseBackupJobs([{ id: 'job', all: 1, storage: 'pbs' }]));
+  expect([requests, read.problems.length]).toEqual([1, 1]);
+});
+
 test("a node whose default storage takes no backups is asked with a job's storage", async () => {
   const call = stubCall((_path, _params, query) =>
     query?.storage === 'pbs' ? { 'exclude-path': '/mnt' } : new ApiError('upstream', "can't use storage 'local' for backups"),

@@ -2,7 +2,7 @@
 
 import { lacksResponse, toApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { commaList, rawOf } from '../../api/lenient.ts';
+import { rawOf, textOf } from '../../api/lenient.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
@@ -47,7 +47,10 @@ async function readPatternsOf(call: Call, node: string, storage: string | undefi
     if (storage === undefined || lacksResponse(toApiError(thrown))) throw thrown;
     return call.get('/nodes/{node}/vzdump/defaults', { node }, { storage });
   });
-  return commaList(rawOf(data)['exclude-path']);
+  const patterns = rawOf(data)['exclude-path'];
+  // A path can have spaces, as `Plex Media Server` does.
+  const listed: readonly unknown[] = Array.isArray(patterns) ? patterns : (textOf(patterns)?.split(',') ?? []);
+  return listed.flatMap((pattern) => textOf(pattern) || []);
 }
 
 /** Whether a container has jobs, and each has such a pattern. One job without it is enough to save a volume. */
