@@ -124,7 +124,7 @@ describe('check_capacity', () => {
 
   test('deep=true finds wrongly sized guests, and its cost is stated up front', async () => {
     const before = (await as('auditor')).text;
-    const cost = Number(/deep=true .* \((\d+) requests\)/.exec(before)?.[1]);
+    const cost = Number(/deep=true .* \(reads (\d+) guests\)/.exec(before)?.[1]);
     const from = h.demo.requests.length;
     const { text } = await as('auditor', { deep: true });
     const asked = h.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));

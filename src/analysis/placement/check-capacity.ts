@@ -65,7 +65,7 @@ export const checkCapacity = defineTool({
   title: 'Capacity and forecast',
   toolset: 'metrics',
   description:
-    'When will a disk or storage be full? Where does a new VM fit (memory=16G disk=200G)? Is memory overcommitted? What happens if a node fails or goes down for maintenance: can the others keep everything running (N-1)? deep=true finds oversized VMs (one request per guest).',
+    'When will a disk or storage be full? Where does a new VM fit (memory=16G disk=200G)? Is memory overcommitted? What happens if a node fails or goes down for maintenance: can the others keep everything running (N-1)? deep=true finds oversized VMs (one or two requests each).',
   searchHint:
     'forecast growth grow full space room fit another vm overcommit overcommitted memory n-1 node host fails failover oversized rightsizing planning',
   params: {
@@ -174,7 +174,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
     notes: overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
     next:
       about && running > 0
-        ? [see('check_capacity', `deep=true finds oversized and undersized guests (${counted(running, 'request')})`)]
+        ? [see('check_capacity', `deep=true finds oversized and undersized guests (reads ${counted(running, 'guest')})`)]
         : [],
   };
 }

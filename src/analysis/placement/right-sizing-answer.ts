@@ -11,7 +11,7 @@ import { gridOf } from '../../pve/metrics/metrics-digest.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import type { PageRequest } from '../../pve/tool/define-tool.ts';
 import { readByGuest, remainingGuests, resumePoint } from '../../pve/tool/guest-by-guest.ts';
-import { type Sizing, sizingOf, smallerMemory } from './right-sizing.ts';
+import { type Sizing, sizingOf } from './right-sizing.ts';
 
 /** Maximum number of guests to right-size per call, since a week of history is read for each. */
 const MAX_SIZED = 150;
@@ -66,7 +66,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
       sizing: {
         rows,
         key: (row: RowOf<typeof sizingColumns>) => [SIZING, row.vmid ?? 0],
-        unfinished: resumePoint(SIZING, scan.stoppedAfter, 'one request per guest'),
+        unfinished: resumePoint(SIZING, scan.stoppedAfter, 'up to two requests per guest'),
       },
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
@@ -77,15 +77,13 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
 }
 
 /**
- * Reads a week of a guest's metrics, and the live status of a VM that seems to have too much memory.
+ * Reads a week of a guest's metrics, and a VM's live status, because the balloon can starve it at any usage that its history shows.
  *
  * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata?timeframe=week, and .../status/current.
  */
 async function readSizing(call: Call, guest: Guest): Promise<{ readonly sizing: Sizing; readonly step: number }> {
   const { node, vmid, type, maxCpu: cores, maxMem: memory } = guest;
   const points = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
-  const { memMost } = sizingOf({ type, cores, memory }, points);
-  const seemsOversized = type === 'qemu' && smallerMemory(memory, memMost) !== undefined;
-  const live = seemsOversized ? await readGuestStatus(call, guest) : undefined;
+  const live = type === 'qemu' ? await readGuestStatus(call, guest) : undefined;
   return { sizing: sizingOf({ type, cores, memory, live }, points), step: gridOf(points).step };
 }

@@ -66,18 +66,17 @@ function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpu
 function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
   const { memory, type, live } = guest;
   if (memory === undefined || most === undefined) return [];
+  const balloon = live && swapsHeavily(live) ? describeBalloon(live) : undefined;
+  if (balloon !== undefined) return [`needs more memory: ${balloon}`];
   // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
   if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
   const enough = smallerMemory(memory, most);
-  if (enough === undefined) return [];
-  if (live === undefined || showsNeed(most * memory, live))
-    return [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
-  const balloon = describeBalloon(live);
-  return balloon !== undefined && swapsHeavily(live) ? [`needs more memory: ${balloon}`] : [];
+  if (enough === undefined || (live !== undefined && !showsNeed(most * memory, live))) return [];
+  return [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
 }
 
 /** The bytes that would do for a guest by its history, if that is at most half of what it has. */
-export function smallerMemory(memory = 0, most = 0): number | undefined {
+function smallerMemory(memory: number, most: number): number | undefined {
   const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
   return memory >= 2 * GIB && most > 0 && enough <= memory / 2 ? enough : undefined;
 }

@@ -42,6 +42,20 @@ test.each([
   expect(rowsOf(answer['sizing']).some(({ advice }) => String(advice).startsWith('needs only'))).toBe(mayShrink);
 });
 
+test.each([
+  ['half of its size', 4.6, 4.75],
+  ['all of it, as Windows counts the balloon', 7.9, 8],
+])('a starved VM needs more memory if it seems to use %s', async (_, used, seen) => {
+  const use = { ...USE, mem: used * GIB };
+  const { live } = vmWith(5, 80);
+  const vms = [{ copy: use, live: { ...live, ...use, ballooninfo: { ...live.ballooninfo, total_mem: seen * GIB } } }];
+  const responses = { '/nodes/{node}/qemu/{vmid}/rrddata': history.map((point) => ({ ...point, ...use })) };
+  const health = await askLive({ vms, responses }, 'check_health', { check: ['G04'] });
+  expect(findingsIn(health.answer)).toMatchObject([{ severity: 'warning' }]);
+  const { answer } = await askLive({ vms, responses }, 'check_capacity', { deep: true });
+  expect(answer['sizing']).toMatchObject([{ advice: [expect.stringMatching(/^needs more memory/)] }]);
+});
+
 test('swapping that has added up over months raises no alarm', async () => {
   const vm = vmWith(2, 10);
   const { answer } = await askLive({ vms: [{ ...vm, live: { ...vm.live, uptime: 100 * DAY } }] }, 'check_health', {
