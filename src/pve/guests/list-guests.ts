@@ -19,7 +19,7 @@ import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
 import { brokenIn } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NOT_ASKED, visiblePrefix } from '../../api/reading.ts';
 import { derive } from '../../collections/derive.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
@@ -43,6 +43,7 @@ import {
 import { namelessNote, requireNode } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { guestType, node, query } from '../tool/params.ts';
+import { readGuestStorages } from './config-scan.ts';
 import { memoryShare, showsHostMemory } from './guest-memory.ts';
 import { passthroughAnswer, passthroughTable } from './passthrough.ts';
 import { readGuestFileSystems } from './read-guest-file-systems.ts';
@@ -59,7 +60,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): which are running, stopped or locked, their CPU and RAM usage, uptime, node and tags. sort=disk shows how full the file systems inside them are.',
+    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node, tags and, in fields=, storages. sort=disk shows how full their file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -93,6 +94,7 @@ export const listGuests = defineTool({
       lock: text(),
       template: deprecated(text()),
       mem_from_host: extra(bool('true if mem is what the VM takes on the host, cache included')),
+      storages: extra(list('of its disks; only with fields=, which then reads every configuration')),
     }),
     filesystems: table(
       fileSystemColumns,
@@ -100,7 +102,7 @@ export const listGuests = defineTool({
     ),
     passthrough: passthroughTable,
   },
-  async run({ passthrough, ...given }, call, { after }) {
+  async run({ passthrough, ...given }, call, { after, fields }) {
     const [coverage, members] = await Promise.all([guestCoverage(call), discountSilentMembers(call)]);
     const inventory = await readInventory(call);
     const args = given.status === undefined ? given : { ...given, status: resolveStatus(given.status, inventory) };
@@ -120,13 +122,14 @@ export const listGuests = defineTool({
     const found = Object.keys(args).every((key) => key === 'sort') ? listed : listed.filter(filterOf(args));
     const all = inventory.guests.length;
     const matching = found.length === all ? '' : `${found.length} of `;
-    const gaps = mergeGaps(coverage, members, reportGaps(inventory, derive(found, nodesOf)));
+    const storages = fields?.includes('storages') ? await readGuestStorages(call, wanted(), inventory) : NOT_ASKED;
+    const gaps = mergeGaps(coverage, members, storages, reportGaps(inventory, derive(found, nodesOf)));
     return {
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       headline: `${matching}${counted(all, `${visiblePrefix(coverage)}guest`)}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`,
       sections: {
         guests: {
-          rows: found.map(({ row }) => row),
+          rows: found.map(({ row }) => (storages.data === undefined ? row : { ...row, storages: storages.data.get(row.vmid) })),
           key: KEYS[sort],
           ordered: true,
         },
