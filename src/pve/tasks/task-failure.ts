@@ -6,7 +6,7 @@ import { MINUTE } from '../../time/durations.ts';
 import type { Words } from '../../words/phrase.ts';
 import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
-import { explanationOf } from './explanations.ts';
+import { explanationOf, LOCAL_IMAGE } from './explanations.ts';
 import { failureReason, firstWarning, isHarmless, needsLog } from './failure-reason.ts';
 import { migrationTarget } from './involved.ts';
 import type { LogLine, TaskLog } from './read-task-log.ts';
@@ -229,7 +229,8 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
     : undefined;
   const last = stopsAt ?? output;
   const quoted = isNews ? reason : output && shortenError(task.status ?? '', MAX_STATUS_CHARS / 2);
-  const details = [missed, quoted, last && `the log stops at: ${last}`].filter(Boolean).join('; ');
+  const remedy = LOCAL_IMAGE.test(reason ?? '') ? 'it is an ISO image, so eject it' : undefined;
+  const details = [missed, quoted, remedy, last && `the log stops at: ${last}`].filter(Boolean).join('; ');
   const cause = [target && `to ${target}`, details].filter(Boolean).join(': ');
   return cause === '' ? undefined : shortenError(cause, MAX_STATUS_CHARS);
 }
