@@ -46,7 +46,7 @@ export function crashLines(): JournalRow[] {
     [66, 'kernel: igc 0000:0b:00.0 eno1: PCIe link lost, device now detached', 3],
     [64, 'corosync[1240]:   [KNET  ] host: host: 2 has no active links', 4],
     [59, 'pmxcfs[1187]: [status] notice: node lost quorum', 5],
-    [0, 'watchdog-mux[902]: client watchdog expired - disable watchdog updates', 3],
+    [0, 'watchdog-mux[902]: client watchdog expired - disable watchdog updates'],
   ];
 }
 
