@@ -198,6 +198,7 @@ export type CheckId =
   | 'PVE-Q10'
   | 'PVE-Q11'
   | 'PVE-Q12'
+  | 'PVE-Q13'
   | 'PVE-R01'
   | 'PVE-R02'
   | 'PVE-R03'

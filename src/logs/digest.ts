@@ -1,6 +1,7 @@
 /** What a node's journal says about a period, as data. All times are in seconds since the epoch. */
 
 import type { Period } from '../time/period.ts';
+import type { ClusterLog } from './cluster-log.ts';
 import type { FaultKind, NamedFault } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
 import type { LoggedStates } from './states.ts';
@@ -109,6 +110,8 @@ export interface Digest extends LoggedStates {
   readonly usbPorts: ReadonlyMap<string, string>;
   readonly faults: readonly Fault[];
   readonly stuckMail: StuckMail | undefined;
+  /** From all that was read, also before the period. */
+  readonly cluster: ClusterLog;
   /** Oldest first. */
   readonly boots: readonly Boot[];
   /** The number of the period's lines that were read. */

@@ -24,6 +24,7 @@ const OTHERS: readonly string[] = [
   String.raw`(?<=addr:|address )(?:[\da-f]{2}:){5}[\da-f]{2}|(?<=comm=")[a-z][\w-]*`,
   String.raw`\d{1,3}(?:\.\d{1,3}){3}\b|(?:[\da-f]{1,4}:){1,6}:[\da-f:]{1,30}\b`,
   String.raw`(?:[Ss]torage|[Pp]ool|node) '[\w.-]+'|pool=[\w.-]+|(?:host|link): \d+|(?<=fstype=")(?:nfs|cifs|fuse)`,
+  String.raw`link \d(?= because host)|host \d+(?= joined)`,
   String.raw`(?<=server )[\w.-]+(?= not responding)|(?<=/mnt/pve/)[\w.-]+|(?<=@)[\w.-]+(?=\.service)`,
   String.raw`(?<=Thin pool )[\w.+-]+(?= (?:meta)?data is now)`,
 ];

@@ -27,10 +27,13 @@ import { type HaOutlook, haOutlookOf } from '../placement/ha-outlook.ts';
 import { readHaReview, type Unmoved, unmovedOf } from '../placement/ha-review.ts';
 import { failsBack, preferredNodes } from '../placement/ha-rules.ts';
 import type { Model } from '../placement/model.ts';
-import { readHaLines, readHaTrouble, reasonClause } from './read-ha-trouble.ts';
+import { fencingClauses, readHaLines, readHaTrouble, readRecentFencings, reasonClause } from './read-ha-trouble.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
+
+/** Of the fencings before the last. */
+const MAX_EARLIER = 3;
 
 export const getHaStatus = defineTool({
   name: 'get_ha_status',
@@ -112,13 +115,21 @@ export const getHaStatus = defineTool({
       inventory.data !== undefined && status !== undefined && hasHaProblem(status, resources, managers)
         ? await Promise.all([readHaTrouble(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
+    const fencings =
+      inventory.data && isUsed && inventory.data.nodes.length > 1 ? await readRecentFencings(call, inventory.data) : NOT_ASKED;
+    const [newest = [], ...earlier] = (fencings.data ?? [])
+      .toReversed()
+      .map((one) => fencingClauses(one, ailing, review?.data.model, call.now()));
     const { services = [], examined } = trouble.data ?? {};
     const fault = examined && urgentFault(examined);
     const unmoved = review === undefined ? [] : unmovedOf(review.data);
+    // A fencing's clause names its watchdog.
+    const reasons = (journal.data ?? []).filter(({ group }) => newest.length === 0 || group.fault !== 'watchdog');
     const clauses = [
       ...services.map(({ service, state }) => `service ${service} ${state}`),
       ...(examined === undefined || services.length > 0 ? [] : findingClauses(fault, examined).slice(-1)),
-      ...reasonClause(journal.data ?? [], call.now()),
+      ...newest,
+      ...reasonClause(reasons, ailing, call.now()),
       ...maintenanceClause(review?.data.model.ha?.resting, resources),
       ...unmovedClauses(unmoved),
       ...(outlook?.clauses ?? []),
@@ -137,6 +148,7 @@ export const getHaStatus = defineTool({
       .filter(({ byRule }) => byRule === undefined)
       .slice(0, 1)
       .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
+    const toFencing = newest.length === 0 ? [] : [see('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
     return {
       headline: [headline(status, resources, managers, rules), ...clauses].join('; '),
       sections: {
@@ -170,15 +182,16 @@ export const getHaStatus = defineTool({
                 failback: !g.noFailback,
               })),
       },
-      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, offline),
+      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, fencings, offline),
       notes: [
+        ...earlier.slice(0, MAX_EARLIER).map((clauses) => `Earlier, ${clauses.join('; ')}.`),
         ...(unseen.length === 0 ? [] : [`The token can't see these guests, so their names are missing: ${sids(unseen)}.`]),
         ...(returning.length === 0
           ? []
           : [`With failback on, HA moves ${sids(returning)} back to a preferred node whenever one is available.`]),
         ...(services.some(({ service }) => HA_SERVICES.has(service)) ? [WATCHDOG_NOTE] : []),
       ],
-      next: [...(steps.length > 0 ? steps : toGuest), ...toObstacles],
+      next: [...(steps.length > 0 ? steps : toGuest), ...toObstacles, ...toFencing],
     };
   },
 });

@@ -16,11 +16,12 @@ import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { taskExcerpt } from '../../pve/tasks/failure-reason.ts';
 import { guestRows, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { isTroubled, isUnexplained } from '../../pve/tasks/read-causes.ts';
+import { isLogOfHa, readRequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
 import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
 import { backupOutcomes, causeIn, explainFailure, type FailureReading, leavesCauseOpen } from '../../pve/tasks/task-failure.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { does, isHaRequest } from '../../pve/tasks/task-types.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { upid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
@@ -40,7 +41,7 @@ import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';
 import { readTaskJournal } from './read-task-journal.ts';
 import { IGNORES_RESULTS, taskHeadline } from './task-headline.ts';
-import { subjectSteps } from './task-next.ts';
+import { outcomeSteps, subjectSteps } from './task-next.ts';
 
 const DEFAULT_LINES = 30;
 /** Longer lines are shortened in the middle, depending on whether the log was asked for. */
@@ -148,6 +149,7 @@ export const getTask = defineTool({
     const journal = seeksCause
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
+    const outcome = isHaRequest(parts) && status.state === 'ok' ? await readRequestOutcome(call, inventory, task) : NOT_ASKED;
     const ofHook = hookStatusMeaning(logText, call.guestSettings ? config.data : config.data && { ...config.data, disks: [] });
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending) : undefined;
@@ -183,8 +185,9 @@ export const getTask = defineTool({
       log_excerpt: excerpt && numbered(excerpt),
     };
     const { lockHolder, change } = before.data ?? {};
-    const gaps = mergeGaps(...[whole, shown, examined, config, journal, before].filter((r) => r !== undefined));
-    const line = taskHeadline({ ...parts, status, cause, errors: underOk, guests: inventory.guests }, gaps);
+    const gaps = mergeGaps(...[whole, shown, examined, config, journal, before, outcome].filter((r) => r !== undefined));
+    const ofHa = { isOfHa: isLogOfHa(searched), outcome: outcome.data };
+    const line = taskHeadline({ ...parts, ...ofHa, status, cause, errors: underOk, guests: inventory.guests }, gaps);
     const unlessSaid = (error: string | undefined) => (error !== undefined && line.headline.includes(error) ? undefined : error);
     const inText = {
       task: { ...sections.task, exit_status: unlessSaid(status.exitStatus) },
@@ -213,6 +216,7 @@ export const getTask = defineTool({
       gaps,
       // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
       next: [
+        ...outcomeSteps(outcome.data),
         ...(isOpen ? [...around, ...ofSubject] : [...ofSubject, ...around]),
         ...(IGNORES_RESULTS.has(parts.type)
           ? [see('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]

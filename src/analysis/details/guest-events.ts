@@ -11,6 +11,7 @@ import { startsByItself } from '../health/checks/guest-intent.ts';
 import { isNotable } from '../health/subject/show-findings.ts';
 import { littleDiskTraffic } from './guest-figures.ts';
 import { describeLastChange, wentDownUnasked, wentDownWithNode } from './guest-last-change.ts';
+import { moveEvents } from './guest-moves-text.ts';
 import { loadText } from './node-load.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { lockHolderText } from './read-lock-holder.ts';
@@ -25,10 +26,10 @@ export function guestEvents(review: GuestReview): readonly string[] {
   return [
     loopText(review),
     lastChangeText(review),
+    ...moveEvents(review),
     cpuChange,
     traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
     ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
-    otherNodeText(review),
     lockText(review),
     changesText(review),
     tasksBesideText(review),
@@ -67,11 +68,13 @@ export function lastChangeText(review: GuestReview): string | undefined {
 }
 
 export function lastChangeSummary(review: GuestReview): string | undefined {
-  const { lastChange, guest, inventory, details, journal, nowMs } = review;
+  const { lastChange, guest, inventory, details, journal, recovered, nowMs } = review;
   if (lastChange === undefined) return undefined;
-  const ranSinceTime = wentDownUnasked(lastChange) ? lastChange.earlierStart?.start : undefined;
+  const { earlierStart } = lastChange;
+  const ranSinceTime = wentDownUnasked(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
   const crash = ranSinceTime !== undefined && (journal?.crash?.time ?? 0) > ranSinceTime ? journal?.crash : undefined;
-  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined;
+  const wentWithFenced = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
+  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wentWithFenced;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   return [
     crash && `${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
@@ -87,14 +90,6 @@ export function loopText({ loop, nowMs }: GuestReview): string | undefined {
   const span = formatDuration(Math.max(0, nowMs / 1000 - loop.since));
   const stops = loop.stoppedBy === undefined ? '' : `, and ${loop.stoppedBy} stopped it in between`;
   return `within ${span}, it has ${loop.hasFailed ? 'failed to start' : 'been started'} ${timesText(loop.starts)}${stops}`;
-}
-
-/** HA, and a configuration that is moved by hand, take a guest to another node without its local disks. */
-function otherNodeText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
-  const last = tasks.find((task) => does(task, 'start', 'migrate') && hasSucceeded(task));
-  if (guest.status !== 'stopped' || last?.start === undefined || !does(last, 'start') || last.node === guest.node)
-    return undefined;
-  return `it last started on ${last.node}, ${formatAge(last.start, nowMs)}, and no migration has finished since`;
 }
 
 function lockText({ lockHolder, open }: GuestReview): string | undefined {

@@ -19,6 +19,7 @@ import { isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
+import { DAY } from '../../time/durations.ts';
 import { shorten } from '../../words/cut.ts';
 import { describeBackups } from '../backups/guest-backups-answer.ts';
 import { NOTHING_LEFT_OUT } from '../backups/left-out.ts';
@@ -29,6 +30,7 @@ import { describeStartObstacles, startObstacles } from '../placement/start-obsta
 import { type Clauses, type FirstLine, firstLine, firstLineOfList, only } from './first-line.ts';
 import { endOfLastRun, lastChangeText, loopText } from './guest-events.ts';
 import { wentDownUnasked } from './guest-last-change.ts';
+import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-trouble.ts';
 
@@ -46,7 +48,7 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
 
 /** Its own trouble comes first, then faults in what it rests on, and only then what protects it. */
 function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
-  const { guest, isBrief, examination, start, lastChange, figures, history, journal, nowMs } = review;
+  const { guest, isBrief, examination, figures, history, journal } = review;
   const findings = examination?.findings ?? [];
   const finding = (found: Judged | undefined): Clauses => {
     const clauses = examination === undefined ? [] : findingClauses(found, examination);
@@ -58,11 +60,11 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   const severe = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
   const ongoing = severe.find(({ observation }) => observation.isOngoing);
   return [
-    only(start && describeStartObstacles(start, nowMs)),
+    startClauses(review),
     endClauses(review),
     own.some(isFault) ? finding(worstFault(review)) : [],
     only(loopText(review)),
-    wentDownUnasked(lastChange) ? only(lastChangeText(review)) : [],
+    downClauses(review),
     ...taskClauses(review),
     finding(worstFault(review)),
     only(figures.find(({ isSlight }) => isSlight !== true)?.text),
@@ -77,6 +79,20 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     only(lastChangeText(review)),
     examination?.isWrong === true ? [] : only(backupsText(review)),
   ];
+}
+
+function startClauses(review: GuestReview): Clauses {
+  const { start, nowMs } = review;
+  const stranded = strandedClauses(review);
+  return stranded.length > 0 ? stranded : only(start && describeStartObstacles(start, nowMs));
+}
+
+/** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news. */
+function downClauses(review: GuestReview): Clauses {
+  const { lastChange, recovered, nowMs } = review;
+  const fencedAt = recovered?.fencing.time ?? 0;
+  if (!wentDownUnasked(lastChange)) return nowMs / 1000 - fencedAt < DAY ? recoveryClauses(review) : [];
+  return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : only(lastChangeText(review));
 }
 
 /** The worst fault that it can feel now. Of equally severe ones, its own. */
@@ -144,6 +160,7 @@ function sectionSummaries(review: GuestReview, migration: Migration | undefined)
   const failing = replication.filter(isFailing).length;
   const changes = pending?.changes.length ?? 0;
   return [
+    strandedClauses(review)[0],
     migration && describeMigration(migration),
     ...taskClauses(review).map(([longest]) => longest),
     failing === 0 ? undefined : `${counted(failing, 'replication job')} failing`,

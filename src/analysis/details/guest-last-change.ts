@@ -262,7 +262,9 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
     if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(by)}, and didn't start again`;
     const done = `it was ${event} ${ago(time)} by ${actorText(by)}`;
     if (earlierStop !== undefined) return `${done}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
-    return earlierStart === undefined ? done : `${done}, after it had gone down without a task`;
+    if (earlierStart === undefined) return done;
+    const isHaRestart = by.kind === 'HA' && by.user === undefined && !isExplained;
+    return `${done}, after it had gone down without a task${isHaRestart ? ' (HA restarts a guest even after a shutdown from inside)' : ''}`;
   }
   if (event === 'started') {
     if (beside === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;

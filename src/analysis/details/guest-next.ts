@@ -30,8 +30,11 @@ export function guestNext(review: GuestReview): readonly Words[] {
   const ofFinding = findingSteps(fault ?? examination.findings.find(isNotable), 'get_guest').slice(0, 1);
   const ofJournal = unquotedStep(guest.node, shown);
   if (!examination.isWrong)
-    return [...ofFinding, ...ofJournal, ...backupStep(review), ...costlyChecksSteps(review)].map(asClause);
+    return [...fencingStep(review), ...ofFinding, ...ofJournal, ...backupStep(review), ...costlyChecksSteps(review)].map(
+      asClause,
+    );
   const steps = [
+    ...fencingStep(review),
     ...downStep(review),
     ...oldBootStep(review),
     ...taskStep(review),
@@ -74,13 +77,20 @@ function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
   return task === undefined ? [] : [see('get_task', `upid=${task.upid} shows its log.`)];
 }
 
+function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Words[] {
+  if (recovered === undefined) return [];
+  const days = Math.floor((inventory.readAt - recovered.fencing.from) / DAY) + 1;
+  return [see('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
+}
+
 function downStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
   if (!wentDownUnasked(lastChange) || journal?.end !== undefined) return [];
   const ended = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
   const time = lastChange?.time ?? ended;
   const days = time === undefined ? RECENT / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
   // The node's timeline, because what took the guest down needn't name it.
-  return [see('get_incident_timeline', `node=${guest.node} since=${days}d shows what happened when it went down.`)];
+  const node = lastChange?.earlierStart?.node ?? guest.node;
+  return [see('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
 }
 
 /** The answer itself quotes a boot of the last day. */

@@ -121,7 +121,8 @@ export async function readGuestDetails(
   const replicationRead = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
     readGuestReplication(call, guest),
   );
-  const tasksRead = isWanted('tasks') ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
+  // They tell whether HA has moved it away from its disks, which bears on every section.
+  const tasksRead = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
   const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
   const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);

@@ -2,7 +2,9 @@ import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { parseTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { parseTasks, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { type LastChange, lastChangeOf, type PowerFacts } from './guest-last-change.ts';
 
 /** A task about all guests ends after those that it causes, so it is among the first in its node's list. */
@@ -32,12 +34,24 @@ export async function readLastChange(
   if (time === undefined || (first?.task !== undefined && first.task.user !== 'root@pam')) return withGaps(first);
   const node = first?.task?.node ?? guest.node;
   // Its tasks on a node that it has left are known, but not when that node booted.
-  if (node !== guest.node) return withGaps(first);
+  if (node !== guest.node) return withTrueActor(call, first, now);
   const around = await attempt({ node }, async () => {
     const query = { until: Math.ceil(time), limit: TASKS_AROUND, source: 'all' } as const;
     return parseTasks((await call.get('/nodes/{node}/tasks', { node }, query)).data);
   });
-  return withGaps(lastChangeOf({ ...facts, around: around.data ?? [] }), around);
+  const change = await withTrueActor(call, lastChangeOf({ ...facts, around: around.data ?? [] }), now);
+  return withGaps(change.data, around, change);
+}
+
+/** Only a task's log tells HA from root. */
+async function withTrueActor(call: Call, change: LastChange | undefined, now: number): Promise<Reading<LastChange | undefined>> {
+  const { by, task } = change ?? {};
+  if (change === undefined || task === undefined || by?.kind !== 'HA or root' || !ranSince(task, now - RECENT))
+    return withGaps(change);
+  const byHa = await readRunByHa(call, [task]);
+  const isOfHa = byHa.data.get(task.upid);
+  if (isOfHa === undefined) return withGaps(change, byHa);
+  return withGaps({ ...change, by: isOfHa ? { kind: 'HA', user: undefined } : { kind: 'user', user: task.user } }, byHa);
 }
 
 /** The inventory's uptime stands still while pvestatd hangs, so a boot is only blamed after asking the node. The checks report a failure. */

@@ -31,6 +31,7 @@ import { readCpuChange } from './read-cpu-change.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
 import { type Inherited, readInherited } from './read-guest-inherited.ts';
 import { readLastChange } from './read-guest-last-change.ts';
+import { type Recovered, readRecovery } from './read-guest-recovery.ts';
 import { type GuestTaskTrouble, readTaskTrouble } from './read-guest-task-trouble.ts';
 import { idFreedAt } from './read-guest-tasks-elsewhere.ts';
 import { readLoadsAround } from './read-loads.ts';
@@ -44,6 +45,7 @@ interface GuestEvidence extends GuestQuestion, GuestTaskTrouble {
   /** Its live figures that stand out. */
   readonly figures: readonly Figure[];
   readonly lastChange: LastChange | undefined;
+  readonly recovered: Recovered | undefined;
   readonly loop: StartLoop | undefined;
   readonly history: readonly Explained[];
 }
@@ -70,7 +72,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
     isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
-  const [trouble, inherited, change, history, digests] = await Promise.all([
+  const [trouble, inherited, change, history, digests, recovered] = await Promise.all([
     readTaskTrouble(call, question),
     readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
     isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
@@ -78,6 +80,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     isDefault && isOnline(inventory.nodes, guest.node)
       ? inTime(readLastDayDigests(call, [guest.node]), { what: `The journal of ${guest.node}` })
       : NOT_ASKED,
+    isBrief ? NOT_ASKED : inTime(readRecovery(call, question), { what: 'Whether HA has recovered it' }),
   ]);
   const digest = digests.data?.[0];
   const since = idFreedAt(details.tasks ?? []);
@@ -88,6 +91,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     nowMs: call.now(),
     inherited: inherited.data,
     figures,
+    recovered: recovered.data,
     loop: startLoopIn(details.tasks ?? [], loggedStarts, inventory.readAt, guest),
     lastChange: withStopTime(change.data, digest?.guestStops.get(guest.vmid)),
     history: (history.data ?? []).filter(({ observation }) => observation.from > since),
@@ -96,7 +100,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   const examined = isDefault ? await examine(call, evidence, journal.data) : NOT_ASKED;
   const { data: examination } = examined;
   const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
-  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, journal, examined, around);
+  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, recovered, journal, examined, around);
   const review = { ...evidence, ...around.data, journal: journal.data, examination };
   return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps));
 }
@@ -150,13 +154,15 @@ function timesOfTrouble(evidence: GuestEvidence): readonly Period[] {
   const tasks = [...failed, ...logged.map(({ task }) => task), lastStart].flat();
   return [
     ...tasks.filter(({ node }) => node === guest.node).map(timeOfTask),
-    ...history.map(({ observation }) => observation).filter(({ isSevere }) => isSevere),
+    ...history.flatMap(({ observation, target }) => (observation.isSevere && target.node === guest.node ? observation : [])),
     ...(isUndated ? [{ from: nowMs / 1000 - DAY, to: nowMs / 1000 }] : []),
   ];
 }
 
 function hasUndatedTrouble({ guest, details, figures, lastChange }: GuestEvidence): boolean {
-  if (wentDownUnasked(lastChange)) return lastChange?.time === undefined || guest.status !== 'stopped';
+  // If it went down on another node, this node's journal can't tell why.
+  const ranHere = (lastChange?.earlierStart?.node ?? guest.node) === guest.node;
+  if (wentDownUnasked(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
   const isHalted = HALTED.has(guest.status) && lastChange?.event !== 'paused';
   return isHalted || details.agent?.state === 'not responding' || figures.length > 0;
 }

@@ -3,6 +3,7 @@
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -38,10 +39,12 @@ export async function readTaskTrouble(call: Call, question: GuestQuestion): Prom
   const now = call.now() / 1000;
   const tasks = recentTasks(details.tasks ?? [], now);
   const open = openTasks(tasks);
-  const failed = withoutRefusedRequests(guest, open).filter(
+  // A start that fails on a migration's target is that migration's failure.
+  const isOwn = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
+  const failed = withoutRefusedRequests(guest, open.filter(isOwn)).filter(
     (task) => FAILURES.includes(task.state) && !does(task, 'console') && ranSince(task, now - RECENT),
   );
-  const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks));
+  const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
   const mayStart = sections === undefined && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
   const [start, evidence, logged, lockHolder] = await Promise.all([

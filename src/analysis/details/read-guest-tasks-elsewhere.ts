@@ -5,7 +5,7 @@ import { attempt, type Reading, truncationGaps, withGaps } from '../../api/readi
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { RECENT, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
-import { newestTaskFirst, ranSince, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, ranSince, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 
 /** Maximum number of other nodes that are asked. */
@@ -34,15 +34,23 @@ export async function withTasksElsewhere(
   const others = onlineNodes(inventory).filter((node) => node !== guest.node);
   const candidates = isBrief || isSettled ? [] : others.toSorted((a, b) => Number(isNamed(b)) - Number(isNamed(a)));
   const out = await eachNode(call, candidates.slice(0, MAX_NODES), (_, node) => readTasksOn(call, node, guest.vmid));
-  const elsewhere = [...seen, ...out.results.flatMap(({ data }) => data)].filter((task) => ranSince(task, since));
+  const listed = [...seen, ...out.results.flatMap(({ data }) => data)];
+  // However old, the start before the recent tasks tells where it ran when they began.
+  const starts = [...listed, ...own].filter((task) => does(task, 'start') && hasSucceeded(task)).sort(newestTaskFirst);
+  const earlier = starts.find((task) => !ranSince(task, since));
+  const elsewhere = listed.filter((task) => ranSince(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)));
   const all = [...new Map([...elsewhere, ...own].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
   const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
   return withGaps(sinceCreation(all), latest, out.gaps, truncationGaps(candidates.length > MAX_NODES, why));
 }
 
-/** Every move restarts the uptime. A stopped guest moves by a migration, which its node would list had it left and come back. */
-function hasStayed({ uptime = 0, status }: Guest, own: readonly Task[], since: number): boolean {
+/**
+ * Every move restarts the uptime. A stopped guest moves by a migration, which its node would list had it left and come back,
+ * or by HA's recovery, which ends in the error state if it can't start.
+ */
+function hasStayed({ uptime = 0, status, haState }: Guest, own: readonly Task[], since: number): boolean {
   if (status !== 'stopped') return uptime >= RECENT;
+  if (haState === 'error') return false;
   const [last] = own;
   return last !== undefined && !ranSince(last, since) && !does(last, 'migrate', 'ha-migrate');
 }

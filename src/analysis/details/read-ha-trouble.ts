@@ -2,16 +2,23 @@
 
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
+import type { LineGroup } from '../../logs/digest.ts';
 import { groupText, isHaReport } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
+import { readFencings } from '../../pve/ha/read-fencings.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { type PickedLine, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { readCrashes } from '../../pve/tasks/read-crashes.ts';
+import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { examineOperations } from '../health/subject/examine-operations.ts';
 import type { Examined } from '../health/subject/show-findings.ts';
+import { localDisksOf } from '../placement/guest-dependencies.ts';
+import type { Model } from '../placement/model.ts';
 
 const REASON_CHARS = 160;
 
@@ -30,12 +37,52 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
  * For the headline: the first new error that says more than what became of a guest.
  *
  * @param lines in the order of time
+ * @param ailing the tasks of other guests explain nothing
  */
-export function reasonClause(lines: readonly PickedLine[], nowMs: number): readonly string[] {
-  const reason = lines.find(({ group }) => group.level === 'error' && group.category !== 'chronic' && !isHaReport(group));
+export function reasonClause(lines: readonly PickedLine[], ailing: readonly Guest[], nowMs: number): readonly string[] {
+  const isOfGuest = (group: LineGroup): boolean =>
+    isHaReport(group) || (group.isOfTask && !ailing.some(({ vmid }) => group.vmids.includes(vmid)));
+  const reason = lines.find(({ group }) => group.level === 'error' && group.category !== 'chronic' && !isOfGuest(group));
   if (reason === undefined) return [];
   const { node, group } = reason;
   return [`${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
+}
+
+/** About as many as a node keeps. */
+const MAX_TASKS = 1_000;
+
+/** The last week's, oldest first. Beyond the tasks of nodes that have booted in that time, it reads nothing unless one was lost. */
+export async function readRecentFencings(call: Call, inventory: Inventory): Promise<Reading<readonly Fencing[]>> {
+  const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
+  const lost = inventory.nodes.filter(({ node, status }) => status === 'offline' || (crashes.data.get(node) ?? []).length > 0);
+  if (lost.length === 0) return withGaps([], crashes);
+  const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS }));
+  const fencings = await readFencings(
+    call,
+    inventory,
+    tasks.data?.tasks ?? [],
+    lost.map(({ node }) => node),
+  );
+  return withGaps(fencings.data, crashes, tasks, fencings);
+}
+
+/** @param ailing the guests with a problem in HA */
+export function fencingClauses(
+  fencing: Fencing,
+  ailing: readonly Guest[],
+  model: Model | undefined,
+  nowMs: number,
+): readonly string[] {
+  const stranded = ailing.filter(
+    ({ vmid, node, status }) =>
+      status === 'stopped' &&
+      node !== fencing.node &&
+      fencing.recoveries.some((one) => one.vmid === vmid) &&
+      model !== undefined &&
+      localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0,
+  );
+  const left = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
+  return [wholeFencingText(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [left])];
 }
 
 /** A service under HA that isn't running. */

@@ -5,8 +5,10 @@ import type { Gaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { labelled } from '../../pve/inventory/guest-names.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import type { TaskState, TaskStatus } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { actionName } from '../../pve/tasks/task-types.ts';
 import { FIRST_LINE_CHARS, type FirstLine, firstLine } from './first-line.ts';
 
 interface TaskFacts {
@@ -19,6 +21,9 @@ interface TaskFacts {
   /** Those of a task that succeeded, most severe first. */
   readonly errors: readonly SurvivedError[];
   readonly guests: readonly Guest[];
+  readonly isOfHa?: boolean;
+  /** Set for a request that HA was handed. */
+  readonly outcome?: RequestOutcome | undefined;
 }
 
 const ENDINGS: Readonly<Record<TaskState, string>> = {
@@ -37,10 +42,22 @@ export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stop
 const QUOTED_CHARS = [FIRST_LINE_CHARS, 200, 170, 140, 100];
 
 export function taskHeadline(task: TaskFacts, gaps: Gaps): FirstLine {
-  const { type, id, node } = task;
-  const { ending, quote } = resultOf(task);
+  const { type, id, node, isOfHa, outcome } = task;
+  const { ending, quote } = outcome === undefined ? resultOf(task) : resultOfRequest(outcome);
   const wordings = quote === undefined ? [] : QUOTED_CHARS.map((chars) => shortenError(quote, chars));
-  return firstLine(`Task ${type}${id === '' ? '' : ` ${id}`} on ${node} ${ending}`, [wordings], gaps, ': ');
+  return firstLine(
+    `Task ${type}${id === '' ? '' : ` ${id}`} on ${node}${isOfHa ? ', run by HA,' : ''} ${ending}`,
+    [wordings],
+    gaps,
+    ': ',
+  );
+}
+
+function resultOfRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {
+  if (task === undefined)
+    return { ending: 'only passed a request to HA, and no task was seen to carry it out', quote: undefined };
+  const ending = `only passed a request to HA, whose ${actionName(task)} on ${task.node} ${ENDINGS[task.state]}`;
+  return { ending, quote: task.state === 'ok' ? undefined : (cause ?? task.status) };
 }
 
 function resultOf({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {

@@ -4,6 +4,7 @@ import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
+import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { onlyGranted, see, type Words } from '../../words/phrase.ts';
@@ -36,6 +37,12 @@ export function subjectSteps(
     usesDevices && see('list_hardware', `node=${node} shows the devices and who uses them.`),
   ];
   return steps.filter((step) => step !== undefined && step !== false);
+}
+
+export function outcomeSteps(outcome: RequestOutcome | undefined): readonly Words[] {
+  if (outcome === undefined) return [];
+  if (outcome.task === undefined) return [see('get_ha_status', "shows the guest's state in HA, and the rules that bind it.")];
+  return [see('get_task', `upid=${outcome.task.upid} shows the task that carried it out.`)];
 }
 
 function nodeStep(node: string, sections: string, effect: string): Words {

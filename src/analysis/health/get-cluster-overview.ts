@@ -10,6 +10,7 @@ import type { Trouble } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { runningText } from '../../pve/inventory/guest-state.ts';
+import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { onlyWith, phrase, textFor } from '../../words/phrase.ts';
@@ -193,7 +194,9 @@ function describeNodes({ inventory, facts }: Examination): string {
   if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}, no cluster`;
   if (status?.lacksCorosync) return `Cluster member ${isolatedNode(status) ?? ''}${version}: NOT QUORATE`;
   const name = status?.name === undefined ? '' : ` ${status.name}`;
-  return `Cluster${name}${version}: ${quorate(status)}${online} of ${total} nodes online`;
+  const resting = inMaintenance(inventory.nodes);
+  const rest = resting.length === 0 ? '' : ` (${maintenanceText(resting)})`;
+  return `Cluster${name}${version}: ${quorate(status)}${online} of ${total} nodes online${rest}`;
 }
 
 function describeGuests({ base, inventory }: Examination): string {

@@ -3,12 +3,22 @@
 import { intOf } from '../../api/lenient.ts';
 import type { DiskKind, GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 
 /** Volumes that a guest can't run without. */
 const NEEDED: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
 
 export function isNeeded(disk: GuestDisk): boolean {
   return NEEDED.has(disk.kind);
+}
+
+/** The disks that it needs, on storages that are known not to be shared. */
+export function localDisksOf(config: GuestConfig | undefined, { storages }: Inventory): readonly GuestDisk[] {
+  return (
+    config?.disks.filter(
+      (disk) => isNeeded(disk) && storages.some(({ storage, shared }) => storage === disk.storage && !shared),
+    ) ?? []
+  );
 }
 
 /** A VM doesn't start with more CPUs than its node has, counting those that aren't plugged in. A container only gets a limit. */

@@ -6,9 +6,10 @@ import { groupBy } from '../../collections/group-by.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
+import { REQUEST_WAITS } from '../../pve/tasks/read-ha-tasks.ts';
 import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
-import { DAY, MINUTE } from '../../time/durations.ts';
+import { DAY } from '../../time/durations.ts';
 import { type HaReview, straysOf } from './ha-review.ts';
 
 export interface Move {
@@ -26,8 +27,6 @@ interface RecentMoves {
 
 /** Maintenance takes a guest off a node once or twice, however many nodes are updated in turn. */
 const MANY_DEPARTURES = 3;
-/** HA takes up a request within seconds, unless its workers are busy. */
-const REQUEST_WAITS = 10 * MINUTE;
 const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
 
 /**

@@ -4,6 +4,7 @@ import { byText } from '../../api/lenient.ts';
 import { type HaOverview, type HaResource, type HaRule, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
 import { ruleStatus } from '../../pve/ha/rule-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
+import { inMaintenance } from '../../pve/inventory/node-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 
 export interface NodeRule {
@@ -52,7 +53,7 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   const managed = status.resources.filter(({ state, requested }) => state !== 'ignored' && requested !== 'ignored');
   const dead = status.managers.filter((manager) => silentFor(manager, status, (readAt - clockAhead) * 1000) !== undefined);
   const resting = new Set([
-    ...nodes.flatMap(({ node, haState }) => (haState === 'maintenance' ? [node] : [])),
+    ...inMaintenance(nodes),
     ...status.managers.flatMap(({ role, node, status: text }) =>
       role === 'lrm' && text.startsWith('maintenance') ? [node] : [],
     ),

@@ -49,7 +49,7 @@ export interface StartObstacle {
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
 /** Whether the reason of a failed start says that a file or volume is missing. */
-function saysIsGone(reason: string): boolean {
+export function saysIsGone(reason: string): boolean {
   return /no such (?:file|logical volume)|does not exist|not found/i.test(reason);
 }
 

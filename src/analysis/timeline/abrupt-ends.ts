@@ -64,6 +64,8 @@ function togetherClause(boots: readonly TimelineEvent[]): readonly string[] {
 }
 
 function watchdogClause(boots: readonly TimelineEvent[], events: readonly TimelineEvent[]): readonly string[] {
+  // The clause about a fencing names its watchdog.
+  if (events.some(({ fencing }) => fencing !== undefined)) return [];
   const expiries = events.filter(({ lines }) => lines?.fault === 'watchdog');
   const fenced = boots.filter((boot) =>
     expiries.some(

@@ -7,7 +7,10 @@ import { bootText } from '../../logs/digest-lines.ts';
 import { troubleName } from '../../logs/faults.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
 const BOOT_GRADES: Readonly<Record<Boot['after'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
@@ -58,11 +61,12 @@ export function nodeBootEvents({ node, status, uptime }: Node, known: KnownBoots
 /** Guests that start on the same node within this many seconds of each other are reported as one event. */
 const MERGE_WINDOW_S = 120;
 
-/** The last start of each running guest, from its uptime. */
-export function guestBootEvents(guests: readonly Guest[], readAt: number): readonly TimelineEvent[] {
+/** The last start of each running guest, from its uptime. A live migration resets that too, but is no boot. */
+export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks: readonly Task[] = []): readonly TimelineEvent[] {
   const events: TimelineEvent[] = [];
   const starts = guests
     .flatMap((g) => (g.status === 'running' && g.uptime !== undefined ? [{ guest: g, time: Math.round(readAt - g.uptime) }] : []))
+    .filter(({ guest, time }) => !cameLive(guest, time, tasks))
     .sort((a, b) => byText(a.guest.node, b.guest.node) || a.time - b.time || a.guest.vmid - b.guest.vmid);
   const groups: { time: number; guests: Guest[] }[] = [];
   for (const { guest, time } of starts) {
@@ -85,4 +89,11 @@ export function guestBootEvents(guests: readonly Guest[], readAt: number): reado
     });
   }
   return events;
+}
+
+/** @param time of the guest's start, going by its uptime */
+function cameLive({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
+  const start = tasks.find((task) => does(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
+  if (start === undefined || Math.abs(time - (start.end ?? time)) > SAME_BOOT) return false;
+  return migrationBehind(start, tasks)?.type === 'qmigrate';
 }

@@ -21,6 +21,7 @@ import { jobBackupEvents } from './backup-events.ts';
 import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
 import { briefOf } from './brief.ts';
 import { isEchoOfTask } from './echoes.ts';
+import { fencingEvent } from './fencing-events.ts';
 import { haEvents, haNow } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
 import { type Incident, incidentsIn, leadOf } from './incidents.ts';
@@ -110,20 +111,20 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
   const { guest } = query;
   const { tasks = [], digests, crashes } = data;
   const nodeBoots = inventory.nodes
-    .filter(
-      ({ node }) =>
-        guest === undefined || node === guest.node || data.hosts.includes(node) || tasks.some((task) => task.node === node),
-    )
     .flatMap((one) => {
       const boots = digests.find(({ node }) => node === one.node)?.boots ?? [];
       return nodeBootEvents(one, { logged: boots, crashes: crashes.get(one.node) ?? [] }, inventory.readAt);
     })
+    .filter((boot) => guest === undefined || wentDownWith(boot, data))
     .map((boot) => withTasksBefore(boot, tasks));
   const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
   const others = [
-    ...taskEvents(tasks, query, data.causes),
+    ...taskEvents(tasks, query, data.causes, data.origins),
     ...jobBackupEvents(data.jobBackups, query),
-    ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt),
+    ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt, [
+      ...tasks,
+      ...data.origins.migrations,
+    ]),
     ...replicationEvents(data.replication ?? [], query),
     ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
   ];
@@ -133,13 +134,20 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
     ofSubject,
     logged,
     nodeBoots,
+    data.fencings.map(fencingEvent),
     logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
     ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged })),
   ).filter(({ node }) => query.node === undefined || node === query.node);
 }
 
+/** HA can have recovered a guest by the time that its node boots. */
+function wentDownWith({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fencings }: TimelineSources): boolean {
+  return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
+}
+
 function otherTroubleOf(data: TimelineSources, { guest }: TimelineQuery): OtherTrouble | undefined {
-  const digest = data.digests.find(({ node }) => node === guest?.node);
+  const troubled = data.digests.filter(({ otherTrouble = [] }) => otherTrouble.length > 0);
+  const digest = troubled.find(({ node }) => node === guest?.node) ?? troubled[0];
   const [first, ...others] = digest?.otherTrouble ?? [];
   return digest && first && { node: digest.node, lines: [first, ...others] };
 }

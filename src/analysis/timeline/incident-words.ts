@@ -20,6 +20,7 @@ const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
 
 /** It quotes no log, so a report may keep it. */
 export function incidentName(incident: Incident): string {
+  if (incident.events.some(({ fencing }) => fencing !== undefined)) return 'fenced';
   const after = incident.boot?.after;
   return after === undefined ? causeName(incident) : BOOT_NAMES[after];
 }
@@ -33,7 +34,8 @@ export function causeName({ lead, events }: Incident): string {
 
 /** Its most telling line. A boot keeps its cause, ahead of whatever else its row says. */
 export function incidentText({ boot, lead }: Incident): string {
-  if (boot === undefined || lead.lines === undefined) return lead.what;
+  if (boot === undefined) return lead.what;
+  if (lead.lines === undefined) return boot.what;
   const cause = shortenError(groupText(lead.lines), CAUSE_CHARS);
   const [booted, ...rest] = boot.what.split('; ');
   return [booted, `it had logged ${cause}`, ...rest].join('; ');

@@ -4,6 +4,7 @@ import { groupBy } from '../../collections/group-by.ts';
 import { canEndNode, groupIntoIncidents, rankOfIncident, type Symptom, type Symptoms, spanOf } from '../../logs/incidents.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
+import { isTraceOf } from './fencing-events.ts';
 import { GRADES, type Grade, type TimelineEvent } from './timeline.ts';
 
 /** The events that belong together in time and place. Its period ends with the last time that it came back. */
@@ -36,8 +37,31 @@ const LAST_RANK = 100;
  * @param events in time order
  */
 export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident[] {
-  const ofNodes = [...groupBy(events, ({ node }) => node).values()];
-  return ofNodes.flatMap(incidentsOfNode).sort((a, b) => a.rank - b.rank || a.from - b.from);
+  const fencings = events.filter(({ fencing }) => fencing !== undefined);
+  // What a node logged before it went down stays with its boot, as the likely cause.
+  const fencingOf = (event: TimelineEvent): TimelineEvent | undefined =>
+    event.grade === 'info' || event.after !== undefined
+      ? undefined
+      : fencings.findLast(
+          ({ node, fencing }) => fencing && (event.node !== node || event.source === 'ha') && isTraceOf(fencing, event),
+        );
+  const traces = groupBy(events, fencingOf);
+  let incidents = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
+  for (const event of fencings) incidents = withFencing(incidents, event, traces.get(event) ?? []);
+  return incidents.sort((a, b) => a.rank - b.rank || a.from - b.from);
+}
+
+/** Joins a fencing and its traces on the other nodes to the node's next boot. A node that hasn't come back has none. */
+function withFencing(incidents: readonly Incident[], event: TimelineEvent, traces: readonly TimelineEvent[]): Incident[] {
+  const from = event.fencing?.from ?? event.time;
+  const boots = incidents.filter(({ boot }) => boot !== undefined && boot.node === event.node && boot.time > from);
+  const own = boots.sort((a, b) => a.to - b.to).find(({ boot }) => (boot?.lastSeen ?? 0) <= event.time);
+  const events = [...new Set([event, ...(own?.events ?? []), ...traces])];
+  const span = spanOf([...events.map(({ time }) => ({ from: time, to: time })), ...(own === undefined ? [] : [own])]);
+  const lead = own === undefined || own.lead === own.boot ? event : own.lead;
+  const rank = Math.min(own?.rank ?? 0, -LAST_RANK);
+  const joined: Incident = { ...span, grade: 'error', lead, boot: own?.boot, events, starts: [span.from], rank };
+  return [...incidents.filter((incident) => incident !== own), joined];
 }
 
 /** The trouble that the headline names. A boot has a clause of its own there. */

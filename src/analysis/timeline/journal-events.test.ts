@@ -6,7 +6,6 @@ import { DAY, HOUR } from '../../time/durations.ts';
 import { foldNodes, isEchoOfTask } from './echoes.ts';
 import { incidentsIn, leadOf as leadAmong } from './incidents.ts';
 import { chronicLines, focused, journalEvents } from './journal-events.ts';
-import { fencedHostsOf } from './read-guest-in-focus.ts';
 import { mergeEvents } from './timeline.ts';
 import { timelineHeadline } from './timeline-headline.ts';
 
@@ -27,6 +26,7 @@ const FOCUS = {
   subject: { vmid: 140, links: ['eno7'] },
   tasks: [],
   isDueAtBoot: false,
+  wasThere: () => true,
 } as const;
 const digestOn = (node: string, ...rows: Row[]) => ({
   ...digestOfRows([...ordinaryDays(), ...rows]),
@@ -57,11 +57,6 @@ test("the node's error just before HA's report leads, and an earlier one is only
 test('a relocation that worked is no trouble', () => {
   const line = "pve-ha-crm[4]: relocation policy successful for 'vm:140' on node 'b', failed nodes: a";
   expect(ofGuest([900, line]).map(({ grade }) => grade)).toEqual(['info']);
-});
-
-test('the node from which HA recovered a guest is one of its hosts', () => {
-  const digest = digestOn('a', [900, "pve-ha-crm[4]: recover service 'vm:140' from fenced node 'c' to node 'b'"]);
-  expect([fencedHostsOf([digest], 140), fencedHostsOf([digest], 141)]).toEqual([['c'], []]);
 });
 
 test('a line stands once for the nodes that logged it at one time', () => {

@@ -2,9 +2,10 @@
 
 import { sum } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import type { LineGroup } from '../../logs/digest.ts';
+import type { Boot, LineGroup } from '../../logs/digest.ts';
 import { beginAlike, complaintsIn, groupText, troubleIn } from '../../logs/digest-lines.ts';
 import { FAULTS } from '../../logs/faults.ts';
+import { canEndNode } from '../../logs/incidents.ts';
 import { journalShapeOf } from '../../logs/line-shape.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { type GuestPast, guestJournalIn } from '../../pve/related-lines/guest-journal.ts';
@@ -21,6 +22,10 @@ const MAX_GROUPS = 40;
 /** A node's trouble this shortly before a guest's error is shown with it. */
 const LEAD_UP = MINUTE;
 
+/** A node's trouble this shortly before its abrupt end is shown to its guests, the most telling first. */
+const BEFORE_END = 5 * MINUTE;
+const MAX_BEFORE_END = 4;
+
 /** The guest that a timeline is about, on one node. */
 interface GuestInFocus {
   readonly guest: GuestPast['guest'];
@@ -28,6 +33,7 @@ interface GuestInFocus {
   /** Its tasks on that node. */
   readonly tasks: readonly Task[];
   readonly isDueAtBoot: boolean;
+  wasThere(time: number): boolean;
 }
 
 /** A node's digest with only one guest's lines. */
@@ -75,7 +81,7 @@ function isLogIn({ program, level, example = '' }: LineGroup): boolean {
 }
 
 /** Keeps all that get_guest would show, the faults of the node that aren't another guest's, and the guest's lines that are only unusual. */
-export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot }: GuestInFocus): FocusedDigest {
+export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot, wasThere }: GuestInFocus): FocusedDigest {
   const about = linesAboutGuest(digest, subject);
   const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
   const errors = about.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
@@ -86,10 +92,24 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   const { own, below, ofBoot, nearby } = guestJournalIn(digest, about, past);
   const faults = troubleIn(about.ofNode).filter(canHitAnyGuest);
   const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
-  const kept = groupBy([...own, ...below, ...ofBoot, ...nearby, ...faults, ...about.own, ...ofAnyVm], keyOf);
+  const boots = digest.boots.filter(({ time, lastSeen = time }) => wasThere(lastSeen));
+  const beforeEnds = boots.flatMap((boot) => troubleBefore(boot, about.ofNode));
+  const isOfItsTime = ({ vmids, first, last }: LineGroup): boolean =>
+    vmids.includes(guest.vmid) || wasThere(first) || wasThere(last);
+  const all = [...own, ...below, ...ofBoot, ...beforeEnds, ...nearby, ...faults, ...about.own, ...ofAnyVm];
+  const kept = groupBy(all.filter(isOfItsTime), keyOf);
   const news = [...kept.values()].map(([first]) => first);
-  const otherTrouble = troubleIn(about.ofNode).filter((group) => !kept.has(keyOf(group)) && group.family !== 'mail');
-  return { ...digest, vmid: guest.vmid, news, chronic: about.chronic, otherTrouble };
+  const otherTrouble = troubleIn(about.ofNode).filter(
+    (group) => !kept.has(keyOf(group)) && group.family !== 'mail' && isOfItsTime(group),
+  );
+  return { ...digest, vmid: guest.vmid, boots, news, chronic: about.chronic, otherTrouble };
+}
+
+/** What ends a node ends its guests, whatever it names. */
+function troubleBefore({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
+  if (after !== 'abrupt' || lastSeen === undefined) return [];
+  const last = troubleIn(lines).filter((group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen);
+  return last.filter(({ first }) => lastSeen - first <= BEFORE_END).slice(0, MAX_BEFORE_END);
 }
 
 function canHitAnyGuest({ fault, vmids }: LineGroup): boolean {

@@ -1,8 +1,8 @@
 /** Reads what it takes to recognise a guest in the journal of each node that it was on, as get_guest does for its present one. */
 
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
-import type { Digest, LineGroup } from '../../logs/digest.ts';
-import { isHaReport, troubleIn } from '../../logs/digest-lines.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import { troubleIn } from '../../logs/digest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
@@ -15,8 +15,6 @@ import { needsOfGuest } from '../../pve/needs/needs.ts';
 import { readDependencies } from '../../pve/needs/read-dependencies.ts';
 import type { LoggedGuest } from '../../pve/related-lines/guest-lines.ts';
 import { readLoggedGuest } from '../../pve/related-lines/read-guest-lines.ts';
-
-const FENCED = /from fenced node '([\w.-]+)'/;
 
 /**
  * By node. A node costs requests only if it has logged trouble that names no guest.
@@ -41,14 +39,6 @@ export async function readGuestInFocus(
     gaps = mergeGaps(gaps, unread);
   }
   return withGaps(byNode, gaps);
-}
-
-/** A guest that HA recovers has no task on the node that failed. */
-export function fencedHostsOf(digests: readonly Digest[], vmid: number): readonly string[] {
-  const isRecovery = (group: LineGroup): boolean =>
-    isHaReport(group) && group.vmids.includes(vmid) && FENCED.test(group.example ?? '');
-  const lines = digests.flatMap((digest) => digest.linesAbout(isRecovery).news);
-  return lines.flatMap(({ example = '' }) => FENCED.exec(example)?.[1] ?? []);
 }
 
 function unclaimedIn(digest: NodeDigest): readonly LineGroup[] {

@@ -16,7 +16,6 @@ import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-c
 import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { type Guest, guestCoverage, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { readDigests } from '../../pve/logs/read-digest.ts';
 import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../../pve/logs/read-node-log.ts';
 import { isGap, observe } from '../../pve/metrics/observe.ts';
 import { type Histories, readWithLonger } from '../../pve/metrics/read-longer-history.ts';
@@ -31,7 +30,9 @@ import { startsByItself } from '../health/checks/guest-intent.ts';
 import { type JobBackup, jobBackupOf } from './backup-events.ts';
 import type { History } from './history-events.ts';
 import { type FocusedDigest, focused } from './journal-events.ts';
-import { fencedHostsOf, readGuestInFocus } from './read-guest-in-focus.ts';
+import { readGuestInFocus } from './read-guest-in-focus.ts';
+import { readTaskOrigins, readWhereabouts, type Whereabouts } from './read-whereabouts.ts';
+import type { TaskOrigins } from './task-events.ts';
 
 /** Number of recent cluster log entries to read, which is about as many as the cluster keeps. */
 const LOG_ENTRIES = 1_000;
@@ -62,8 +63,11 @@ export interface TimelineSources {
   readonly jobBackups: readonly JobBackup[];
   readonly log: readonly ClusterLogEntry[] | undefined;
   readonly digests: readonly FocusedDigest[];
-  /** The nodes that the guest was on, of those whose journal was read. */
+  /** The nodes that the guest was on. */
   readonly hosts: readonly string[];
+  readonly wasOn: Whereabouts['wasOn'];
+  readonly fencings: Whereabouts['fencings'];
+  readonly origins: TaskOrigins;
   /** By node, the times of the boots that no shutdown task preceded. */
   readonly crashes: ReadonlyMap<string, readonly number[]>;
   readonly ha: HaStatus | undefined;
@@ -111,27 +115,23 @@ export async function readTimelineSources(
   const runs = foldRoutine(tasks.data?.tasks ?? [], to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   const explain = runs.map(({ last }) => last);
   const quote = guest && tasks.data?.tasks.find(isTroubled);
-  const visited =
-    guest === undefined || query.node !== undefined ? undefined : nodesOfGuest(guest, tasks.data?.tasks ?? [], ha?.data);
-  const [evidence, backups, first, config] = await Promise.all([
+  const inPeriod = tasks.data?.tasks ?? [];
+  const [evidence, backups, origins, whereabouts, config] = await Promise.all([
     readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
     guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
-    readDigests(call, visited === undefined ? nodes : online.filter((node) => visited.has(node)), { from, to }),
+    readTaskOrigins(call, inventory, inPeriod, query),
+    readWhereabouts(call, inventory, query, { tasks: inPeriod, ha: ha?.data, crashes: crashes.data }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
   ]);
-  const fenced = guest === undefined || visited === undefined ? [] : fencedHostsOf(first.data, guest.vmid);
-  const others = online.filter((node) => fenced.includes(node) && !visited?.has(node));
-  const second = others.length === 0 ? withGaps([]) : await readDigests(call, others, { from, to });
-  const digests = withGaps([...first.data, ...second.data], first, second);
-  const hosts = guest && nodesOfGuest(guest, tasks.data?.tasks ?? [], undefined);
-  const ofHosts = digests.data.filter(({ node }) => node === query.node || hosts?.has(node) || fenced.includes(node));
+  const { digests, hosts, fencings, wasOn } = whereabouts.data;
+  const ofHosts = digests.filter(({ node }) => hosts.includes(node));
   const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
-  const picked = digests.data.map((digest) => {
+  const picked = digests.map((digest) => {
     if (guest === undefined) return digest;
     const subject = inFocus.data?.get(digest.node) ?? { vmid: guest.vmid };
-    const there = tasks.data?.tasks.filter(({ node }) => node === digest.node) ?? [];
+    const there = inPeriod.filter(({ node }) => node === digest.node);
     const isDueAtBoot = digest.node === guest.node && startsByItself(config.data, guest);
-    return focused(digest, { guest, subject, tasks: there, isDueAtBoot });
+    return focused(digest, { guest, subject, tasks: there, isDueAtBoot, wasThere: (time) => wasOn(digest.node, time) });
   });
   const jobs = replication.data?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
   return {
@@ -143,7 +143,10 @@ export async function readTimelineSources(
       jobBackups: backups.data,
       log: log?.data,
       digests: picked,
-      hosts: ofHosts.map(({ node }) => node),
+      hosts,
+      wasOn,
+      fencings,
+      origins: origins.data,
       crashes: crashes.data,
       ha: ha?.data,
       replication: jobs,
@@ -154,8 +157,9 @@ export async function readTimelineSources(
       evidence,
       backups,
       log ?? NO_GAPS,
-      digests,
-      digests.data.length > 0 ? config : NO_GAPS,
+      origins,
+      whereabouts,
+      digests.length > 0 ? config : NO_GAPS,
       inFocus,
       crashes,
       deniedAsHidden(ha ?? NO_GAPS, 'HA status'),
@@ -206,12 +210,6 @@ async function readLog(call: Call, from: number): Promise<Reading<readonly Clust
 async function readConfig(call: Call, guest: Guest, online: readonly string[]): Promise<Reading<GuestConfig | undefined>> {
   if (!online.includes(guest.node)) return NOT_ASKED;
   return attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestConfig(call, guest));
-}
-
-/** A guest's lines can also be on a node that it has left, and on the one that manages HA. */
-function nodesOfGuest(guest: Guest, tasks: readonly Task[], ha: HaStatus | undefined): ReadonlySet<string | undefined> {
-  const masters = (ha?.managers ?? []).filter(({ role }) => role === 'master');
-  return new Set([guest, ...tasks, ...masters].map(({ node }) => node));
 }
 
 async function readAllMetrics(

@@ -5,6 +5,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { minuteOf } from '../../pve/metrics/observation-text.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { FAILURES, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Repeats, repeatsIn, timesText } from '../../pve/tasks/repeats.ts';
 import { foldRoutine, type Runs } from '../../pve/tasks/routine.ts';
@@ -23,6 +24,13 @@ const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
   closed: 'info',
 };
 
+/** What tells the tasks that root seems to have run apart. */
+export interface TaskOrigins {
+  /** By UPID. */
+  readonly byHa: ReadonlyMap<string, boolean>;
+  readonly migrations: readonly Task[];
+}
+
 /**
  * Creates the events of tasks. A single run stands at its end if it had a problem or began before the time range, and at its start
  * otherwise. One that outlasted the range stands at the start of that. Repeated runs stand where the first began.
@@ -33,6 +41,7 @@ export function taskEvents(
   tasks: readonly Task[],
   span: Period,
   causes: ReadonlyMap<string, string> = new Map(),
+  { byHa, migrations }: TaskOrigins = { byHa: new Map(), migrations: tasks.filter((task) => does(task, 'migrate')) },
 ): readonly TimelineEvent[] {
   return foldRepeats(foldRoutine(tasks, span.to - span.from)).flatMap(
     ({ last, count, since, recovery, isRoutine, repeats }): TimelineEvent[] => {
@@ -40,10 +49,14 @@ export function taskEvents(
       if (start === undefined) return [];
       const grade = TASK_GRADES[last.state];
       const atEnd = end !== undefined && (grade !== 'info' || start < span.from);
+      const migration = migrationBehind(last, migrations);
+      const user = byHa.get(upid) === true ? 'HA' : last.user;
       const subject = [
-        actionName(last),
+        migration?.type === 'qmigrate' ? 'arrival' : actionName(last),
         last.id && (taskVmid(last) === undefined ? last.id : `of ${last.id}`),
-        last.user && `by ${last.user}`,
+        migration === undefined
+          ? user && `by ${user}`
+          : `by ${migration.type === 'qmigrate' ? 'live ' : ''}migration from ${migration.node}`,
       ]
         .filter(Boolean)
         .join(' ');

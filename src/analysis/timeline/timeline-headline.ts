@@ -45,12 +45,14 @@ export function timelineHeadline(events: readonly TimelineEvent[], { from, to }:
   const at = (time: number): string => minuteOf(time).slice(to - from > DAY ? 0 : 11);
   const lead = leadClause(events, context.incidents, at);
   const { length } = context.incidents.filter(({ grade }) => grade !== 'info');
+  const fencing = events.findLast((event) => event.fencing !== undefined);
   const among = length > 1 ? `, in ${length} incidents` : '';
   return [
     `${counted(events.length, `${visiblePrefix(context.gaps)}event`)} from ${span}: ${count('error')}, ${count('warning')}${among}`,
     ...failedClause(context.gaps),
     ...(context.hasJournal ? [] : ["the journal wasn't read"]),
-    ...(lead.length > 0 ? lead : doubtsOf(context)),
+    ...(fencing === undefined ? [] : [fencing.what]),
+    ...(lead.length > 0 || fencing !== undefined ? lead : doubtsOf(context)),
     ...bootClause(events, context.incidents, at),
     ...(context.ofEnds ?? []),
     ...restartClause(context),
@@ -98,7 +100,8 @@ function leadClause(
   at: (time: number) => string,
 ): readonly string[] {
   const lead = leadOf(incidents) ?? events.find((event) => event.place === 0 && isStriking(event));
-  if (lead === undefined) return [];
+  // The last fencing has a clause of its own.
+  if (lead === undefined || lead.fencing !== undefined) return [];
   const { time, grade, node, source, what } = lead;
   const isFirst = events.find((event) => event.grade === grade) === lead;
   const label = grade === 'info' ? 'unusual lines' : `${isFirst ? 'first' : 'most telling'} ${grade}`;

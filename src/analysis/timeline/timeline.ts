@@ -2,6 +2,7 @@
 
 import { byText } from '../../api/lenient.ts';
 import type { LineGroup } from '../../logs/digest.ts';
+import type { Fencing } from '../../pve/ha/fencings.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../time/period.ts';
 
@@ -36,6 +37,8 @@ export interface TimelineEvent {
   readonly lastSeen?: number | undefined;
   /** True for a boot after an abrupt end with nothing unusual before it. */
   readonly wasQuiet?: boolean | undefined;
+  /** Set if it is the fencing of its node. */
+  readonly fencing?: Fencing;
   /** True for what happens every day. It is shown only if there is room. */
   readonly isRoutine?: boolean;
 }

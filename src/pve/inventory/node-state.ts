@@ -1,3 +1,4 @@
+import { inSentence } from '../../answer/units.ts';
 import type { Words } from '../../words/phrase.ts';
 
 /** What the cluster knows about a node. */
@@ -22,6 +23,16 @@ export function isReachable({ status, responds }: Pick<NodeState, 'status' | 're
 /** Whether the node's own corosync may be why it isn't in the cluster. */
 export function isOutsider({ status, lacksCorosync }: NodeState): boolean {
   return status === 'offline' || lacksCorosync === true;
+}
+
+export function maintenanceText(nodes: readonly string[]): string {
+  return `${inSentence(nodes)} ${nodes.length === 1 ? 'is' : 'are'} in maintenance mode`;
+}
+
+export function inMaintenance(
+  nodes: readonly { readonly node: string; readonly haState: string | undefined }[],
+): readonly string[] {
+  return nodes.filter(({ haState }) => haState === 'maintenance').map(({ node }) => node);
 }
 
 /** Completes "pve2 is". */

@@ -20,7 +20,10 @@ export interface Extent {
   readonly isWhole: boolean;
 }
 
-export interface NodeDigest extends Digest, Extent {}
+export interface NodeDigest extends Digest, Extent {
+  /** The end of the newest flood that was skipped, also before the period. */
+  readonly skippedUntil?: number | undefined;
+}
 
 interface Depth {
   readonly maxLines: number;
@@ -139,7 +142,7 @@ async function readDigest(call: Call, node: string, period: Period, depth: Depth
     return linesBefore >= depth.baseline.lines ? 'enough' : undefined;
   });
   const { data: extent, ...gaps } = extentOf(node, reach, period);
-  return withGaps({ ...digestOf(tally.buckets(), period), ...extent }, gaps);
+  return withGaps({ ...digestOf(tally.buckets(), period), ...extent, skippedUntil: reach.skipped[0]?.to }, gaps);
 }
 
 /** How much of a period a read has covered, with a gap for each part that it hasn't. */

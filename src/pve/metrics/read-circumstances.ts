@@ -4,9 +4,10 @@ import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } fro
 import { during, lengthOf, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import { nodeAt } from '../tasks/guest-moves.ts';
 import { busyGuestsOf, type Compared, isLoad, isWorthComparing, loadedAt } from './busy-guests.ts';
 import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
-import { nodeAt, readMigrations } from './guest-location.ts';
+import { readMigrations } from './guest-location.ts';
 import { isGap, type Observation, observe } from './observe.ts';
 import { readHistoriesOf } from './read-guest-histories.ts';
 import { intervalsOf, type MetricsTarget, type Point, readHistory, type Timeframe } from './read-metrics.ts';

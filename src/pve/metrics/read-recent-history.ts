@@ -5,12 +5,12 @@ import { DAY } from '../../time/durations.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import { nodeAt } from '../tasks/guest-moves.ts';
 import { readTasks } from '../tasks/read-tasks.ts';
 import { stopsGuest } from '../tasks/task-types.ts';
 import { isLoad } from './busy-guests.ts';
 import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
 import { isMeasured } from './gaps.ts';
-import { nodeAt } from './guest-location.ts';
 import { type GuestNow, isOrdinary, notableIn, slowedGuest } from './notable.ts';
 import { isGap, observe } from './observe.ts';
 import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from './read-metrics.ts';
@@ -128,12 +128,17 @@ async function withoutTimesElsewhere(
   const doubtful = [...gaps, ...ofHost];
   if (doubtful.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
   const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
-  const read = await attemptReading(() => readTasks(call, inventory, { vmid: guest.vmid, since, perNode: 50 }));
+  const read = await attemptReading(() => readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: 50 }));
   const tasks = read.data?.tasks ?? [];
   const stopped = gaps.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
   const away = ofHost.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
+  const kept = lines.filter((line) => !stopped.includes(line) && !away.includes(line));
+  const onItsNode = (line: Explained): Explained => ({
+    ...line,
+    target: { ...line.target, node: nodeAt(guest, line.observation.from, tasks) },
+  });
   return withGaps(
-    lines.filter((line) => !stopped.includes(line) && !away.includes(line)),
+    kept.map((line) => (gaps.includes(line) ? onItsNode(line) : line)),
     read,
   );
 }

@@ -4,6 +4,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
+import { migrationBehind } from './guest-moves.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from './read-tasks.ts';
 import { isVague } from './task-failure.ts';
@@ -33,12 +34,11 @@ export function repeatsIn(tasks: readonly Task[]): readonly Repeats[] {
 /** The starts of each guest that was started unusually often, the most restless guest first. */
 export function restartsIn(tasks: readonly Task[]): readonly Repeats[] {
   const migrations = tasks.filter((task) => does(task, 'migrate'));
-  // A migration starts the guest on its target.
-  const isArrival = ({ id, start = 0 }: Task): boolean =>
-    migrations.some((move) => move.id === id && (move.start ?? 0) <= start && start <= (move.end ?? start));
   // The reboot of a VM has a start task of its own, and that of a container doesn't.
   const isStarting = (task: Task): boolean => does(task, 'start') || task.type === 'vzreboot';
-  const starts = tasks.filter((task) => isStarting(task) && task.state === 'ok' && !isArrival(task));
+  const starts = tasks.filter(
+    (task) => isStarting(task) && task.state === 'ok' && migrationBehind(task, migrations) === undefined,
+  );
   return [...groupBy(starts, taskVmid).values()].filter(isRestless).sort((a, b) => b.length - a.length);
 }
 

@@ -32,6 +32,15 @@ const membership = (quorate: boolean, names = ['n1', 'n2', 'n3']): FactData['mem
 const three = [corosync('n1'), corosync('n2'), corosync('n3')];
 const arbiter = (state: string) => ({ state, algorithm: 'ffsplit', host: 'q', model: 'net' });
 const two = three.slice(0, 2);
+/** The states of n1's links to the two other nodes. Those reach each other on all of them. */
+function connections(...states: FactData['links'][number]['state'][]): FactData['links'] {
+  const [n1, n2, n3] = ['n1', 'n2', 'n3'].map((name) => corosync(name, { links: links(0, 1, 2) }));
+  return states.flatMap((state, link) => [
+    { link, ends: [n1, n2], state },
+    { link, ends: [n1, n3], state },
+    { link, ends: [n2, n3], state: 'up' },
+  ]);
+}
 /** Node n1 answers at 10.0.0.1 and has these further addresses. */
 const addressed = (cidrs: readonly string[], ip = '10.0.0.1', part: Parameters<typeof iface>[2] = {}) => ({
   membership: { ...membership(true), members: [{ ...member('n1'), local: true, ip }] },
@@ -139,5 +148,11 @@ export const cases: Cases = {
       addressed([], '192.168.1.5', { method: 'dhcp' }),
       addressed([], '192.168.1.5', { options: ['post-up ip addr add 192.168.1.5/24 dev eno0'] }),
     ],
+  },
+  'PVE-Q13': {
+    fires: { links: connections('down', 'up', 'up') },
+    on: ['n1'],
+    second: { links: connections('down', 'down', 'up') },
+    near: [{ links: connections('up', 'up', 'up') }, { links: connections('unknown', 'up', 'up') }],
   },
 };

@@ -16,6 +16,7 @@ ceph osd pool ls detail
 ceph osd tree *
 ceph status
 ceph versions
+corosync-cfgtool -n
 df -h
 diff * *
 dpkg --audit

@@ -1,17 +1,21 @@
 import { counted, formatDuration, shortList } from '../../../answer/units.ts';
+import { groupBy } from '../../../collections/group-by.ts';
 import type { CheckContext } from '../../../findings/check.ts';
 import { type Cause, CLUSTER, type Finding, onNode, related } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
+import type { Connection } from '../../../pve/ha/link-states.ts';
 import { type HaStatus, heartbeatAge } from '../../../pve/ha/read-ha.ts';
 import { labelOf } from '../../../pve/inventory/guest-names.ts';
 import { stateText } from '../../../pve/inventory/node-state.ts';
 import {
   type ClusterStatus,
+  type CorosyncNode,
   isConnected,
   isolatedNode,
   type Quorum,
   type Votes,
 } from '../../../pve/inventory/read-cluster-status.ts';
+import { see } from '../../../words/phrase.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 /** Quorum, votes and links. */
@@ -40,7 +44,7 @@ export const clusterChecks: readonly Check[] = [
     headline: 'Node <label> is offline',
     why: "its guests are down or can't be checked, and its vote may be missing",
     remark: "check the node's power, console and network, and start its guests elsewhere only once it is surely off",
-    command: 'ssh <node> systemctl status corosync pve-cluster',
+    command: 'pvecm status; journalctl -u corosync -n 50 --no-pager',
     needs: ['nodes'],
     uses: ['guests', 'allGuests', 'ha', 'membership', 'quorum'],
     judge: ({ nodes, guests = [], allGuests, ha, membership, quorum }, by) =>
@@ -62,6 +66,7 @@ export const clusterChecks: readonly Check[] = [
             on: onNode(node),
             evidence: parts.filter(Boolean).join(', ') || 'offline',
             lasted,
+            command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
             severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
             causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosync(node),
           };
@@ -220,7 +225,46 @@ export const clusterChecks: readonly Check[] = [
             },
           ],
   }),
+  defineCheck({
+    id: 'PVE-Q13',
+    area: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    stake: 'redundancy',
+    what: 'Corosync link down',
+    headline: 'A corosync link of <label> is down',
+    why: 'if its remaining link fails too, the node drops out of the cluster, and with HA it is fenced',
+    remark: "check that link's cable, switch port and interface, and leave the remaining link alone until it is back",
+    command: 'ssh <node> corosync-cfgtool -n',
+    next: see('get_incident_timeline', 'node=<node> service=corosync since=7d'),
+    needs: ['links'],
+    judge: ({ links }, { now }) => [...groupBy(links, ({ link }) => link).values()].flatMap((same) => downLinks(same, now)),
+  }),
 ];
+
+/**
+ * A node that reaches nobody over a link stands for the other ends too.
+ *
+ * @param connections all of one link
+ */
+function downLinks(connections: readonly Connection[], now: number): readonly Finding[] {
+  const isCutOff = (node: CorosyncNode): boolean =>
+    connections.every(({ ends, state }) => !ends.includes(node) || state === 'down');
+  const down = connections.filter(({ state }) => state === 'down');
+  const blamed = down.flatMap((one) =>
+    (one.ends.some(isCutOff) ? one.ends.filter(isCutOff) : one.ends).map((end) => ({ ...one, end })),
+  );
+  return [...groupBy(blamed, ({ end }) => end)].map(([end, own]) => {
+    const [{ link }] = own;
+    const peers = own.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);
+    const lasted = Math.max(0, ...own.map(({ since = now }) => now - since));
+    const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lasted)}`;
+    const causedBy = related({ check: 'PVE-Q11', node: end.node });
+    return { on: onNode(end.node), fault: `link ${link}`, evidence, lasted, causedBy };
+  });
+}
 
 function lostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy'> {
   const { members, lacksCorosync } = status;

@@ -3,6 +3,7 @@
 import { groupBy } from '../../../collections/group-by.ts';
 import { type Finding, onGuest, onNode } from '../../../findings/finding.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
+import { maintenanceText } from '../../../pve/inventory/node-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { see } from '../../../words/phrase.ts';
 import {
@@ -36,6 +37,7 @@ export const failoverChecks: readonly Check[] = [
     judge: ({ placement }) =>
       findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
+        evidence: [finding.evidence, ...restingClause(placement, finding.on.vmid)].join('; '),
         causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),
@@ -136,6 +138,16 @@ export const failoverChecks: readonly Check[] = [
     },
   }),
 ];
+
+/** Names the nodes in maintenance mode that the guest's rule would allow. */
+function restingClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
+  const resource = ha?.resources.get(vmid);
+  const rule = ha?.constraints?.get(resource?.sid ?? '')?.nodeRule;
+  const nodes = [...(ha?.resting ?? [])].filter(
+    (node) => node !== resource?.node && (rule?.strict !== true || rule.priorities.has(node)),
+  );
+  return nodes.length === 0 ? [] : [maintenanceText(nodes)];
+}
 
 /** Reports each guest for which `pick` returns obstacles. */
 function findings({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {

@@ -14,6 +14,7 @@ import {
 import { type HaGroup, type HaManager, type HaResource, type HaRule, type HaStatus, silentFor } from '../../../pve/ha/read-ha.ts';
 import { ruleStatus } from '../../../pve/ha/rule-status.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
+import { inMaintenance } from '../../../pve/inventory/node-state.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
 import { serviceVerdict } from '../../../pve/inventory/read-services.ts';
 import { taskVmid } from '../../../pve/tasks/read-tasks.ts';
@@ -42,7 +43,8 @@ export const haChecks: readonly Check[] = [
     isTransient: true,
     what: 'HA resource in error state',
     why: 'HA has given up on it',
-    remark: 'mend what made it fail, then set the resource to disabled, which clears the error, and start it again',
+    remark:
+      'fix what made it fail, then set the resource to disabled, which clears the error but stops the guest if it still runs, and start it again',
     command: 'ha-manager status',
     next: see('get_guest', 'vmid=<vmid> shows its last tasks, and why they failed'),
     needs: ['ha'],
@@ -232,8 +234,7 @@ export const haChecks: readonly Check[] = [
       risk: 'First make sure that the work on the node is done. HA moves its guests back, which restarts containers',
     },
     needs: ['nodes'],
-    judge: ({ nodes }) =>
-      nodes.flatMap((n) => (n.haState === 'maintenance' ? [{ on: onNode(n.node), evidence: 'maintenance mode' }] : [])),
+    judge: ({ nodes }) => inMaintenance(nodes).map((node) => ({ on: onNode(node), evidence: 'maintenance mode' })),
   }),
   defineCheck({
     id: 'PVE-H12',

@@ -1,6 +1,6 @@
 import { formatDuration, inSentence, shareOf, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
-import { type Cause, CLUSTER, type Finding, onNode, onObject } from '../../../findings/finding.ts';
+import { type Advice, type Cause, CLUSTER, type Finding, onNode, onObject } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { isOnRoot } from '../../../pve/storage/file-systems.ts';
 import type { Storage } from '../../../pve/storage/read-storage.ts';
@@ -245,19 +245,26 @@ export const nodeChecks: readonly Check[] = [
     judge: ({ crashes, crashCauses = [] }, { now }) =>
       [...crashes].flatMap(([node, boots]) => {
         const times = boots.length > 1 ? `; ${boots.length} times in ${formatDuration(CRASH_SPAN)}` : '';
-        const causeOf = (boot: number): string => causeText(crashCauses.find((one) => one.node === node && one.boot === boot));
+        const causeOf = (boot: number) => crashCauses.find((one) => one.node === node && one.boot === boot);
         return boots.map((boot) => ({
           on: onNode(node),
           // The time of a boot is known only to some seconds, so its hour names it.
           fault: new Date(boot * 1000).toISOString().slice(0, 13),
           faultTitle: `boot of ${isoDay(boot * 1000)}`,
-          evidence: `booted ${formatDuration(Math.max(0, now - boot))} ago, with no shutdown task before it${causeOf(boot)}${times}`,
+          evidence: `booted ${formatDuration(Math.max(0, now - boot))} ago, with no shutdown task before it${causeText(causeOf(boot))}${times}`,
+          ...(causeOf(boot)?.wasFenced === true && AFTER_FENCING),
           // An outage ends with one boot. If the node goes down again, that is another accident.
           causedBy: boots.some((other) => other < boot && boot - other < DAY) ? [] : [{ check: 'PVE-Q02', node }],
         }));
       }),
   }),
 ];
+
+const AFTER_FENCING: Advice = {
+  remark:
+    "HA resets a node that loses quorum or whose HA services hang, so check the cluster network first, and corosync's log before that boot",
+  command: 'ssh <node> journalctl -b -1 -n 200; ssh <node> corosync-cfgtool -n',
+};
 
 function causeText(cause: CrashCause | undefined): string {
   if (cause?.wasQuiet === true) return '; its last minutes logged nothing unusual, as at a power cut, a reset or a freeze';

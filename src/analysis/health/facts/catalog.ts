@@ -13,6 +13,7 @@ import { guestFacts } from './guests.ts';
 import { haFacts } from './ha.ts';
 import { hangFacts } from './hangs.ts';
 import { journalFacts } from './journal.ts';
+import { linkFacts } from './links.ts';
 import { liveStatusFacts } from './live-status.ts';
 import { networkFacts } from './network.ts';
 import { nodeFacts } from './nodes.ts';
@@ -44,6 +45,7 @@ const FACTS = {
   ...fileSystemFacts,
   ...peerFacts,
   ...journalFacts,
+  ...linkFacts,
   ...hangFacts,
 };
 

@@ -11,6 +11,7 @@ import { canEndNode } from '../../../logs/incidents.ts';
 import type { LoggedStates } from '../../../logs/states.ts';
 import type { StuckMail } from '../../../logs/stuck-mail.ts';
 import type { Call } from '../../../pve/api/call.ts';
+import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { type NodeDigest, readBootDigest, readLastDayDigests } from '../../../pve/logs/read-digest.ts';
 import { type Disk, readDisks } from '../../../pve/nodes/read-disks.ts';
 import { SAME_BOOT } from '../../../pve/tasks/read-crashes.ts';
@@ -44,6 +45,8 @@ export interface CrashCause {
   readonly boot: number;
   readonly trouble: readonly string[];
   readonly wasQuiet: boolean;
+  /** True if HA's watchdog had expired, or it had lost quorum in a cluster with HA. */
+  readonly wasFenced?: boolean;
 }
 
 /** The journal is read for so many crashes, the newest first. */
@@ -83,10 +86,11 @@ async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaul
   return unknownIfEmpty({ data: logged.data, omissions });
 }
 
-async function readCrashCauses({ call, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
+async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
   const { data: byNode = [] } = await once(taskFacts.crashes.read);
   const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
   const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, MAX_CRASHES);
+  const usesHa = base.inventory.guests.some(({ haState }) => isManaged(haState));
   const causes = newest.map(async ({ node, boot }): Promise<readonly CrashCause[]> => {
     const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
     const [logged] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
@@ -94,7 +98,11 @@ async function readCrashCauses({ call, brief, once }: ReadContext): Promise<Fact
     const lines = troubleIn(logged.lastLines).filter(canEndNode);
     const faults = lines.filter(({ fault }) => fault !== undefined);
     const trouble = unique((faults.length > 0 ? faults : lines).map(troubleName));
-    return [{ node, boot, trouble, wasQuiet: logged.wasQuiet === true }];
+    const end = logged.lastSeen ?? logged.time;
+    const signs = data.flatMap(({ cluster }) => cluster.isolation).filter(({ time }) => time <= end && end - time < SAME_BOOT);
+    // The reset often comes before the watchdog's line is on disk.
+    const wasFenced = signs.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
+    return [{ node, boot, trouble, wasQuiet: logged.wasQuiet === true, wasFenced }];
   });
   return { data: (await Promise.all(causes)).flat(), omissions: [] };
 }

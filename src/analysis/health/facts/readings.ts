@@ -5,6 +5,7 @@ import { onDisk, onPart, onStorage } from '../../../findings/finding.ts';
 import { EVERY_OBJECT, type FactReadings, type ObjectReadings } from '../../../findings/readings.ts';
 import { datastoreReadings, groupReadings, hostReadings, jobReadings } from '../../../pbs/checks/readings.ts';
 import { fullness } from '../../../pve/guests/read-agent.ts';
+import { linksUp } from '../../../pve/ha/link-states.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { judgeDisk, measuredSigns, temperatureOf } from '../../../pve/nodes/disk-health.ts';
@@ -39,6 +40,10 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     address: members.map(({ online, ip }) => !online || ip),
   })),
   quorum: whole(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
+  links: {
+    mustList: 'node',
+    objects: (all) => linksUp(all).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),
+  },
   nodes: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
   figures: {
     mustList: 'node',

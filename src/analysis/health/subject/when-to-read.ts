@@ -56,6 +56,7 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     journal: withNode ? 'at once' : IF_WRONG,
     membership: onlyIf(isClustered && (isNode || nodes.some(({ status }) => status !== 'online'))),
     quorum: onlyIf(isClustered && isNode),
+    links: onlyIf(isClustered && isNode),
     ha: onlyIf(usesHa || guest?.haState !== undefined),
     placement: onlyIf(usesHa && !isNode, nodes.length <= MAX_NODES_FOR_FAILOVER ? 'at once' : IF_UNEXPLAINED),
     ceph: onlyIf(hasCeph),

@@ -1,0 +1,95 @@
+/** A fencing as one event, put together from the journals of HA's master and the fenced node, or else from the tasks. */
+
+import { inSentence, shortList } from '../../answer/units.ts';
+import { groupBy } from '../../collections/group-by.ts';
+import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
+import { MINUTE } from '../../time/durations.ts';
+import type { NodeDigest } from '../logs/read-digest.ts';
+
+export interface Fencing {
+  readonly node: string;
+  /** When it was first seen to be in trouble. */
+  readonly from: number;
+  /** When HA took it for fenced or, if that wasn't read, the first sign of it. */
+  readonly time: number;
+  /** False if only the tasks show it. */
+  readonly isLogged: boolean;
+  /** What the node itself logged just before. Undefined if its journal of that time wasn't read. */
+  readonly steps: readonly IsolationStep[] | undefined;
+  readonly recoveries: readonly Recovery[];
+}
+
+/** From the loss of a node to the start of its last guest elsewhere, at most. */
+export const FENCING_SPAN = 10 * MINUTE;
+/** HA takes a node for fenced about two minutes after its loss. */
+const LEAD_UP = 4 * MINUTE;
+const MAX_GUESTS = 8;
+
+const STEP_TEXTS: Readonly<Record<IsolationStep, string>> = {
+  links: 'it lost corosync links',
+  quorum: 'it lost quorum',
+  watchdog: 'its watchdog expired',
+};
+
+/**
+ * Oldest first.
+ *
+ * @param takeovers those that HA is known to have started
+ */
+export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
+  const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
+  const isLogged = ({ vmid, from, time }: Recovery): boolean =>
+    logged.some((one) => one.vmid === vmid && one.from === from && one.time <= time + MINUTE && time - one.time < FENCING_SPAN);
+  const signs = [
+    ...digests.flatMap(({ cluster }) => cluster.fenced.map((one) => ({ ...one, isLogged: true, recoveries: [] }))),
+    ...logged.map((one) => ({ node: one.from, time: one.time, isLogged: true, recoveries: [one] })),
+    ...takeovers
+      .filter((one) => !isLogged(one))
+      .map((one) => ({ node: one.from, time: one.time, isLogged: false, recoveries: [one] })),
+  ].sort((a, b) => a.time - b.time);
+  const firsts: typeof signs = [];
+  const byFirst = groupBy(signs, (sign) => {
+    const first = firsts.findLast(({ node, time }) => node === sign.node && sign.time - time < FENCING_SPAN);
+    // Each time that HA takes a node for fenced is another fencing.
+    if (first !== undefined && sign.recoveries.length > 0) return first;
+    firsts.push(sign);
+    return sign;
+  });
+  return [...byFirst].map(([{ node, time }, all]) => ({
+    node,
+    time,
+    ...leadUpTo(
+      time,
+      digests.find((digest) => digest.node === node),
+    ),
+    isLogged: all.some((sign) => sign.isLogged),
+    recoveries: all.flatMap(({ recoveries }) => recoveries),
+  }));
+}
+
+function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
+  const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP <= sign.time && sign.time <= time) ?? [];
+  const isRead = signs.length > 0 || (digest !== undefined && digest.from <= time - LEAD_UP);
+  const steps = ISOLATION.filter((step) => signs.some((sign) => sign.step === step));
+  return { from: signs[0]?.time ?? time - LEAD_UP, steps: isRead ? steps : undefined };
+}
+
+/** @param when such as `5 min ago` */
+export function fencingText({ node, isLogged, steps }: Fencing, when: string): string {
+  const fenced = isLogged ? `node ${node} was fenced ${when}` : `node ${node} was probably fenced ${when}, going by the tasks`;
+  if (steps === undefined) return `${fenced} (its journal of that time wasn't read)`;
+  if (steps.length === 0) return `${fenced}, and had logged no loss of links or quorum`;
+  return `${fenced}, after ${inSentence(steps.map((step) => STEP_TEXTS[step]))}`;
+}
+
+/** Like {@link fencingText}, and where each guest went. */
+export function wholeFencingText(fencing: Fencing, when: string): string {
+  const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(
+    ([to, same]) =>
+      `${shortList(
+        same.map(({ vmid }) => vmid).sort((a, b) => a - b),
+        MAX_GUESTS,
+      )} to ${to}`,
+  );
+  return `${fencingText(fencing, when)}${moves.length === 0 ? '' : `; HA moved ${moves.join(' and ')}`}`;
+}

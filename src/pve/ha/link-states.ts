@@ -1,0 +1,75 @@
+/** Whether corosync's links are up. The API doesn't tell, and a journal does only if a link has changed within what was read. */
+
+import { groupBy } from '../../collections/group-by.ts';
+import { unique } from '../../collections/unique.ts';
+import type { CorosyncNode } from '../inventory/read-cluster-status.ts';
+import type { NodeDigest } from '../logs/read-digest.ts';
+
+/** One link between two members of the cluster. */
+export interface Connection {
+  readonly link: number;
+  readonly ends: readonly [CorosyncNode, CorosyncNode];
+  readonly state: 'up' | 'down' | 'unknown';
+  /** If it is down: the earliest time since which it is known to be. */
+  readonly since?: number;
+}
+
+type Journal = Pick<NodeDigest, 'cluster' | 'skippedUntil'>;
+
+interface Sighting {
+  readonly isUp: boolean;
+  readonly time: number;
+}
+
+/**
+ * @param members those that are in the cluster now
+ * @param journals by node
+ */
+export function connectionsOf(members: readonly CorosyncNode[], journals: ReadonlyMap<string, Journal>): readonly Connection[] {
+  return members.flatMap((one, at) => members.slice(at + 1).flatMap((other) => connectionsBetween(one, other, journals)));
+}
+
+function connectionsBetween(
+  one: CorosyncNode,
+  other: CorosyncNode,
+  journals: ReadonlyMap<string, Journal>,
+): readonly Connection[] {
+  const ends = [one, other] as const;
+  const links = [...one.links.keys()].filter((link) => other.links.has(link));
+  // Members reach each other, so their only link is up.
+  if (links.length === 1) return links.map((link) => ({ link, ends, state: 'up' }));
+  const connections = links.map((link): Connection => {
+    const seen = [...sightingOf(journals.get(one.node), other, link), ...sightingOf(journals.get(other.node), one, link)];
+    const [newest, older] = seen.sort((a, b) => b.time - a.time);
+    if (newest === undefined) return { link, ends, state: 'unknown' };
+    if (newest.isUp) return { link, ends, state: 'up' };
+    return { link, ends, state: 'down', since: older?.isUp === false ? older.time : newest.time };
+  });
+  // For the same reason they can't all be down: a line is missing.
+  return connections.every(({ state }) => state === 'down')
+    ? links.map((link) => ({ link, ends, state: 'unknown' }))
+    : connections;
+}
+
+function sightingOf(journal: Journal | undefined, peer: CorosyncNode, link: number): readonly Sighting[] {
+  if (journal === undefined) return [];
+  const {
+    cluster: { links, startedAt },
+    skippedUntil = 0,
+  } = journal;
+  const toPeer = links.filter((state) => state.peer === peer.nodeId);
+  // A link that doesn't come up when corosync starts is never logged as down.
+  const neverUp = startedAt === undefined || toPeer.length === 0 ? undefined : { isUp: false, time: startedAt };
+  const last = toPeer.find((state) => state.link === link) ?? neverUp;
+  // A network fault tends to flood the journal, and the link may have changed again among the lines that were skipped.
+  return last === undefined || last.time < skippedUntil ? [] : [last];
+}
+
+/** For each node, the links that are known to be up towards every peer. */
+export function linksUp(connections: readonly Connection[]): readonly (readonly [node: string, links: readonly number[]])[] {
+  const ofEnds = connections.flatMap(({ ends, link, state }) => ends.map(({ node }) => ({ node, link, state })));
+  return [...groupBy(ofEnds, ({ node }) => node)].map(([node, own]) => {
+    const others = own.filter(({ state }) => state !== 'up').map(({ link }) => link);
+    return [node, unique(own.map(({ link }) => link)).filter((link) => !others.includes(link))];
+  });
+}

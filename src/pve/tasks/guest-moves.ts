@@ -1,0 +1,70 @@
+/** Where a guest was, going by its tasks. They stay on the node where they ran. */
+
+import { groupBy } from '../../collections/group-by.ts';
+import type { Recovery } from '../../logs/cluster-log.ts';
+import { MINUTE } from '../../time/durations.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { hasSucceeded, newestTaskFirst, type Task, taskVmid } from './read-tasks.ts';
+import { does } from './task-types.ts';
+
+/** A guest turned up on another node without a migration: HA recovered it, or somebody moved its configuration. */
+export interface Takeover extends Recovery {
+  /** Its first start there. */
+  readonly start: Task;
+}
+
+/** HA needs longer than this to recover a guest from a node that has died. */
+const FENCING_TAKES = 2 * MINUTE;
+
+/** The migration that started the guest on its target, if one did. A VM that comes so goes on running, and doesn't boot. */
+export function migrationBehind(task: Task, tasks: readonly Task[]): Task | undefined {
+  if (!does(task, 'start')) return undefined;
+  const { id, node, start = 0 } = task;
+  return tasks.find((move) => {
+    const { start: from = 0, end = Number.POSITIVE_INFINITY } = move;
+    // A task that died with its node gets the time of the next boot as its end.
+    const to = move.state === 'unknown' ? from + FENCING_TAKES : end;
+    return does(move, 'migrate') && move.id === id && move.node !== node && from <= start && start <= to;
+  });
+}
+
+/** Oldest first for each guest. */
+export function takeoversIn(tasks: readonly Task[]): readonly Takeover[] {
+  return [...groupBy(tasks, taskVmid)].flatMap(([vmid, own]) => (vmid === undefined ? [] : takeoversOf(vmid, own)));
+}
+
+function takeoversOf(vmid: number, tasks: readonly Task[]): readonly Takeover[] {
+  const takeovers: Takeover[] = [];
+  let ranOn: string | undefined;
+  let triedOn: string | undefined;
+  for (const task of tasks.toSorted(newestTaskFirst).reverse()) {
+    const { node, start: time = 0 } = task;
+    // Where a migration took it shows only at its next start.
+    if (does(task, 'migrate', 'restore', 'destroy') && (hasSucceeded(task) || task.state === 'running')) ranOn = undefined;
+    const migration = migrationBehind(task, tasks);
+    if (!does(task, 'start') || (migration !== undefined && !hasSucceeded(migration))) continue;
+    if (ranOn !== undefined && node !== ranOn && node !== triedOn)
+      takeovers.push({ vmid, from: ranOn, to: node, time, start: task });
+    triedOn = node;
+    if (hasSucceeded(task)) ranOn = node;
+  }
+  return takeovers;
+}
+
+/**
+ * The node that a guest was on at a time: the one that it left next, or else its present one.
+ *
+ * @param recoveries by default, those that the tasks show
+ */
+export function nodeAt(
+  guest: Pick<Guest, 'vmid' | 'node'>,
+  time: number,
+  tasks: readonly Task[],
+  recoveries: readonly Recovery[] = takeoversIn(tasks.filter((task) => taskVmid(task) === guest.vmid)),
+): string {
+  const migrations = tasks
+    .filter((task) => does(task, 'migrate') && hasSucceeded(task))
+    .map((task) => ({ vmid: taskVmid(task), from: task.node, time: task.end ?? 0 }));
+  const later = [...migrations, ...recoveries].filter((move) => move.vmid === guest.vmid && move.time > time);
+  return later.sort((a, b) => a.time - b.time)[0]?.from ?? guest.node;
+}
