@@ -19,7 +19,9 @@ test('an update that fails at a random time each night is one row, and a migrati
   expect(tasks.filter(({ type }) => type === 'aptupdate')).toMatchObject([
     { node: 'hv01', times: 41, why: expect.stringMatching(/ceph-quincy.* 401 /) },
   ]);
-  expect(tasks.find(({ type }) => type === 'qmigrate')?.['why']).toMatch(/^to hv02: can't migrate local disk .*cdrom image$/);
+  expect(tasks.find(({ type }) => type === 'qmigrate')?.['why']).toMatch(
+    /^to hv02: can't migrate local disk .*cdrom image; .*eject it$/,
+  );
 });
 
 test('a week lists what people did, then routine that failed, then routine that succeeded', async () => {
