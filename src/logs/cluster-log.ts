@@ -3,7 +3,7 @@
 import type { Bucket } from './tally.ts';
 
 /** The last that was logged about one link to one peer. */
-export interface LinkState {
+interface LinkState {
   /** The peer's node id. */
   readonly peer: number;
   readonly link: number;
