@@ -9,12 +9,12 @@ describe('list_ceph_osds', () => {
   });
   afterAll(() => h.close());
 
-  test('lists every OSD with host and state, down ones first and without usage, in at most three requests', async () => {
+  test('lists every OSD with host and state, down ones first, in at most three requests', async () => {
     const { text, stats } = await h.call('list_ceph_osds');
     const rows = tableOf(text);
     const { osds } = h.demo.world.areas.ceph;
     expect(rows).toHaveLength(osds.length);
-    expect(rows[0]).toMatchObject({ osd: 'osd.3', status: 'down, in', problem: 'down', full: '', size: '' });
+    expect(rows[0]).toMatchObject({ osd: 'osd.3', status: 'down, in', problem: 'down', full: '50.5%' });
     for (const osd of osds.filter((o) => o.up)) {
       expect(rows.find((r) => r['osd'] === `osd.${osd.id}`)).toMatchObject({
         host: osd.node,

@@ -12,7 +12,8 @@ export function ipOf(world: DemoWorld, node: string): string {
 }
 
 export function status(world: DemoWorld, ceph: CephArea): Row {
-  const down = ceph.osds.filter((osd) => !osd.up);
+  // An OSD that is marked out raises no health check.
+  const down = ceph.osds.filter((osd) => !osd.up && osd.in);
   const total = ceph.osds.reduce((sum, osd) => sum + osd.total, 0);
   const used = ceph.osds.reduce((sum, osd) => sum + osd.used, 0);
   const groups = ceph.pools.reduce((sum, pool) => sum + pool.pgNum, 0);
@@ -35,7 +36,10 @@ export function status(world: DemoWorld, ceph: CephArea): Row {
           PG_DEGRADED: check(
             degraded,
             `Degraded data redundancy: 18231/164079 objects degraded (11.111%), ${degraded} pgs degraded`,
-            [],
+            Array.from(
+              { length: degraded },
+              (_, n) => `pg 2.${n.toString(16)} is active+undersized+degraded, acting [${n % 2},2]`,
+            ),
           ),
         }),
     ...(ceph.flags.some((flag) => flag.value === 1) ? { OSDMAP_FLAGS: check(1, 'noscrub flag(s) set', []) } : {}),
@@ -68,7 +72,7 @@ export function status(world: DemoWorld, ceph: CephArea): Row {
       num_in_osds: ceph.osds.filter((osd) => osd.in).length,
       num_osds: ceph.osds.length,
       num_remapped_pgs: 0,
-      num_up_osds: ceph.osds.length - down.length,
+      num_up_osds: ceph.osds.filter((osd) => osd.up).length,
       osd_in_since: Math.floor(world.now / 1000) - 120 * 86_400,
       osd_up_since: Math.floor(world.now / 1000) - 1_800,
     },
@@ -98,7 +102,8 @@ export function status(world: DemoWorld, ceph: CephArea): Row {
   };
 }
 
-export function metadata(world: DemoWorld, ceph: CephArea): Row {
+/** With `scope=versions`, it has only the nodes. */
+export function metadata(world: DemoWorld, ceph: CephArea, scope: string | undefined): Row {
   const daemon = (name: string, extra: Row) => ({
     ceph_version: versionText('19.2.3'),
     ceph_version_short: '19.2.3',
@@ -109,7 +114,7 @@ export function metadata(world: DemoWorld, ceph: CephArea): Row {
   });
   const daemons = (extra: (ip: string) => Row) =>
     Object.fromEntries(ceph.monitors.map((name) => [`${name}@${name}`, daemon(name, extra(ipOf(world, name)))]));
-  return {
+  const all = {
     mds: daemons((ip) => ({ addr: `${ip}:6800/1` })),
     mgr: daemons((ip) => ({ addr: ip })),
     mon: daemons((ip) => ({ addrs: `[v2:${ip}:3300/0,v1:${ip}:6789/0]`, ceph_release: 'squid' })),
@@ -119,23 +124,20 @@ export function metadata(world: DemoWorld, ceph: CephArea): Row {
         return [name, { buildcommit: COMMIT, version: { parts: version.split('.'), str: version } }];
       }),
     ),
-    osd: ceph.osds.map((osd) =>
-      // A stopped daemon has no metadata.
-      osd.up
-        ? {
-            back_addr: `${ipOf(world, osd.node).replace(/^10\.20\./, '10.21.')}:68${10 + osd.id}/1`,
-            bluestore_bdev_devices: `nvme${osd.id}n1`,
-            bluestore_bdev_size: String(osd.total),
-            bluestore_bdev_type: 'ssd',
-            ceph_version: versionText(osd.version),
-            ceph_version_short: osd.version,
-            front_addr: `${ipOf(world, osd.node)}:68${20 + osd.id}/1`,
-            hostname: osd.node,
-            id: osd.id,
-            osd_objectstore: 'bluestore',
-            pid: '0',
-          }
-        : { id: osd.id },
-    ),
+    // The monitors keep the metadata of an OSD that is down.
+    osd: ceph.osds.map((osd) => ({
+      back_addr: `${ipOf(world, osd.node).replace(/^10\.20\./, '10.21.')}:68${10 + osd.id}/1`,
+      bluestore_bdev_devices: `nvme${osd.id}n1`,
+      bluestore_bdev_size: String(osd.total),
+      bluestore_bdev_type: 'ssd',
+      ceph_version: versionText(osd.version),
+      ceph_version_short: osd.version,
+      front_addr: `${ipOf(world, osd.node)}:68${20 + osd.id}/1`,
+      hostname: osd.node,
+      id: osd.id,
+      osd_objectstore: 'bluestore',
+      pid: '0',
+    })),
   };
+  return scope === 'versions' ? { node: all.node } : all;
 }

@@ -19,8 +19,16 @@ describe('Ceph', () => {
     });
     const tree = osds(row('/nodes/pve1/ceph/osd').root);
     expect(tree.filter((osd) => osd.status === 'down').map((osd) => osd.name)).toEqual(['osd.3']);
-    expect(tree.find((osd) => osd.name === 'osd.3')).not.toHaveProperty('total_space');
-    expect(row('/cluster/ceph/metadata').osd).toContainEqual({ id: 3 });
+    expect(tree.find((osd) => osd.name === 'osd.3')).toMatchObject({ total_space: world.areas.ceph.osds[3]?.total });
+    expect(row('/cluster/ceph/metadata').osd).toContainEqual(expect.objectContaining({ id: 3, hostname: 'pve2' }));
+    expect(Object.keys(row('/cluster/ceph/metadata', { query: { scope: 'versions' } }))).toEqual(['node']);
+  });
+
+  it('an OSD that is down and out raises no health check, and has a placeholder for its size', () => {
+    const other = createHandlerClient();
+    Object.assign(other.world.areas.ceph.osds[3] ?? {}, { in: false });
+    expect(other.row('/cluster/ceph/status')).not.toHaveProperty('health.checks.OSD_DOWN');
+    expect(osds(other.row('/nodes/pve1/ceph/osd').root)[3]).toMatchObject({ total_space: 1024, reweight: 0 });
   });
 
   it("OSD ids are strings in the tree, and Ceph's own flags are JSON booleans", () => {

@@ -35,7 +35,7 @@ export function cephHandlers(world: DemoWorld): HandlerTable {
     '/cluster/ceph': (request) =>
       directory('name', ['flags', 'metadata', ...(request.release === '9.2.11' ? ['restart-bulk'] : []), 'status'])(request),
     '/cluster/ceph/status': () => status(world, ready()),
-    '/cluster/ceph/metadata': () => metadata(world, ready()),
+    '/cluster/ceph/metadata': ({ query }) => metadata(world, ready(), query['scope']),
     '/cluster/ceph/flags': () => ready().flags,
     '/cluster/ceph/flags/{flag}': (request) => {
       const name = parameter(request, 'flag');
@@ -162,18 +162,15 @@ function osdOf(ceph: CephArea, request: HandlerRequest): CephOsd {
 
 function osdTree(ceph: CephArea): Row {
   const leaf = (osd: CephOsd): Row => ({
-    ...(osd.up
-      ? {
-          apply_latency_ms: 2 + osd.id,
-          bytes_used: osd.used,
-          ceph_version: versionText(osd.version),
-          ceph_version_short: osd.version,
-          commit_latency_ms: 2 + osd.id,
-          osdtype: 'bluestore',
-          percent_used: (osd.used / osd.total) * 100,
-          total_space: osd.total,
-        }
-      : {}),
+    // An OSD that is down keeps its last figures until it is marked out. Then its size is a placeholder.
+    ...(osd.up || osd.in
+      ? { bytes_used: osd.used, percent_used: (osd.used / osd.total) * 100, total_space: osd.total }
+      : { bytes_used: 0, percent_used: 0, total_space: 1024 }),
+    apply_latency_ms: osd.up ? 2 + osd.id : 0,
+    ceph_version: versionText(osd.version),
+    ceph_version_short: osd.version,
+    commit_latency_ms: osd.up ? 2 + osd.id : 0,
+    osdtype: 'bluestore',
     crush_weight: 1.7465,
     device_class: osd.deviceClass,
     id: String(osd.id),
@@ -181,7 +178,7 @@ function osdTree(ceph: CephArea): Row {
     leaf: 1,
     name: `osd.${osd.id}`,
     pgs: osd.pgs,
-    reweight: 1,
+    reweight: osd.in ? 1 : 0,
     status: osd.up ? 'up' : 'down',
     type: 'osd',
   });
@@ -244,7 +241,9 @@ function osdMetadata(world: DemoWorld, osd: CephOsd): Row {
 
 function poolRow(pool: CephPool): Row {
   return {
-    application_metadata: { [pool.application]: {} },
+    application_metadata: {
+      [pool.application]: pool.application === 'cephfs' ? { [pool.name.replace('cephfs_', '')]: 'cephfs' } : {},
+    },
     autoscale_status: { pg_num_final: pool.pgNumFinal, pool_id: pool.id, pool_name: pool.name, target_bytes: 0, target_ratio: 0 },
     bytes_used: pool.used,
     crush_rule: 0,
@@ -314,5 +313,14 @@ function confValue(conf: string, section: string, key: string): string | undefin
 
 function crushMap(ceph: CephArea): string {
   const devices = ceph.osds.map((osd) => `device ${osd.id} osd.${osd.id} class ${osd.deviceClass}`);
-  return ['# begin crush map', ...devices, '', '# end crush map', ''].join('\n');
+  const hosts = [...new Set(ceph.osds.map((osd) => osd.node))];
+  const block = (head: string, lines: readonly string[]) => [`${head} {`, ...lines.map((line) => `\t${line}`), '}'].join('\n');
+  const itemsOf = (host: string) =>
+    ceph.osds.filter((osd) => osd.node === host).map((osd) => `item osd.${osd.id} weight 1.74650`);
+  const rule = (name: string, take: string) =>
+    block(`rule ${name}`, ['type replicated', `step take ${take}`, 'step chooseleaf firstn 0 type host', 'step emit']);
+  const hostItems = hosts.map((host) => `item ${host} weight 3.49300`);
+  const buckets = [...hosts.map((host) => block(`host ${host}`, itemsOf(host))), block('root default', hostItems)];
+  const rules = [rule('replicated_rule', 'default'), rule('nvme-only', 'default class nvme')];
+  return ['# begin crush map', ...devices, '', ...buckets, '', ...rules, '', '# end crush map', ''].join('\n');
 }
