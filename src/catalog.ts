@@ -1,6 +1,7 @@
 import { checkBackupCoverage } from './analysis/backups/check-backup-coverage.ts';
 import { getBackupServer } from './analysis/backups/servers/get-backup-server.ts';
 import { listBackupSnapshots } from './analysis/backups/servers/list-backup-snapshots.ts';
+import { getCephStatus } from './analysis/details/get-ceph-status.ts';
 import { getGuest } from './analysis/details/get-guest.ts';
 import { getGuestConfig } from './analysis/details/get-guest-config.ts';
 import { getHaStatus } from './analysis/details/get-ha-status.ts';
@@ -21,7 +22,6 @@ import { checkTokenAccess } from './pve/access/check-token-access.ts';
 import { listPools } from './pve/access/list-pools.ts';
 import { reviewAccess } from './pve/access/review-access.ts';
 import { listBackupJobs } from './pve/backups/list-backup-jobs.ts';
-import { getCephStatus } from './pve/ceph/get-ceph-status.ts';
 import { listCephOsds } from './pve/ceph/list-ceph-osds.ts';
 import { explainFirewallPath } from './pve/firewall/explain-firewall-path.ts';
 import { getFirewallRules } from './pve/firewall/get-firewall-rules.ts';

@@ -112,16 +112,22 @@ function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entr
   const keyed = findings.flatMap((found) =>
     wholeNamesOf(found.finding.on).flatMap((name) => [
       { key: keyOf(found.check.id, name, undefined), found },
-      { key: keyOf(found.check.id, name, faultOf(found)), found },
+      ...faultsOf(found).map((fault) => ({ key: keyOf(found.check.id, name, fault), found })),
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
   const named = ({ id, on, exact, fault }: Subject): readonly Found[] => {
     if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
-    const hasFault = (found: Found): boolean => fault === undefined || [faultOf(found), faultOfAnyGuest(found)].includes(fault);
+    const hasFault = (found: Found): boolean =>
+      fault === undefined || [...faultsOf(found), faultOfAnyGuest(found)].includes(fault);
     return namedBy({ on }, byCheck.get(id) ?? [], around).filter(hasFault);
   };
   return (entry) => named(entry).filter(({ finding }) => isWithin(entry, finding.on, around));
+}
+
+function faultsOf(found: Found): readonly string[] {
+  const { formerFault } = found.finding;
+  return formerFault === undefined ? [faultOf(found)] : [faultOf(found), formerFault];
 }
 
 function wholeNamesOf({ name, formerNames = [] }: FindingTarget): readonly string[] {

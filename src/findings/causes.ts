@@ -36,7 +36,7 @@ function fits({ on, fault: own, at }: Finding, { name, object, node, storage, fa
     (name === undefined || on.name === name) &&
     (object === undefined || on.object === object) &&
     (node === undefined || on.node === node || on.nodes?.includes(node) === true) &&
-    (storage === undefined || on.storage === storage)
+    (storage === undefined || on.storage === storage || on.storages?.includes(storage) === true)
   );
 }
 

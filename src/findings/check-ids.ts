@@ -91,6 +91,7 @@ export type CheckId =
   | 'PVE-E09'
   | 'PVE-E10'
   | 'PVE-E11'
+  | 'PVE-E12'
   | 'PVE-F01'
   | 'PVE-F02'
   | 'PVE-F03'

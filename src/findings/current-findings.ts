@@ -86,6 +86,7 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     formerNames: on.formerNames,
     state: finding.state,
     knownUntil: finding.state?.knownUntil,
+    formerFault: finding.formerFault,
     namesFault: fault !== undefined && mentions(finding.evidence, fault),
     figures: figures && oneLine(figures, MAX_FIGURES),
     // Half of a command can do something else than all of it.

@@ -18,8 +18,10 @@ export interface FindingTarget {
   readonly vmids?: readonly number[] | undefined;
   readonly type?: 'qemu' | 'lxc' | undefined;
   readonly storage?: string | undefined;
-  /** The storages that rest on it, or may. */
+  /** The storages that rest on it, or may. A finding about Ceph without them concerns all that are on it. */
   readonly storages?: readonly string[] | undefined;
+  /** For a daemon of Ceph: its node. It serves the others too, so `node` stays unset. */
+  readonly runsOn?: string | undefined;
   /** Identifies a disk, whose name can pass to another disk at the next boot. */
   readonly device?: string | undefined;
   /** The backup server that the object is on. */
@@ -145,6 +147,8 @@ export interface Finding extends Advice {
    * its check, its object's name and this, so it holds no figures, times or log text.
    */
   readonly fault?: string | undefined;
+  /** What entries and reports of earlier releases may have as its fault. */
+  readonly formerFault?: string | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */
   readonly faultTitle?: string | undefined;
   /** What happened, in our own words and without the object, if the check's title covers many things. A mail heads it with this. */

@@ -74,10 +74,11 @@ function renamedAmong(
   const byGuest = indexBy(({ vmid }) => (release === 'unrecorded' ? vmid?.toString() : undefined));
 
   return (finding) => {
-    const faults = release === 'same' ? [finding.fault] : [finding.fault, undefined];
+    const faults = [finding.fault, finding.formerFault ?? finding.fault, ...(release === 'same' ? [] : [undefined])];
     const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
       name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
-    const formerNames = release === 'same' ? [] : (finding.formerNames ?? []);
+    // A run of this release can have carried a finding over, or not have known its exact object.
+    const { formerNames = [] } = finding;
     const candidates = [
       ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
       ...lookUp(byStorage, finding.on),

@@ -46,6 +46,7 @@ export function savedFindingsTag({ findings, permissions, notices: _, readings: 
         formerNames,
         state,
         isRemembered,
+        formerFault,
         namesFault,
         acceptedBy,
         isByTag,

@@ -5,7 +5,7 @@ import { NO_GAPS } from '../../src/api/reading.ts';
 import { accessFindings } from '../../src/pve/access/access-findings.ts';
 import type { AccessData } from '../../src/pve/access/read-access.ts';
 import type { BackupJob } from '../../src/pve/backups/read-jobs.ts';
-import type { CephStatus } from '../../src/pve/ceph/read-ceph.ts';
+import type { CephStatus } from '../../src/pve/ceph-map/parse-ceph.ts';
 import type { FirewallRule } from '../../src/pve/firewall/read-rules.ts';
 import { type GuestConfig, parseGuestConfig } from '../../src/pve/guests/read-guest-config.ts';
 import type { HaRule } from '../../src/pve/ha/read-ha.ts';

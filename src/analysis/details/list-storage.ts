@@ -6,6 +6,7 @@ import { nonEmpty } from '../../collections/non-empty.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
+import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
@@ -38,6 +39,7 @@ import {
 import { isAbout } from '../health/subject/subject.ts';
 import { type JudgedDependency, WRITE_STOPS } from '../health/subject/write-stops.ts';
 import { asSentence, firstLine } from './first-line.ts';
+import { copiesNotes, withinCeph } from './storage-on-ceph.ts';
 
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 
@@ -91,14 +93,20 @@ export const listStorage = defineTool({
     // In a search for storages that are out of order, free space doesn't count, and local storages would cost a request per node.
     const wanted = args.state === 'unwritable' || args.state === 'impaired' ? 'available' : args.state;
     const wantsSpace = wanted === undefined || wanted === 'available';
-    const live = await readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory);
+    const defined = wantsSpace ? definitions.data.filter(({ storage }) => reported.some((s) => s.storage === storage)) : [];
+    const [live, ceph] = await Promise.all([
+      readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory),
+      readCephStorages(call, inventory, defined),
+    ]);
     const { silent } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
     const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
     const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: candidates, silent, node });
     const stateOf = (storage: Storage): string => writeStopOf(storage, examined.stopped) ?? storage.state;
     const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
-    const free = new Map([...live.data.free].map(([s, left]) => [s, stateOf(s) === 'unwritable' ? 0 : left]));
+    const free = new Map(
+      [...withinCeph(live.data.free, ceph.data, defined)].map(([s, left]) => [s, stateOf(s) === 'unwritable' ? 0 : left]),
+    );
     const unsure =
       args.state === undefined || args.state === 'disabled'
         ? []
@@ -110,7 +118,7 @@ export const listStorage = defineTool({
     const away = found.filter((s) => hasState(s, 'inactive'));
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
-    const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
+    const gaps = mergeGaps(definitions, live, ceph, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
     const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
     const space = room(found, free);
@@ -145,6 +153,7 @@ export const listStorage = defineTool({
       ],
       notes: [
         ...line.notes,
+        ...copiesNotes(ceph.data, defined),
         ...(worst === undefined ? [] : space.map(asSentence)),
         ...infoNotes(examined),
         ...(sharing.length === 0

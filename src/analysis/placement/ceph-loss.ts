@@ -1,14 +1,12 @@
-/** Whether Ceph goes on serving without a node. Assumes the default CRUSH rule, which spreads the copies over hosts. */
+/** Whether Ceph goes on serving without a node. Where a pool's rule wasn't read, it is taken to spread the copies over hosts. */
 
 import { counted } from '../../answer/units.ts';
-import type { CephOsd, CephPool, CephStatus } from '../../pve/ceph/read-ceph.ts';
+import { unique } from '../../collections/unique.ts';
+import { type CephMap, cephPlaceOf, holdsData, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+import { onOwnCeph, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-
-export interface CephFacts {
-  readonly status: CephStatus;
-  readonly osds: readonly CephOsd[] | undefined;
-  readonly pools: readonly CephPool[] | undefined;
-}
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
 
@@ -19,18 +17,13 @@ export interface CephStall {
   readonly storages: readonly string[];
 }
 
-/** Whether the storage lies on a Ceph cluster that runs on these nodes. */
-function isOwnCeph({ plugin, externalMonitors, enabled }: CephStorage): boolean {
-  return (plugin === 'rbd' || plugin === 'cephfs') && externalMonitors === undefined && enabled !== false;
-}
-
 /** Returns undefined if Ceph isn't used, or keeps working. */
 export function cephWithout(
-  ceph: CephFacts | 'absent' | undefined,
+  ceph: CephMap | 'absent' | undefined,
   all: readonly CephStorage[],
   node: string,
 ): CephStall | undefined {
-  const own = all.filter(isOwnCeph);
+  const own = onOwnCeph(all.map(withPlace));
   if (ceph === 'absent' || own.length === 0) return undefined;
   const stall = (isCertain: boolean, why: string, on = own): CephStall => ({
     isCertain,
@@ -40,41 +33,82 @@ export function cephWithout(
   if (ceph === undefined) return stall(false, "Ceph's state wasn't read");
   const { status, pools } = ceph;
   const left = status.inQuorum.filter((monitor) => monitor !== node).length;
-  if (status.monitors.length > 0 && left * 2 <= status.monitors.length)
-    return stall(true, `${left} of ${counted(status.monitors.length, 'Ceph monitor')} would be left`);
-  if (ceph.osds?.some((osd) => osd.host === node && holdsData(osd)) === false) return undefined;
-  if (pools === undefined) return stall(false, "Ceph's pools weren't read");
-  const short = pools.flatMap((pool) => {
-    const copies = copiesLeft(ceph, pool, node);
-    const on = own.filter((storage) => isOnPool(storage, pool));
-    return on.length > 0 && (copies === undefined || copies < (pool.minSize ?? 1)) ? [{ pool, copies, on }] : [];
-  });
-  const [first] = short;
-  if (first !== undefined) {
-    const { pool, copies } = first;
-    const on = [...new Set(short.flatMap((entry) => entry.on))];
-    if (copies === undefined) return stall(false, `the copies of Ceph pool ${pool.name} can't be counted`, on);
-    const why = `Ceph pool ${pool.name} would have ${counted(copies, 'copy', 'copies')} left, with min_size ${pool.minSize}`;
-    return stall(ceph.osds !== undefined, why, on);
+  if (status.monitors.length > 0 && left * 2 <= status.monitors.length) {
+    const out = status.monitors.filter((name) => !status.inQuorum.includes(name)).map((name) => `mon.${name}`);
+    const already = out.length === 0 ? '' : `, with ${out.join(', ')} down`;
+    return stall(true, `${left} of ${counted(status.monitors.length, 'Ceph monitor')} would be left${already}`);
   }
-  const hasNoSpare = pools.some((pool) => own.some((s) => isOnPool(s, pool)) && copiesLeft(ceph, pool, node) === pool.minSize);
-  const isElsewhere = ceph.osds?.some((osd) => osd.host === node && isDown(osd)) !== true;
-  return hasNoSpare && isElsewhere && hasState(status, 'degraded') ? stall(false, 'Ceph is still restoring copies') : undefined;
+  const hasData = ceph.osds?.some((osd) => osd.host === node && holdsData(osd)) !== false;
+  if (hasData && pools === undefined) return stall(false, "Ceph's pools weren't read");
+  const stalls = (hasData ? (pools ?? []) : []).flatMap((pool) => {
+    const storages = storagesOnPools(own, [pool]);
+    const found = storages.length === 0 ? undefined : poolWithout(ceph, pool, node);
+    return found === undefined ? [] : [{ ...found, storages }];
+  });
+  const onCephfs = own.filter(({ ceph: { kind } }) => kind === 'cephfs');
+  if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
+    stalls.push(stall(true, 'CephFS has no standby metadata server', onCephfs));
+  const certain = stalls.filter(({ isCertain }) => isCertain);
+  const worst = certain.length > 0 ? certain : stalls;
+  return worst[0] && { ...worst[0], storages: unique(worst.flatMap(({ storages }) => storages)) };
 }
 
-/** The copies that the worst placement group would have left; undefined if unknown. */
-function copiesLeft({ status, osds }: CephFacts, { size }: CephPool, node: string): number | undefined {
+/** Of a storage whose definition is hidden, only the type is known. */
+function withPlace(storage: CephStorage): CephStorage {
+  const isHidden = storage.enabled === undefined;
+  return isHidden ? { ...storage, ceph: cephPlaceOf({ type: storage.plugin, pool: storage.storage }) } : storage;
+}
+
+function poolWithout(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
+  const osds = osdsUnder(ceph, pool);
+  if (osds?.some((osd) => osd.host === node && holdsData(osd)) === false) return undefined;
+  const { name, minSize = 1 } = pool;
+  const copies = copiesLeft(ceph, pool, node);
+  if (copies === undefined) return { isCertain: false, why: `the copies of Ceph pool ${name} can't be counted` };
+  const fewest = Math.min(copies, ...degradedCopiesLeft(ceph, pool, node));
+  if (fewest < minSize) {
+    const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
+    return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
+  }
+  const isElsewhere = osds?.some((osd) => osd.host === node && isDown(osd)) !== true;
+  const isRestoring = copies === minSize && isElsewhere && mayHaveState(ceph, pool, 'degraded');
+  return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
+}
+
+/** The copies that the worst placement group would have left once Ceph has restored all that it can; undefined if unknown. */
+function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undefined {
+  const { size } = pool;
+  const osds = osdsUnder(ceph, pool);
+  const isUndersized = mayHaveState(ceph, pool, 'undersized');
   if (size === undefined) return undefined;
-  if (osds === undefined) return hasState(status, 'undersized') ? undefined : size - 1;
-  const hosts = new Set(osds.filter((osd) => osd.in !== false).map(({ host }) => host));
-  const lost = new Set([node, ...osds.filter(isDown).map(({ host }) => host)]);
+  if (osds === undefined) return isUndersized ? undefined : size - 1;
+  const members = osds.filter((osd) => osd.in !== false);
+  const lost = members.filter((osd) => osd.host === node || isDown(osd));
+  if (ruleOf(ceph, pool)?.domain === 'osd') return Math.max(0, Math.min(size, members.length) - lost.length);
+  const [hosts, lostHosts] = [hostsOf(members), hostsOf(lost)];
   // If there are more copies than hosts and none is missing, a custom rule puts several on each host.
-  const perHost = hasState(status, 'undersized') ? 1 : Math.ceil(size / hosts.size);
-  return Math.max(0, Math.min(size, hosts.size * perHost) - lost.size * perHost);
+  const perHost = isUndersized ? 1 : Math.ceil(size / hosts);
+  return Math.max(0, Math.min(size, hosts * perHost) - lostHosts * perHost);
 }
 
-export function holdsData(osd: CephOsd): boolean {
-  return osd.in !== false && osd.up !== false;
+function hostsOf(osds: readonly CephOsd[]): number {
+  return new Set(osds.map(({ host }) => host)).size;
+}
+
+/** Ceph names the OSDs that serve each degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD. */
+function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readonly number[] {
+  const lines = degradedParts(ceph)?.parts.find(({ name }) => name === pool.name)?.lines ?? [];
+  return lines.flatMap((line) => {
+    const ids = /acting \[(.*?)\]/.exec(line)?.[1]?.split(',') ?? [];
+    const acting = (ceph.osds ?? []).filter(({ id }) => ids.includes(String(id)));
+    const others = acting.filter(({ host }) => host !== node);
+    return others.length < acting.length ? [others.length] : [];
+  });
+}
+
+function degradedParts({ status, pools }: CephMap) {
+  const check = status.checks.find(({ check }) => check === 'PG_DEGRADED');
+  return check && partsOf(check, pools);
 }
 
 /** An OSD that is down, and whose data Ceph hasn't begun to copy elsewhere. */
@@ -82,10 +116,8 @@ function isDown(osd: CephOsd): boolean {
   return osd.in !== false && osd.up === false;
 }
 
-function hasState({ groupStates }: CephStatus, state: string): boolean {
-  return groupStates.some((group) => group.state.includes(state));
-}
-
-function isOnPool({ plugin = '', place }: CephStorage, { name, applications }: CephPool): boolean {
-  return plugin === 'rbd' && place !== undefined ? place === name : applications.includes(plugin);
+function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
+  if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
+  const { parts, isCut } = degradedParts(ceph) ?? { parts: [], isCut: true };
+  return isCut || parts.length === 0 || parts.some(({ name }) => name === pool.name);
 }

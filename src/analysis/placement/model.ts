@@ -2,6 +2,7 @@
 
 import type { Release } from '../../api/release.ts';
 import { groupBy } from '../../collections/group-by.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -10,6 +11,7 @@ import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { ReplicationStatus } from '../../pve/ha/replication-status.ts';
 import type { Membership } from '../../pve/inventory/read-cluster-status.ts';
 import type { Guest, Inventory, Node, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Stoppages } from '../../pve/needs/ceph-storages.ts';
 import { nodeMemory, type ZfsCaches } from '../../pve/nodes/node-memory.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
@@ -18,7 +20,6 @@ import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
 import { addressesByNode, type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
-import type { CephFacts } from './ceph-loss.ts';
 import { compileHa, countsAsLoad, type HaModel } from './ha-rules.ts';
 
 /** A replication job, with the verdict of the replication checks. */
@@ -45,7 +46,9 @@ export interface PlacementFacts {
   readonly membership?: Membership | undefined;
   readonly ha?: HaOverview | undefined;
   readonly storages?: readonly StorageDefinition[] | undefined;
-  readonly ceph?: CephFacts | 'absent' | undefined;
+  readonly ceph?: CephMap | 'absent' | undefined;
+  /** The storages on Ceph that take no writes now. */
+  readonly stoppages?: Stoppages | undefined;
   readonly zfsCaches?: ZfsCaches | undefined;
   /** The running configurations, by vmid. */
   readonly configs?: ReadonlyMap<number, GuestConfig> | undefined;

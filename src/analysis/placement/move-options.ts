@@ -125,7 +125,7 @@ function generalObstacles(
   if (parsed === undefined) return [...found, UNREAD];
   applyRows(GUEST[purpose], parsed, found);
   if (lostStorages.length > 0) applyRows(STORAGE_SERVERS[purpose], { parsed, lostStorages }, found);
-  return [...found, ...stalledBy(ceph, parsed)];
+  return [...found, ...stalledBy(ceph, parsed), ...stoppedNow(parsed)];
 }
 
 function targetJudge(
@@ -152,6 +152,17 @@ function targetJudge(
 function stalledBy(ceph: CephStall | undefined, { sharedStorages }: ParsedGuest): readonly Obstacle[] {
   if (ceph === undefined || !sharedStorages.some((storage) => ceph.storages.includes(storage))) return [];
   return [{ what: 'Ceph', live: 'yes', offline: 'yes', recovery: ceph.isCertain ? 'no' : 'unknown', detail: ceph.why }];
+}
+
+/** A live migration flushes the guest's disks, and a start opens them. */
+function stoppedNow({ model, sharedStorages }: ParsedGuest): readonly Obstacle[] {
+  return sharedStorages.flatMap((storage): readonly Obstacle[] => {
+    const { why, isCertain, stopsReads } = model.facts.stoppages?.get(storage) ?? {};
+    if (why === undefined) return [];
+    const ifCertain = stopsReads === true ? 'no' : 'risky';
+    const verdict = isCertain === true ? ifCertain : 'unknown';
+    return [{ what: 'Ceph', live: verdict, offline: verdict, recovery: 'unknown', detail: `storage ${storage}: ${why}` }];
+  });
 }
 
 /** A node that a guest would go to, and what hinders it there. */

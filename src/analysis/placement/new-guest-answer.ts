@@ -28,7 +28,7 @@ export const newGuestOutput = {
       fits: text('yes, no or unknown'),
       lacks: list(),
       memory_left: bytes('free afterwards'),
-      storage: text('the one with the most room'),
+      storage: text('its best one'),
       failover: text('if_node_fails of the worst node, with the new guest here'),
     },
     'for a new guest, best first',
@@ -41,8 +41,9 @@ export const newGuestOutput = {
       fits: bool(),
       free_after: bytes(),
       used_after: percent(),
+      problem: text(),
     },
-    'for its disk, most room first',
+    'for its disk: shared ones first, then by room',
   ),
 };
 
@@ -75,7 +76,7 @@ export async function newGuestAnswer(
     nodeCoverage(call, inventory),
   ]);
   const model = placement.data;
-  const roomy = spacesFor(disk ?? 0, storages, free.data).flatMap(({ storage, fits }) => (fits ? [storage] : []));
+  const roomy = spacesFor(model, disk ?? 0, storages, free.data).flatMap(({ storage, fits }) => (fits ? [storage] : []));
   const pools = await Promise.all(
     roomy.map(async (on) => ({ on, ...(await readStoppedPools(call, inventory, on.nodes[0] ?? '', [on.storage])) })),
   );
@@ -85,12 +86,12 @@ export async function newGuestAnswer(
   const unmounted = roomy.filter((on) => nodesWithoutMount(on, zfsPools, inventory.nodes).length > 0);
   for (const on of unmounted) writable.delete(on);
   for (const { on } of stopped) writable.set(on, 0);
-  const spaces = disk === undefined ? [] : spacesFor(disk, storages, writable);
+  const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
   const candidates = candidatesFor(model, hosts, wish, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
   return {
-    headline: headlineOf(model, wish, candidates),
+    headline: headlineOf(model, wish, candidates, spaces),
     sections: {
       candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
         node: host.node,
@@ -98,7 +99,7 @@ export async function newGuestAnswer(
         lacks: nonEmpty(lacks),
         memory_left: memoryAfter !== undefined && memoryAfter >= 0 ? memoryAfter : undefined,
         storage: space?.fits === true ? space.storage.storage : undefined,
-        failover,
+        failover: isTied(model, space) && failover?.startsWith('fits') ? undefined : failover,
       })),
       candidate_storages: storageRows?.slice(0, MAX_SPACES),
     },
@@ -111,17 +112,27 @@ export async function newGuestAnswer(
       ...(disk === undefined
         ? []
         : ['The disk counts with its full size. On local storage, the guest can fail over only with replication.']),
+      ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
+        ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
+        : []),
       ...(spaces.length > MAX_SPACES ? [`${spaces.length - MAX_SPACES} storages with less room are not shown.`] : []),
     ],
   };
 }
 
-function spaceRow({ storage: { storage, shared, nodes, plugin, used, total }, fits, freeAfter }: Space, disk: number) {
+function spaceRow({ storage: { storage, shared, nodes, plugin, used, total }, fits, freeAfter, ceph }: Space, disk: number) {
   const after = fits === true ? { free_after: freeAfter, used_after: shareOf((used ?? 0) + disk, total) } : {};
-  return { storage, node: shared ? undefined : nodes[0], type: plugin, fits, ...after };
+  return {
+    storage,
+    node: shared ? undefined : nodes[0],
+    type: plugin,
+    fits,
+    ...after,
+    problem: fits === true ? ceph?.risk : ceph?.why,
+  };
 }
 
-function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly Candidate[]): string {
+function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly Candidate[], spaces: readonly Space[]): string {
   const sizes = [
     ...(memory === undefined ? [] : [`${formatBytes(memory)} of memory`]),
     ...(disk === undefined ? [] : [`a disk of ${formatBytes(disk)}`]),
@@ -134,12 +145,27 @@ function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly C
       : `${guest} fits on no node checked`;
   const storage = best.space === undefined ? '' : ` (storage ${best.space.storage.storage})`;
   const also = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
+  const isLocal = isTied(model, best.space);
   const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
   return [
     `${guest} fits best on ${best.host.node}${storage}${also}`,
-    ...(best.failover === undefined ? [] : [describeFailover(worstFailover(model), best.failover)]),
+    ...(isLocal ? [`on a local disk it can't fail over${sharedText(spaces)}`] : []),
+    ...(best.failover === undefined || (isLocal && best.failover === 'fits')
+      ? []
+      : [describeFailover(worstFailover(model), best.failover)]),
     ...(losesQuorum ? ['one more failed node can cost the quorum'] : []),
   ].join('; ');
+}
+
+/** Whether the disk would tie the guest to its node, although there are others. */
+function isTied({ hosts }: Model, space: Space | undefined): boolean {
+  return hosts.size > 1 && space?.storage.shared === false;
+}
+
+function sharedText(spaces: readonly Space[]): string {
+  const shared = spaces.filter(({ storage }) => storage.shared);
+  if (shared.length === 0 || shared.some(({ fits }) => fits !== false)) return ' without replication';
+  return `, and it does NOT fit on shared storage (${shortList(shared.map(({ storage }) => storage.storage))})`;
 }
 
 function describeFailover(before: FailoverVerdict | undefined, after: FailoverVerdict): string {

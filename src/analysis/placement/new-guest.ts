@@ -3,6 +3,7 @@
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { type FailoverVerdict, failoverOf } from './capacity.ts';
+import { type CephRoom, cephRoom } from './ceph-room.ts';
 import { type Host, type Model, modelOf } from './model.ts';
 
 /** In bytes. At least one is given. */
@@ -17,6 +18,7 @@ export interface Space {
   readonly fits: boolean | undefined;
   /** In bytes; negative if the disk doesn't fit. */
   readonly freeAfter: number | undefined;
+  readonly ceph: CephRoom | undefined;
 }
 
 export interface Candidate {
@@ -24,7 +26,7 @@ export interface Candidate {
   readonly fits: 'yes' | 'no' | 'unknown';
   readonly lacks: readonly ('memory' | 'disk space' | 'in maintenance')[];
   readonly memoryAfter: number | undefined;
-  /** Its storage with the most room for the disk. */
+  /** Its best storage for the disk. */
   readonly space: Space | undefined;
   /** The worst verdict for the failure of any one node, with the new guest running here. */
   readonly failover: FailoverVerdict | undefined;
@@ -43,20 +45,31 @@ const FAILOVERS: readonly (FailoverVerdict | undefined)[] = [
 const FITS: readonly Candidate['fits'][] = ['yes', 'unknown', 'no'];
 
 /**
- * Ranks the storages that take guest disks by the room that is left.
+ * Ranks the storages that take guest disks by the room that is left. In a cluster, those come first that outlast a node.
  *
  * @param free free bytes by storage
  */
-export function spacesFor(disk: number, storages: readonly Storage[], free: ReadonlyMap<Storage, number>): readonly Space[] {
+export function spacesFor(
+  model: Model,
+  disk: number,
+  storages: readonly Storage[],
+  free: ReadonlyMap<Storage, number>,
+): readonly Space[] {
   return storages
     .filter(({ state, content }) => state === 'available' && (content.includes('images') || content.includes('rootdir')))
     .map((storage): Space => {
-      const bytes = free.get(storage);
-      return bytes === undefined
-        ? { storage, fits: undefined, freeAfter: undefined }
-        : { storage, fits: bytes >= disk, freeAfter: bytes - disk };
+      const ceph = cephRoom(model, storage);
+      const limits = [free.get(storage), ...(ceph === undefined ? [] : [ceph.bytes])];
+      const bytes = Math.min(...limits.filter((limit) => limit !== undefined));
+      return bytes >= disk && limits.includes(undefined)
+        ? { storage, fits: undefined, freeAfter: undefined, ceph }
+        : { storage, fits: bytes >= disk, freeAfter: bytes - disk, ceph };
     })
-    .sort((a, b) => roomIn(b) - roomIn(a));
+    .sort((a, b) => Number(isSafe(model, b)) - Number(isSafe(model, a)) || roomIn(b) - roomIn(a));
+}
+
+function isSafe({ hosts }: Model, { fits, storage, ceph }: Space): boolean {
+  return hosts.size > 1 && fits === true && storage.shared && ceph?.risk === undefined;
 }
 
 /** A storage of unknown size ranks between those that fit and those that don't. */

@@ -8,8 +8,8 @@ import {
   type SmallCluster,
   type SmallGuest,
 } from '../../../test/support/small-cluster.ts';
-import { type CephStatus, parseCephOsds, parseCephPools } from '../../pve/ceph/read-ceph.ts';
-import type { CephFacts } from './ceph-loss.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import { type CephStatus, parseCephOsds, parseCephPools } from '../../pve/ceph-map/parse-ceph.ts';
 import { describeLoss, describeRecovery } from './loss-text.ts';
 import { lossOf } from './node-loss.ts';
 
@@ -156,14 +156,14 @@ describe('Ceph', () => {
     }).osds;
   const up = { n1: 'up', n2: 'up', n3: 'up' };
   const groups = (state: string) => ({ groupStates: [{ state, count: 1 }] });
-  const ceph = (status: Partial<CephStatus>, hosts: Record<string, string> | undefined, size = 3): CephFacts => {
+  const ceph = (status: Partial<CephStatus>, hosts: Record<string, string> | undefined, size = 3): CephMap => {
     const facts = cephFacts(status);
     if (facts === 'absent') throw new Error('no Ceph');
     return { status: facts.status, osds: hosts && osds(hosts), pools: parseCephPools([{ pool_name: 'vm', size, min_size: 2 }]) };
   };
   const storages = [{ storage: 'rbd', type: 'rbd', pool: 'vm', shared: 1 }];
   const guests = { 100: ha('n1', { config: { scsi0: 'rbd:a' } }), 101: ha() };
-  test.each<[string, CephFacts, string]>([
+  test.each<[string, CephMap, string]>([
     ['healthy', ceph({}, up), 'yes'],
     ['another monitor is down', ceph({ inQuorum: ['n1', 'n2'] }, up), 'no'],
     [

@@ -1,17 +1,7 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import {
-  attempt,
-  attemptReading,
-  deniedAsHidden,
-  type Gaps,
-  NO_GAPS,
-  type Reading,
-  truncationGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attemptReading, deniedAsHidden, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type CephReading, likelyNodes, readCephOsds, readCephPools, readCephStatus } from '../../pve/ceph/read-ceph.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -21,6 +11,7 @@ import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
 import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
 import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';
@@ -111,19 +102,13 @@ async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts>
 }
 
 async function readCeph(call: Call, inventory: Inventory): Promise<SomeFacts> {
-  if (inventory.nodes.length === 1 || !inventory.storages.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs'))
-    return withGaps({ ceph: 'absent' });
-  const status = await attempt({}, () => readCephStatus(call, onlineNodes(inventory)));
-  if (status.data === undefined) return withGaps({}, deniedAsHidden(status, 'Ceph'));
-  if (status.data.state === 'absent') return withGaps({ ceph: 'absent' });
-  const nodes = likelyNodes(status.data.data.monitors, inventory);
-  const [osds, pools] = await Promise.all([
-    attempt({}, () => readCephOsds(call, nodes)),
-    attempt({}, () => readCephPools(call, nodes)),
-  ]);
-  const present = <T>(reading: CephReading<T> | undefined) => (reading?.state === 'present' ? reading.data : undefined);
-  const ceph = { status: status.data.data, osds: present(osds.data)?.osds, pools: present(pools.data) };
-  return withGaps({ ceph }, osds, pools);
+  const listed = inventory.storages.filter(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  if (listed.length === 0) return withGaps({ ceph: 'absent' });
+  // `readCluster` reports it if the definitions can't be read. Nothing is then known of Ceph.
+  const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
+  if (definitions === undefined) return withGaps({});
+  const { data, ...gaps } = await readCephStorages(call, inventory, definitions, true);
+  return withGaps({ ceph: data.isAbsent ? 'absent' : data.map, stoppages: data.stoppages }, gaps);
 }
 
 async function readNetworks(call: Call, inventory: Inventory): Promise<SomeFacts> {

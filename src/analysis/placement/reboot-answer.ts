@@ -8,6 +8,7 @@ import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import type { Found } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { holdsData } from '../../pve/ceph-map/ceph-map.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -16,7 +17,6 @@ import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { describeServer } from '../../pve/storage-map/map-text.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
-import { holdsData } from './ceph-loss.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { configuredGuests, memoryNote } from './model.ts';
@@ -98,8 +98,10 @@ export async function readReboot(
   const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
   const used = configuredGuests(model, running).flatMap(({ config }) => config.disks.flatMap(({ storage }) => storage ?? []));
   const pools = await readStoppedPools(call, inventory, node, used);
+  const onCeph = [...(model.facts.stoppages ?? [])].filter(([storage]) => used.includes(storage));
+  const stoppedPools = [...pools.data, ...onCeph.map(([storage, { why }]) => `storage ${storage} (${why})`)];
   const report = {
-    ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, stoppedPools: pools.data, ...checked.data }),
+    ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, stoppedPools, ...checked.data }),
     tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
     hasNetworkChanges: network.data?.data.pending !== undefined,
   };

@@ -113,6 +113,11 @@ function applicationError(params: Params, detail: Detail): ApiError {
   return new ApiError('upstream', apiMessage === '' ? `Proxmox VE returned ${detail.status} without a message.` : quoted, detail);
 }
 
+/** For a request to Ceph: whether the node reported that it got no answer from the monitors. */
+export function isCephTimeout({ status, reason = '' }: ApiError): boolean {
+  return status === 500 && /got timeout|timed out/i.test(reason);
+}
+
 /** Whether the node reported that the agent is not responding. Any other timeout could be the node's fault. */
 export function isAgentSilent(thrown: unknown): boolean {
   const { kind, status } = toApiError(thrown);

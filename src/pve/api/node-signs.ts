@@ -4,6 +4,10 @@ import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/len
 import type { GateReader } from '../../api/product.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { derive } from '../../collections/derive.ts';
+import { type CephMap, cephPlaceOf } from '../ceph-map/ceph-map.ts';
+import { parseCephPools, parseCephStatus } from '../ceph-map/parse-ceph.ts';
+import { stoppagesOf } from '../ceph-map/stoppages.ts';
+import { isCephTimeout } from './http-error.ts';
 import { isOverdue } from './metrics-age.ts';
 
 /** A sign is good for as long as an ordinary call lasts, in milliseconds. */
@@ -105,35 +109,17 @@ export async function whyCephBlocks(
   { storage, type }: ListedStorage,
 ): Promise<string | undefined> {
   if (type !== 'rbd' && type !== 'cephfs') return undefined;
-  const definition = (await readDefinition(read, storage)) ?? {};
-  if (definition['monhost'] !== undefined) return undefined;
-  const status = await read({ path: '/cluster/ceph/status' }, SIGN_MS).catch((thrown: unknown) => toApiError(thrown));
-  if (status instanceof Error)
-    return status.kind === 'timeout' || /got timeout/.test(status.reason ?? '')
-      ? "Ceph's status couldn't be read in time"
-      : undefined;
-  const { count, pools } = inactivePgsIn(rawOf(status.data));
-  if (count === 0) return undefined;
+  const place = cephPlaceOf({ type, ...(await readDefinition(read, storage)) });
+  if (place === undefined) return undefined;
+  const response = await read({ path: '/cluster/ceph/status' }, SIGN_MS).catch((thrown: unknown) => toApiError(thrown));
+  if (response instanceof Error)
+    return response.kind === 'timeout' || isCephTimeout(response) ? "Ceph's status couldn't be read in time" : undefined;
+  const status = parseCephStatus(response.data);
+  const whyOn = (map: CephMap) => stoppagesOf(map, place).find(({ stopsReads }) => stopsReads)?.why;
+  // The pools can only rule a stoppage out.
+  if (whyOn({ status }) === undefined) return undefined;
   const listed = await ifReadable(read({ path: '/nodes/{node}/ceph/pool', params: { node } }, SIGN_MS));
-  const own = rowsOf(listed?.data).filter((pool) =>
-    type === 'rbd'
-      ? [definition['pool'] ?? 'rbd', definition['data-pool']].includes(pool['pool_name'])
-      : 'cephfs' in rawOf(pool['application_metadata']),
-  );
-  if (own.some(({ pool }) => pools.includes(String(pool)))) return 'its Ceph pool has inactive PGs';
-  // Ceph names only the first 50 PGs.
-  return own.length === 0 || pools.length < count ? 'Ceph has inactive PGs, which may be in its pool' : undefined;
-}
-
-/** `pools` has the pool's number for each PG that Ceph names. */
-function inactivePgsIn({ health, pgmap }: Raw): { readonly count: number; readonly pools: readonly string[] } {
-  const check = rawOf(rawOf(health)['checks'])['PG_AVAILABILITY'];
-  // Without this health check, PGs are only peering for a moment.
-  if (check === undefined) return { count: 0, pools: [] };
-  const pools = rowsOf(rawOf(check)['detail']).flatMap(({ message }) => /^pg (\d+)\./.exec(String(message))?.[1] ?? []);
-  const inactive = rowsOf(rawOf(pgmap)['pgs_by_state']).filter(({ state_name }) => !/^active\b/.test(String(state_name)));
-  const count = inactive.reduce((sum, row) => sum + (numberOf(row['count']) ?? 0), 0);
-  return { count: Math.max(1, count), pools };
+  return whyOn({ status, pools: listed && parseCephPools(rowsOf(listed.data)) });
 }
 
 /** Whether pvestatd got no figures from a storage at that time, and has got some since. The request doesn't touch the storage. */

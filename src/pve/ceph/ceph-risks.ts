@@ -1,6 +1,7 @@
 /** Weaknesses of a Ceph cluster that its own health check accepts as HEALTH_OK. */
 
-import type { CephPool, CephStatus } from './read-ceph.ts';
+import { counted } from '../../answer/units.ts';
+import type { CephPool, CephStatus } from '../ceph-map/parse-ceph.ts';
 
 export interface PoolRisk {
   readonly pool: string;
@@ -18,6 +19,10 @@ export function poolRisks(pools: readonly CephPool[]): readonly PoolRisk[] {
     if (minSize === 1) return [{ pool, isGrave: false, text: `${copies}: it accepts writes with a single copy` }];
     return minSize >= size ? [{ pool, isGrave: false, text: `${copies}: I/O stops if one OSD or node is down` }] : [];
   });
+}
+
+export function copiesOf({ type, size = 0 }: CephPool): string {
+  return type === 'erasure' ? `${size} erasure-coded chunks` : counted(size, 'copy', 'copies');
 }
 
 /** A majority of the monitors must be up, so it takes three to survive the loss of one. */

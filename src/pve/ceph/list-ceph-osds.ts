@@ -1,22 +1,22 @@
 import { z } from 'zod';
 import { bool, bytes, int, list, number, percent, record, table, text, time } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
 import { NO_GAPS, type Reading } from '../../api/reading.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { see } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
+import { isCephTimeout } from '../api/http-error.ts';
+import type { CephOsd } from '../ceph-map/parse-ceph.ts';
+import { FULL, NEAR_FULL } from '../ceph-map/room.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireNode } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
 import { serviceStep } from '../tool/steps.ts';
 import { absentAnswer } from './absent-answer.ts';
-import { type CephOsd, readCephOsds } from './read-ceph.ts';
+import { readCephOsds } from './read-ceph.ts';
 import { type CephOsdDetail, readCephOsdDetail } from './read-ceph-details.ts';
-
-/** Ceph's default "near full" and "full" ratios; a cluster may override them. */
-const NEAR_FULL = 0.85;
-const FULL = 0.95;
 
 export const listCephOsds = defineTool({
   name: 'list_ceph_osds',
@@ -65,7 +65,7 @@ export const listCephOsds = defineTool({
     // Any node with Ceph reports all OSDs; the requested node is tried first.
     const asked =
       args.node === undefined ? online : [...online.filter((n) => n === args.node), ...online.filter((n) => n !== args.node)];
-    const reading = await readCephOsds(call, asked);
+    const reading = await readCephOsds(call, asked).catch(explainTimeout);
     if (reading.state === 'absent') return absentAnswer(reading, inventory);
     const { osds, flags } = reading.data;
     const chosen = osds.filter(
@@ -152,4 +152,10 @@ function headline(rows: readonly OsdRow[], all: number, host: string | undefined
   const full = count((r) => (r.full ?? 0) >= FULL);
   const near = count((r) => (r.full ?? 0) >= NEAR_FULL) - full;
   return `${counted(rows.length, 'OSD')}${where}: ${down} down, ${out} out, ${full === 0 ? '' : `${full} full, `}${near} near full`;
+}
+
+function explainTimeout(thrown: unknown): never {
+  if (!isCephTimeout(toApiError(thrown))) throw thrown;
+  const hint = see('get_ceph_status', 'shows whether they have lost their quorum.');
+  throw new ApiError('upstream', "Ceph's monitors didn't answer in time.", { hint });
 }

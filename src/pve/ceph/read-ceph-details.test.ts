@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseCephDaemons, parseCephFileSystems, parseCephOsdDetail, parseCephSettings } from './read-ceph-details.ts';
+import { parseCephDaemons } from '../ceph-map/parse-ceph.ts';
+import { parseCephFileSystems, parseCephOsdDetail, parseCephSettings } from './read-ceph-details.ts';
 
 test('daemons: the quorum flag can be a string or a number, and junk rows are dropped', () => {
   expect(

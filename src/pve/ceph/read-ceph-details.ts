@@ -2,21 +2,8 @@ import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf } from '../../a
 import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
+import { type CephDaemon, parseCephDaemons, short } from '../ceph-map/parse-ceph.ts';
 import { type CephReading, firstWithCeph } from './read-ceph.ts';
-
-/** A monitor, manager or metadata server. */
-export interface CephDaemon {
-  readonly kind: 'mon' | 'mgr' | 'mds';
-  readonly name: string;
-  readonly host: string | undefined;
-  readonly address: string | undefined;
-  /** For example, `running`, `active`, `standby` or `up:active`. */
-  readonly state: string | undefined;
-  /** Only for monitors. */
-  readonly inQuorum: boolean | undefined;
-  /** The file system that a metadata server serves. */
-  readonly fileSystem: string | undefined;
-}
 
 /** Reads all daemons except OSDs. Source: GET /nodes/{node}/ceph/mon, /mgr, /mds. */
 export function readCephDaemons(call: Call, nodes: readonly string[]): Promise<CephReading<readonly CephDaemon[]>> {
@@ -28,26 +15,6 @@ export function readCephDaemons(call: Call, nodes: readonly string[]): Promise<C
     ]);
     return [...parseCephDaemons('mon', mon.data), ...parseCephDaemons('mgr', mgr.data), ...parseCephDaemons('mds', mds.data)];
   });
-}
-
-export function parseCephDaemons(kind: CephDaemon['kind'], data: unknown): readonly CephDaemon[] {
-  return listOf(data, 'Ceph daemons')
-    .flatMap((row): CephDaemon[] => {
-      const name = short(row['name']);
-      if (name === undefined) return [];
-      return [
-        {
-          kind,
-          name,
-          host: short(row['host']),
-          address: short(row['addr']),
-          state: short(row['state']),
-          inQuorum: kind === 'mon' ? boolOf(row['quorum']) : undefined,
-          fileSystem: short(row['fs_name']),
-        },
-      ];
-    })
-    .sort((a, b) => byText(a.name, b.name));
 }
 
 export interface CephFileSystem {
@@ -189,9 +156,4 @@ function creationTime(value: unknown): number | undefined {
   const match = /^(\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)\S* ([+-]\d\d):?(\d\d)$/.exec(textOf(value) ?? '');
   const ms = match === null ? Number.NaN : Date.parse(`${match[1]}T${match[2]}${match[3]}:${match[4]}`);
   return Number.isNaN(ms) ? undefined : ms / 1000;
-}
-
-function short(value: unknown): string | undefined {
-  const text = textOf(value);
-  return text === undefined ? undefined : oneLine(text, 120);
 }

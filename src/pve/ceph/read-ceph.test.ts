@@ -1,15 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  parseCephFlags,
-  parseCephOsds,
-  parseCephPools,
-  parseCephStatus,
-  parseCephVersions,
-  readCephOsds,
-  readCephStatus,
-} from './read-ceph.ts';
+import { parseCephFlags, parseCephOsds, parseCephPools, parseCephStatus, parseCephVersions } from '../ceph-map/parse-ceph.ts';
+import { readCephOsds, readCephStatus } from './read-ceph.ts';
 
 const ABSENT = new ApiError('not-configured', 'Ceph is not set up here (binary not installed: /usr/bin/ceph-mon).');
 const SILENT = new ApiError('timeout', 'no answer');

@@ -1,6 +1,7 @@
 /** What something rests on, with the figures that the API gives for each part. Whether a part is in trouble, the health checks say. */
 
 import { formatBytes, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { placeName } from '../ceph-map/ceph-map.ts';
 import { isWithin, parseIpRange } from '../inventory/ip-ranges.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { isWayOut, stackOf } from '../nodes/network-faults.ts';
@@ -29,6 +30,8 @@ export interface Dependency {
   readonly isOnRoot?: boolean;
   /** The disks of a pool, as the pool names them, or the interfaces under a bridge. */
   readonly devices?: readonly string[];
+  /** For a pool or file system of Ceph, the needed storage on it. Ceph as a whole has none. */
+  readonly storage?: string;
 }
 
 /** What is known about one node. Whatever is absent wasn't read. */
@@ -53,8 +56,7 @@ export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Depende
     ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
     ...(needs.withoutNode === true ? [] : [nodeOf(needs.node, parts.inventory)]),
   ];
-  const ceph = { kind: 'Ceph', name: 'cluster', node: undefined } as const;
-  return [...onNode.map((one) => ({ ...one, node: needs.node })), ...(definitions.some(isOnOwnCeph) ? [ceph] : [])];
+  return [...onNode.map((one) => ({ ...one, node: needs.node })), ...cephUnder(definitions)];
 }
 
 type OnNode = Omit<Dependency, 'node'>;
@@ -75,8 +77,13 @@ export function serversToReach(needs: Needs, parts: NodeParts): readonly string[
   return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
 }
 
-function isOnOwnCeph({ plugin, externalMonitors }: StorageDefinition): boolean {
-  return (plugin === 'rbd' || plugin === 'cephfs') && externalMonitors === undefined;
+/** Which OSDs and nodes lie under a pool, Ceph's map says. The monitors are under all of it. */
+function cephUnder(definitions: readonly StorageDefinition[]): readonly Dependency[] {
+  const common = { kind: 'Ceph', node: undefined } as const;
+  const places = definitions.flatMap(({ storage, ceph }) =>
+    ceph === undefined ? [] : { ...common, name: placeName(ceph), storage },
+  );
+  return places.length === 0 ? [] : [...places, { ...common, name: 'cluster' }];
 }
 
 function joined(...parts: readonly (string | undefined | false)[]): string | undefined {

@@ -3,6 +3,7 @@ import { attemptReading, type Reading } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
+import { type CephPlace, cephPlaceOf } from '../ceph-map/ceph-map.ts';
 import { type Inventory, type StorageRow, storageCoverage } from '../inventory/read-inventory.ts';
 
 /** A storage's definition in the cluster's configuration. */
@@ -36,6 +37,8 @@ export interface StorageDefinition {
   readonly sparse?: boolean | undefined;
   /** The monitors of a Ceph cluster that doesn't run on these nodes. */
   readonly externalMonitors?: string | undefined;
+  /** Set for a storage on the Ceph that runs on these nodes. */
+  readonly ceph?: CephPlace | undefined;
   /** The storage whose LUN holds this storage's volume group. */
   readonly base?: string | undefined;
   /** The settings that change how it is mounted or written to, as `key=value`. */
@@ -96,6 +99,7 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
           volumeChain: boolOf(row['snapshot-as-volume-chain']),
           sparse: boolOf(row['sparse']),
           externalMonitors: textOf(row['monhost']),
+          ceph: cephPlaceOf(row),
           base: textOf(row['base'])?.split(':')[0],
           options: optionsOf(row),
         },

@@ -1,4 +1,4 @@
-import { parseCephPools } from '../../../src/pve/ceph/read-ceph.ts';
+import { parseCephDaemons, parseCephPools } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { ceph, node } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 
@@ -35,13 +35,13 @@ const nodes = ['n1', 'n2', 'n3'].map((name) => node(name));
 export const cases: Cases = {
   'PVE-E01': {
     fires: nearFull('osd.1'),
-    on: ['Ceph:warning'],
+    on: ['Ceph osd.1:warning'],
     second: nearFull('osd.1', 'osd.2'),
     near: [{ ceph: ceph() }, { ceph: 'absent' }],
   },
   'PVE-E02': {
     fires: down('osd.1'),
-    on: ['Ceph'],
+    on: ['Ceph osd.1'],
     second: down('osd.1', 'osd.2'),
     near: [{ ceph: ceph() }, { ceph: ceph({ osds: undefined }) }],
   },
@@ -79,7 +79,7 @@ export const cases: Cases = {
   },
   'PVE-E05': {
     fires: { ceph: ceph({ inQuorum: ['n1', 'n2'] }) },
-    on: ['Ceph'],
+    on: ['Ceph mon.n3'],
     second: { ceph: ceph({ inQuorum: ['n1'] }) },
     near: [{ ceph: ceph() }],
   },
@@ -117,5 +117,11 @@ export const cases: Cases = {
     on: ['Ceph'],
     second: { ceph: ceph({ checks: [damaged(true), { ...damaged(true), check: 'OSD_FULL' }] }) },
     near: [{ ceph: ceph({ checks: [damaged(false)] }) }],
+  },
+  'PVE-E12': {
+    fires: { silentMonitors: parseCephDaemons('mon', [{ name: 'n1' }, { name: 'n2' }, { name: 'n3' }]) },
+    on: ['Ceph'],
+    second: 'a cluster has one set of monitors',
+    near: [{ silentMonitors: [] }],
   },
 };

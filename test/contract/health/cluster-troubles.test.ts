@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { cephChecks } from '../../../src/analysis/health/checks/ceph.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import type { AccessUser } from '../../../src/pve/access/read-access.ts';
-import { parseCephStatus } from '../../../src/pve/ceph/read-ceph.ts';
+import { parseCephStatus } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { worldOf } from '../../support/demo-world.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
 import { access, factsOf } from '../../support/health-facts.ts';

@@ -27,6 +27,8 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
   'nothing in it is set up like that': [
     ...['comment', 'dest', 'icmp', 'iface', 'log', 'sport'].map((column) => `get_firewall_rules group_rules.${column}`),
     'get_cluster_overview cluster.qdevice',
+    'get_ceph_status pools.guests',
+    'get_ceph_status pools.storages',
     'get_ha_status ha.scheduler',
     'get_node_status reboot.lost_storages',
     'get_node_status reboot.stalled_guests',
@@ -37,7 +39,6 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'check_capacity nodes.ceph_if_node_fails',
     'get_ceph_status ceph.misplaced_pct',
     'get_ceph_status ceph.recovering_bytes_per_s',
-    'get_ceph_status pools.problem',
     'get_cluster_config realm_syncs.last_run',
     ...['balloon_bytes', 'disk_traffic_bytes', 'memory_seen_bytes'].map((column) => `get_guest guest.${column}`),
     'get_guest_status status.balloon_bytes',

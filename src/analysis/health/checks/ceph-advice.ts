@@ -2,7 +2,7 @@
 
 import { runOn } from '../../../findings/advice.ts';
 import type { Advice } from '../../../findings/finding.ts';
-import type { CephStatus } from '../../../pve/ceph/read-ceph.ts';
+import type { CephStatus } from '../../../pve/ceph-map/parse-ceph.ts';
 import { isOnline, type Node } from '../../../pve/inventory/read-inventory.ts';
 import { shellWord } from '../../../words/shell-word.ts';
 import type { CephFacts } from '../facts/ceph.ts';

@@ -1,38 +1,20 @@
 import { counted, shareOf, shortList } from '../../../answer/units.ts';
 import type { CheckInfo } from '../../../findings/check.ts';
-import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
 import { hasTooFewMonitors, poolRisks } from '../../../pve/ceph/ceph-risks.ts';
-import { type CephCheck, isGrave } from '../../../pve/ceph/read-ceph.ts';
-import { withJournal } from '../../../pve/tool/steps.ts';
-import { see, type Words } from '../../../words/phrase.ts';
+import { partsOf } from '../../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, isGrave } from '../../../pve/ceph-map/parse-ceph.ts';
 import type { CephFacts } from '../facts/ceph.ts';
 import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
+import { findingsOf, fullnessUnder } from './ceph-health.ts';
+import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
 import { type Check, defineCheck, limitCheck } from './define-check.ts';
 
-const CEPH = onObject('Ceph');
-/** Ceph's own check for OSDs that are down. */
-const OSD_DOWN = 'OSD_DOWN';
-/** Ceph's own checks that only restate a finding of ours, or follow from it. */
-const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
-  [OSD_DOWN]: 'PVE-E02',
-  OSD_HOST_DOWN: 'PVE-E02',
-  PG_DEGRADED: 'PVE-E02',
-  MON_DOWN: 'PVE-E05',
-  MGR_DOWN: 'PVE-E06',
-  POOL_NO_REDUNDANCY: 'PVE-E09',
-  MON_CLOCK_SKEW: 'PVE-N11',
-  OSDMAP_FLAGS: 'PVE-E03',
-};
-/** Ceph's own checks for OSDs and pools that are full or nearly so. */
-const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 /** Flags that stop the I/O of guests. */
 const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
-/** The daemon or pool that a detail of Ceph's health is about. */
-const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 const USAGE = { command: 'ceph df; ceph osd df', remark: 'free space or add OSDs, and rebalance if one is much fuller' };
 const POOLS = {
   command: 'ceph osd pool ls detail',
@@ -52,17 +34,18 @@ export const cephChecks: readonly Check[] = [
     remark: "deal with what Ceph's health report names, and restart no node or OSD needlessly until it is healthy",
     command: 'ceph health detail',
     reads: [],
-    judge: ({ status: { health, checks }, flags = [] }) => {
+    hasParts: true,
+    judge: (ceph) => {
+      const { status, flags = [] } = ceph;
+      const { health, checks } = status;
       if (health === 'HEALTH_OK') return [];
       const open = checks.filter(({ muted }) => !muted);
       if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
       return open.flatMap((check) =>
-        faultsOf(check).map((fault) => ({
-          on: CEPH,
-          fault,
+        findingsOf(ceph, check, health).map((finding) => ({
+          ...finding,
           severity: checkSeverity(check, flags),
-          evidence: `${health}: ${check.summary}`,
-          causedBy: causesOf(check, flags),
+          ...(check.check === 'OSDMAP_FLAGS' && { causedBy: gravestOf(flags) }),
         })),
       );
     },
@@ -77,23 +60,26 @@ export const cephChecks: readonly Check[] = [
     why: 'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
     remark: "check the OSD's node and disk, then start the OSD again, or replace the disk if it has failed",
     command: 'ceph osd tree down',
-    judge: ({ status }) => {
-      const { osds, osdsUp } = status;
+    hasParts: true,
+    judge: (ceph) => {
+      const { osds, osdsUp } = ceph.status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
       const share = `${osds - osdsUp} of ${osds} down`;
-      const down = downOsds(status.checks);
       // Without their names, only their number tells one OSD that is down from two.
-      if (down.length === 0) return [{ on: CEPH, fault: `${osds - osdsUp} down`, evidence: share }];
-      // A row names only some of the OSDs, so no host must be hidden behind the many of another.
-      const hosts = [...new Set(down.flatMap(({ host }) => host ?? []))];
-      const allHosts = hosts.length > 1 && down.length > hosts.length ? `; on ${hosts.join(', ')} in all` : '';
-      return down.map(({ osd, host }) => ({
-        on: CEPH,
-        fault: osd,
-        evidence: `${share}: ${host === undefined ? osd : `${osd} on ${host}`}${allHosts}`,
-        causedBy: ifOffline(host),
-        next: whatWasLogged(host),
-      }));
+      const number = `${osds - osdsUp} down`;
+      const down = downOsds(ceph);
+      if (down.length === 0) return [{ on: CEPH, fault: number, evidence: share }];
+      return down.map(({ name, host, isOut }) => {
+        const part = { kind: 'osd', name };
+        return naming(ceph, [part], {
+          on: onCephPart(ceph, part, host),
+          fault: `osd.${name}`,
+          formerFault: down.every((osd) => osd.isOut) ? number : undefined,
+          evidence: `${share}${host === undefined ? '' : `, on ${host}`}${isOut ? ', marked out' : ''}`,
+          causedBy: ifOffline(host),
+          next: whatWasLogged(ceph, 'osd', name, host),
+        });
+      });
     },
   }),
   cephCheck({
@@ -144,22 +130,27 @@ export const cephChecks: readonly Check[] = [
     mayPass: true,
     what: 'Ceph monitors out of quorum',
     why: 'without a majority of monitors, all of Ceph stops',
-    remark: "check the monitor's node, its clock and its free disk space, and take no other monitor down meanwhile",
+    remark: "read the monitor's last error in its node's journal, and take no other monitor down meanwhile",
     command: 'ceph mon stat',
-    judge: ({ status }) => {
+    stake: 'redundancy',
+    hasParts: true,
+    judge: (ceph) => {
+      const { status } = ceph;
       const out = status.monitors.filter((m) => !status.inQuorum.includes(m));
       if (out.length === 0) return [];
       const left = status.monitors.length - out.length;
       const severity = (left - 1) * 2 <= status.monitors.length ? 'critical' : 'warning';
-      // Monitors are usually named after their hosts.
-      return out.map((monitor) => ({
-        on: CEPH,
-        fault: monitor,
-        severity,
-        evidence: `not in quorum: ${monitor}`,
-        causedBy: ifOffline(monitor),
-        next: whatWasLogged(),
-      }));
+      return out.map((name) => {
+        const host = hostOf(ceph, { kind: 'mon', name });
+        return {
+          on: onCephPart(ceph, { kind: 'mon', name }),
+          fault: name,
+          severity,
+          evidence: `not in quorum: ${name}`,
+          causedBy: ifOffline(name),
+          next: whatWasLogged(ceph, 'mon', name, host),
+        };
+      });
     },
   }),
   cephCheck({
@@ -172,7 +163,7 @@ export const cephChecks: readonly Check[] = [
     command: 'ceph status',
     judge: ({ status }) => {
       if (status.managerAvailable === false)
-        return [{ on: CEPH, severity: 'critical', evidence: 'no active manager', next: whatWasLogged() }];
+        return [{ on: CEPH, severity: 'critical', evidence: 'no active manager', next: whatWasLogged({}, 'mgr') }];
       return status.standbyManagers === 0 && status.monitors.length > 1
         ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
         : [];
@@ -186,26 +177,25 @@ export const cephChecks: readonly Check[] = [
     why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
     ...USAGE,
     needs: ['ceph'],
-    uses: ['storageOutlooks', 'cephPools', 'nodes'],
+    uses: ['storageOutlooks', 'cephPools', 'nodes', 'cephParts'],
     limits: ['ceph-warning', 'ceph-critical'],
-    measure: ({ ceph, cephPools = [], nodes, storageOutlooks = [] }) => {
+    measure: ({ ceph, cephPools, cephParts, nodes, storageOutlooks = [] }) => {
       if (ceph === 'absent') return [];
-      const reported = ceph.status.checks.filter(({ check, muted }) => !muted && FULLNESS.test(check)).flatMap(faultsOf);
-      const alike: readonly Cause[] =
-        reported.length > 0 ? reported.map((fault) => ({ check: 'PVE-E01', fault })) : [{ check: 'PVE-E07', name: CEPH.name }];
-      const common = { of: 'its space', causedBy: related(...alike), ...onCephNode(USAGE, cephNodeOf(ceph, nodes)) };
-      const outlooksOf = (pool: string) =>
-        storageOutlooks.filter(({ storage }) => storage.plugin === 'rbd' && storage.place === pool);
-      return [
-        { on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), ...common },
-        // A pool is full when its fullest OSD is, which can be long before the whole cluster.
-        ...cephPools.map(({ name, usedShare }) => ({
+      const map = { ...ceph, ...cephParts, pools: cephPools };
+      const common = { of: 'its space', ...onCephNode(USAGE, cephNodeOf(ceph, nodes)) };
+      const whole = related(...fullnessUnder(map, undefined, 'osd'), ...fullnessUnder(map, undefined, 'pool'));
+      // A pool is full when its fullest OSD is, which can be long before the whole cluster.
+      const pools = (cephPools ?? []).map(({ name, usedShare }) => {
+        const alike = related<Cause>(...fullnessUnder(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
+        return affecting(map, [{ kind: 'pool', name }], {
           on: onPool(name),
           share: usedShare,
-          outlooks: outlooksOf(name),
+          outlooks: storageOutlooks.filter(({ storage }) => storage.plugin === 'rbd' && storage.place === name),
+          causedBy: [...fullnessUnder(map, name, 'osd'), ...alike],
           ...common,
-        })),
-      ];
+        });
+      });
+      return [{ on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy: whole, ...common }, ...pools];
     },
   }),
   cephCheck({
@@ -214,11 +204,13 @@ export const cephChecks: readonly Check[] = [
     what: 'OSDs out',
     why: 'their space is not used',
     command: 'ceph osd tree out',
-    judge: ({ status }) => {
-      const { osds, osdsIn } = status;
-      return osds === undefined || osdsIn === undefined || osdsIn >= osds
-        ? []
-        : [{ on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out` }];
+    hasParts: true,
+    judge: (ceph) => {
+      const { osds, osdsIn } = ceph.status;
+      if (osds === undefined || osdsIn === undefined || osdsIn >= osds) return [];
+      const out = (ceph.osds ?? []).filter((osd) => osd.in === false).map(({ id }) => ({ kind: 'osd', name: String(id) }));
+      const names = out.length === 0 ? '' : `: ${shortList(out.map(({ name }) => `osd.${name}`))}`;
+      return [affecting(ceph, out, { on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}` })];
     },
   }),
   defineCheck({
@@ -230,14 +222,14 @@ export const cephChecks: readonly Check[] = [
     why: 'one failure loses data or stops the pool; size 3 with min_size 2 avoids both',
     ...POOLS,
     needs: ['cephPools'],
-    uses: ['ceph', 'nodes'],
-    judge: ({ cephPools, ceph, nodes }) =>
-      poolRisks(cephPools).map((risk) => ({
-        on: onPool(risk.pool),
-        severity: risk.isGrave ? 'critical' : 'warning',
-        evidence: risk.text,
-        ...onCephNode(POOLS, cephNodeOf(ceph, nodes)),
-      })),
+    uses: ['ceph', 'nodes', 'cephParts'],
+    judge: ({ cephPools: pools, ceph, nodes, cephParts }) =>
+      poolRisks(pools).map(({ pool, isGrave, text }) => {
+        const severity = isGrave ? 'critical' : 'warning';
+        const finding: Finding = { on: onPool(pool), severity, evidence: text, ...onCephNode(POOLS, cephNodeOf(ceph, nodes)) };
+        if (ceph === undefined || ceph === 'absent') return finding;
+        return naming({ ...ceph, ...cephParts, pools }, [{ kind: 'pool', name: pool }], finding);
+      }),
   }),
   defineCheck({
     id: 'PVE-E10',
@@ -261,17 +253,42 @@ export const cephChecks: readonly Check[] = [
     why: "the problems remain, but don't count towards Ceph's health",
     remark: 'mend what the muted check reports, then unmute it',
     command: 'ceph health detail',
-    judge: ({ status }) =>
-      status.checks
+    hasParts: true,
+    judge: (ceph) =>
+      ceph.status.checks
         .filter(({ muted }) => muted)
         .flatMap((check) =>
-          faultsOf(check).map((fault) => ({
-            on: CEPH,
-            fault,
+          findingsOf(ceph, check, check.check).map((finding) => ({
+            ...finding,
             severity: isGrave(check) ? 'warning' : 'info',
-            evidence: `${check.check}: ${check.summary}`,
+            causedBy: undefined,
           })),
         ),
+  }),
+  defineCheck({
+    id: 'PVE-E12',
+    area: 'ceph',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: "Ceph doesn't answer",
+    why: 'without a majority of its monitors, guests on Ceph hang and none can start',
+    remark:
+      "bring a majority of the monitors back: read their journals, and check their nodes and Ceph's network; don't restart guests or OSDs",
+    needs: ['silentMonitors'],
+    judge: ({ silentMonitors }) => {
+      if (silentMonitors.length === 0) return [];
+      const hosts = silentMonitors.map(({ name, host = name }) => host);
+      return [
+        {
+          on: CEPH,
+          evidence: `two attempts timed out, so its monitors (${shortList(silentMonitors.map(({ name }) => name))}) have probably lost their quorum`,
+          causedBy: hosts.flatMap((host) => ifOffline(host) ?? []),
+          stopsWrites: 'all',
+          next: whatWasLogged({}, 'mon'),
+        },
+      ];
+    },
   }),
 ];
 
@@ -281,18 +298,8 @@ function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
   return isHarmless ? 'info' : 'warning';
 }
 
-function causesOf({ check }: CephCheck, flags: readonly string[]): readonly Cause[] | undefined {
-  const cause = EXPLAINED_BY[check];
-  if (cause !== 'PVE-E03') return cause && [{ check: cause }];
-  const mostSevere = flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags));
-  return mostSevere.map((fault) => ({ check: cause, fault }));
-}
-
-/** One of Ceph's checks stands for all the daemons or pools that have its fault. Its details name them. */
-function faultsOf({ check, details }: CephCheck): readonly string[] {
-  if (EXPLAINED_BY[check] !== undefined) return [check];
-  const names = new Set(details.flatMap((line) => NAMED.exec(line)?.[0] ?? []));
-  return names.size === 0 ? [check] : [...names].map((name) => `${check} ${name.replaceAll("'", '')}`);
+function gravestOf(flags: readonly string[]): readonly Cause[] {
+  return flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags)).map((fault) => ({ check: 'PVE-E03', fault }));
 }
 
 function flagSeverity(flags: readonly string[]): Severity {
@@ -304,40 +311,48 @@ function onPool(pool: string): FindingTarget {
   return onObject(`Ceph pool ${pool}`);
 }
 
-/** Reads lines such as `osd.3 (root=default,host=pve2) is down`. */
-function downOsds(checks: readonly CephCheck[]): readonly { readonly osd: string; readonly host: string | undefined }[] {
-  return (checks.find(({ check }) => check === OSD_DOWN)?.details ?? []).map((line) => {
-    const [, osd = line, host] = /^(\S+) \(.*host=([^,)]+).*\) is down$/.exec(line) ?? [];
-    return { osd, host };
-  });
-}
-
-/** Ceph says that a daemon is down, and only the journal of its node says why. */
-function whatWasLogged(node?: string): Words {
-  const where = node === undefined ? '' : `node=${node} `;
-  return withJournal(node, see('get_incident_timeline', `${where}since=24h shows what Ceph logged`));
+/** Ceph's health has lines such as `osd.3 (root=default,host=pve2) is down`, but only until the OSD is marked out. */
+function downOsds({ status, osds = [] }: CephInUse) {
+  const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
+  const reported = (check === undefined ? [] : partsOf(check).parts).map(({ name, lines }) => ({
+    name,
+    host: /\bhost=([^,)]+)/.exec(lines.join())?.[1],
+    isOut: false,
+  }));
+  const others = osds.filter(({ id, up }) => up === false && reported.every(({ name }) => name !== String(id)));
+  return [...reported, ...others.map((osd) => ({ name: String(osd.id), host: osd.host, isOut: osd.in === false }))];
 }
 
 function ifOffline(node: string | undefined): readonly Cause[] | undefined {
   return node === undefined ? undefined : [{ check: 'PVE-Q02', node }];
 }
 
-interface CephCheckDefinition extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'> {
+interface CephCheckDefinition
+  extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'>,
+    Partial<Pick<CheckInfo, 'stake'>> {
   readonly command: string;
-  judge(ceph: CephFacts): readonly Finding[];
+  /** True if its findings are about pools or daemons, which takes Ceph's map. */
+  readonly hasParts?: true;
+  judge(ceph: CephFacts & CephInUse): readonly Finding[];
 }
 
-function cephCheck({ command, judge, ...info }: CephCheckDefinition): Check {
+function cephCheck({ command, judge, hasParts, ...info }: CephCheckDefinition): Check {
   return defineCheck({
     ...info,
     area: 'ceph',
     command,
     needs: ['ceph'],
-    uses: ['nodes'],
-    judge: ({ ceph, nodes }) => {
+    uses: hasParts ? ['nodes', 'cephPools', 'cephParts'] : ['nodes'],
+    judge: ({ ceph, nodes, cephPools, cephParts }) => {
       if (ceph === 'absent') return [];
       const node = cephNodeOf(ceph, nodes);
-      return judge(ceph).map((finding) => ({ ...finding, ...onCephNode({ command, remark: info.remark, ...finding }, node) }));
+      const findings = judge({ ...ceph, ...cephParts, pools: cephPools, nodes });
+      return findings.map((finding) => ({ ...finding, ...onCephNode({ command, remark: info.remark, ...finding }, node) }));
     },
+    // A pool's finding may only have gone into the one about all of Ceph.
+    unknown: ({ ceph, cephPools = [] }) =>
+      ceph !== 'absent' && ceph.status.checks.some((check) => partsOf(check, cephPools).isCut)
+        ? cephPools.map(({ name }) => onPool(name))
+        : [],
   });
 }

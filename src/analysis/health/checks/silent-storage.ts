@@ -1,6 +1,8 @@
 import { inSentence } from '../../../answer/units.ts';
 import { type Finding, onNode, onStorage } from '../../../findings/finding.ts';
 import type { SilentStorage } from '../../../pve/storage/read-space.ts';
+import type { FactData } from '../facts/catalog.ts';
+import { cephCauses } from './ceph-parts.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 const MAX_NAMED = 6;
@@ -18,12 +20,13 @@ export const silentStorageChecks: readonly Check[] = [
     remark: "check the storage's server and the network to it, and start nothing that uses it until it answers",
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager',
     needs: ['silentStorages'],
+    uses: ['definitions'],
     quotesNothing: true,
-    judge: ({ silentStorages }) => silentStorages.map(findingFor),
+    judge: ({ silentStorages, definitions }) => silentStorages.map((silent) => findingFor(silent, definitions)),
   }),
 ];
 
-function findingFor({ node, how, suspects }: SilentStorage): Finding {
+function findingFor({ node, how, suspects }: SilentStorage, definitions: FactData['definitions'] | undefined): Finding {
   const [only, another] = suspects;
   const holdDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
   const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
@@ -34,6 +37,6 @@ function findingFor({ node, how, suspects }: SilentStorage): Finding {
     fault: node,
     severity: holdDisks ? 'critical' : 'warning',
     evidence: how === 'hangs' ? hangs : `${node} can't reach ${names.join()} now`,
-    causedBy: isCeph ? [{ check: 'PVE-E01' }] : undefined,
+    causedBy: isCeph ? suspects.flatMap(({ storage }) => cephCauses(storage, definitions)) : undefined,
   };
 }

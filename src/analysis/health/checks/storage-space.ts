@@ -305,7 +305,12 @@ function fullBase(s: Storage, definitions: FactData['definitions'] = [], map?: F
   if (definition?.backupServer !== undefined) return [{ check: 'PBS-D03', object: definition.backupServer.datastore }];
   const isExternal = definition?.externalMonitors !== undefined;
   if (s.plugin === 'rbd' || s.plugin === 'cephfs')
-    return isExternal ? [] : [{ check: 'PVE-E07', name: `Ceph pool ${s.place}` }, { check: 'PVE-E07' }];
+    return isExternal
+      ? []
+      : [
+          { check: 'PVE-E07', storage: s.storage },
+          ...[`Ceph pool ${s.place}`, 'Ceph'].map((name): Cause => ({ check: 'PVE-E07', name })),
+        ];
   const [node = ''] = s.nodes;
   const under = map && definition && poolUnder(map, node, definition);
   const pool = under?.kind === 'ZFS pool' ? under.name : zfsPoolOf(s);

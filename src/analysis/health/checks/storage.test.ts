@@ -185,7 +185,11 @@ describe('causes', () => {
     const pool = { name: 'vms', usedShare: 1 };
     const [ofPool] = findingsOf('E07', { ceph: ceph(), cephPools: [pool] });
     const [found] = findingsOf('S03', full({ plugin: 'rbd', place: 'vms' }));
-    expect(found?.causedBy).toEqual([{ check: 'PVE-E07', name: ofPool?.on.name }, { check: 'PVE-E07' }]);
+    expect(found?.causedBy).toEqual([
+      { check: 'PVE-E07', storage: 's' },
+      { check: 'PVE-E07', name: ofPool?.on.name },
+      { check: 'PVE-E07', name: 'Ceph' },
+    ]);
   });
 
   test('a dead storage leads to the guest that serves it', () => {

@@ -22,6 +22,7 @@ import { type ServedStorage, servedStorages } from '../../../pve/storage-map/sto
 import { shellWord } from '../../../words/shell-word.ts';
 import { isNeeded } from '../../placement/guest-dependencies.ts';
 import type { FactData } from '../facts/catalog.ts';
+import { cephCauses } from './ceph-parts.ts';
 import { type Check, defineCheck, whenFull } from './define-check.ts';
 import { usageOf } from './guest-intent.ts';
 import { outlookOf } from './storage-space.ts';
@@ -92,6 +93,7 @@ export const storageChecks: readonly Check[] = [
             lasted: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
             causedBy: [
               ...datastoreCauses(storage, storageMap),
+              ...cephCauses(storage, storageMap?.definitions),
               ...(server === undefined ? poolCauses(inactive, storageMap) : serverCauses(server)),
             ],
           };
@@ -123,6 +125,7 @@ export const storageChecks: readonly Check[] = [
             fault: node,
             severity: stopsGuests(s, users) ? 'critical' : ifHarmless,
             evidence: [`unreachable from ${node}`, usersText(s, users)].filter(Boolean).join(', '),
+            causedBy: cephCauses(s.storage, facts.storageMap?.definitions),
           };
         }),
       ),

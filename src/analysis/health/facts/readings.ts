@@ -138,6 +138,7 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
     const { health, osds, osdsUp, osdsIn, managerAvailable, monitors } = ceph.status;
     return { state: health, counts: [osds, osdsUp, osdsIn, monitors[0], managerAvailable !== undefined] };
   }),
+  silentMonitors: COMPLETE,
   cephPools: {
     objects: (pools) => pools.map(({ name, size, minSize }) => ({ name: `Ceph pool ${name}`, state: [size, minSize] })),
   },

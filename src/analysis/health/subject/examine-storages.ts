@@ -24,6 +24,7 @@ import type { Examined } from './show-findings.ts';
 import { isAbout } from './subject.ts';
 import { type JudgedDependency, storagesAffectedBy, withWriteStops } from './write-stops.ts';
 
+const OF_CEPH: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
 /** What a list of storages has read already. */
 const AT_HAND: ReadonlySet<FactName> = new Set([
   'nodes',
@@ -34,6 +35,7 @@ const AT_HAND: ReadonlySet<FactName> = new Set([
   'zfsPools',
   'thinPools',
   'volumeGroups',
+  ...OF_CEPH,
 ]);
 const SCREENING = healthChecks.filter(({ needs }) => needs.every((name) => AT_HAND.has(name)));
 /** These grade their findings without further facts. */
@@ -128,9 +130,12 @@ async function screen(
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
-  const scope = { ...focus, base, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
+  const subject = { storages: 'all', isFirstLook: true } as const;
+  const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
+  const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
+  const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
-    readHealthFacts(call, AT_HAND, scope, { ...poolFacts(pools), silentStorages: { data: silent, omissions: [] } }),
+    readHealthFacts(call, needed, scope, { ...poolFacts(pools), silentStorages: { data: silent, omissions: [] } }),
     readAcceptedEntries(call, inventory),
   ]);
   const by = checkContext(call.now(), call.session.health.thresholds);

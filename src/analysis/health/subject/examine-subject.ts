@@ -37,6 +37,8 @@ export interface SubjectExamination {
 
 /** Some checks find nothing without these, which cost no request of their own. */
 const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];
+/** Without these, a fault in any part of Ceph would concern every subject. */
+const PLACING: readonly FactName[] = ['cephPools', 'cephParts'];
 export const NOT_READ: Fact<never> = { data: undefined, omissions: [{ why: 'not needed for this answer', skipped: 'asked' }] };
 
 /**
@@ -69,7 +71,7 @@ export async function examineSubject(
   async function look(symptoms: readonly Symptom[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
     const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(when[name], symptoms));
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
-    const needed = [...FREE, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
+    const needed = [...FREE, ...PLACING, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
     const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
     const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstLook: true });
     const verdict = judge(checks, facts);

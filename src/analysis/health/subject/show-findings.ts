@@ -37,7 +37,12 @@ export function worstFinding({ findings }: Pick<Examined, 'findings'>): Judged |
 }
 
 /** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
-export function urgentFault({ findings }: Pick<Examined, 'findings'>): Judged | undefined {
+export function urgentFault({ findings, subject }: Pick<Examined, 'findings' | 'subject'>): Judged | undefined {
+  // Ceph's other findings are the same on every node.
+  const ofOwnDaemon = findings.find(
+    ({ finding, severity }) => severity === 'critical' && finding.on.runsOn === subject.needs.node,
+  );
+  if (subject.isNode === true && ofOwnDaemon !== undefined) return ofOwnDaemon;
   return findings.find((found) => isFault(found) && (found.severity === 'critical' || found.check.bearsOnRunning === true));
 }
 
@@ -67,10 +72,20 @@ export function findingSections(examined: Examined) {
     .filter(({ isBusy }) => isWrong || isBusy === true)
     .map((one) => dependencyRow(one, home, findingsOn(one).length === 0 || one.isBusy ? one.figures : undefined))
     .filter(({ current_state }) => current_state !== undefined);
+  const told = findings.filter((found) => isNotable(found) && !isRepeated(found, findings));
   return {
     sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(inData) },
-    inText: { findings: findingRows(findings.filter(isNotable), examined), depends_on: nonEmpty(inText) },
+    inText: { findings: findingRows(told, examined), depends_on: nonEmpty(inText) },
   };
+}
+
+/** Ceph's own health repeats what other findings say. */
+function isRepeated({ check, severity, causes }: Judged, all: readonly Judged[]): boolean {
+  return (
+    check.id === 'PVE-E01' &&
+    severity !== 'critical' &&
+    all.some((other) => isNotable(other) && causes.some(({ finding }) => finding === other.finding))
+  );
 }
 
 /** @param home the node that the answer is about; anything on another node is shown with that node's name */

@@ -90,14 +90,17 @@ export function concerns(found: Found, { guest, isNode = false, needs }: Subject
   const { on } = found.finding;
   if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
   if (isNode && (on.node !== undefined || on.nodes !== undefined)) return isOn(on, needs.node);
+  if (isNode && on.runsOn === needs.node) return true;
   return dependencies.some((dependency) => isAbout(found, dependency));
 }
 
 /** Whether a finding is about one of the things that the subject rests on. */
-export function isAbout(found: Found, { kind, name, node = '', devices = [], isOnRoot }: Dependency): boolean {
+export function isAbout(found: Found, { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency): boolean {
   const { on, fault } = found.finding;
   const { area } = found.check;
-  if (kind === 'Ceph') return area === 'ceph';
+  if (kind === 'Ceph')
+    return area === 'ceph' && (storage === undefined ? on.storages === undefined : on.storages?.includes(storage) === true);
+  if (area === 'ceph') return false;
   if (!isOn(on, node)) return false;
   const object = on.object ?? on.name;
   switch (kind) {

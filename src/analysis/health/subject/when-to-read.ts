@@ -61,6 +61,8 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     placement: onlyIf(usesHa && !isNode, nodes.length <= MAX_NODES_FOR_FAILOVER ? 'at once' : IF_UNEXPLAINED),
     ceph: onlyIf(hasCeph),
     cephPools: onlyIf(hasCeph),
+    cephParts: onlyIf(hasCeph),
+    silentMonitors: onlyIf(hasCeph),
     disks: onlyIf(hasDisks, ofStorage),
     smart: onlyIf(hasDisks, ofStorage),
     fillings: ofStorage,

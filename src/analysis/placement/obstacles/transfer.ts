@@ -46,10 +46,11 @@ export interface Transfer {
 export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
+  const writable = [...host.storages.values()].filter(({ storage }) => parsed.model.facts.stoppages?.has(storage) !== true);
   const chosen = new Set<string>();
   let unknown: Transfer | undefined;
   for (const together of groupBy(volumes, ({ storage }) => storage).values()) {
-    const rows = [...host.storages.values()].filter((row) => isOffered(row, contentOf(together[0], parsed)));
+    const rows = writable.filter((row) => isOffered(row, contentOf(together[0], parsed)));
     if (rows.length === 0) return { verdict: 'no', detail: `${volumeNames(together)}: ${host.node} has no storage for it` };
     const streamed = together.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
     const fitting = rows.filter((row) => receivesAll(row, streamed, parsed) === 'yes');

@@ -12,14 +12,18 @@ describe('get_ceph_status', () => {
   });
   afterAll(() => h.close());
 
-  test('shows health checks, counts, flags, pools and versions in at most seven requests', async () => {
+  test('shows health checks, counts, flags, pools and versions in at most 14 requests', async () => {
     const { text, stats } = await h.as('logs').call('get_ceph_status');
     const { ceph } = h.demo.world.areas;
     const up = ceph.osds.filter((osd) => osd.up).length;
     expect(text).toMatch(new RegExp(`^Ceph health HEALTH_WARN: ${up} of ${ceph.osds.length} OSDs up, ${ceph.osds.length} in`));
-    // The sixth asks whether the token can read the journal.
-    expect(stats.requests).toBeLessThanOrEqual(7);
-    expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual(['list_ceph_osds', 'get_incident_timeline']);
+    // These include the OSDs, the rules, the storages, and the journal of the node whose OSD is down.
+    expect(stats.requests).toBeLessThanOrEqual(14);
+    expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual([
+      'get_incident_timeline',
+      'list_ceph_osds',
+      'get_incident_timeline',
+    ]);
     expect(recordOf(text, 'ceph')).toMatchObject({
       monitors: `${ceph.monitors.length} of ${ceph.monitors.length} in quorum (${ceph.monitors.join(', ')})`,
       flags: 'noscrub',
@@ -65,7 +69,7 @@ describe('get_ceph_status', () => {
   });
 
   test('the structured output contains no secrets', async () => {
-    const { structured } = await h.call('get_ceph_status', {}, { form: 'structured' });
+    const { structured } = await h.as('logs').call('get_ceph_status', {}, { form: 'structured' });
     expect(structured).toMatchObject({
       coverage: 'complete',
       ceph: { health: 'HEALTH_WARN', full_pct: expect.any(Number) },
@@ -137,7 +141,8 @@ test('pools that could not be read make the answer partial', async () => {
     FIRST_PAGE,
   );
   expect(answer.sections['pools']).toBeUndefined();
-  expect(answer.gaps).toMatchObject({ coverage: 'partial', why: ['pools not read, because none of the nodes checked has Ceph'] });
+  expect(answer.gaps.coverage).toBe('partial');
+  expect(answer.gaps.why).toContain('pools not read, because none of the nodes checked has Ceph');
 });
 
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {

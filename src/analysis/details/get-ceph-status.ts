@@ -1,33 +1,56 @@
 import { z } from 'zod';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text } from '../../answer/spec.ts';
-import { counted, formatPercent } from '../../answer/units.ts';
-import { attempt, errorOf, mergeGaps, NOT_ASKED, optional, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { nonEmpty } from '../../collections/non-empty.ts';
-import { see, type Words } from '../../words/phrase.ts';
-import type { Call } from '../api/call.ts';
-import { type Inventory, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
-import { defineTool } from '../tool/define-tool.ts';
-import { withJournal } from '../tool/steps.ts';
-import { absentAnswer } from './absent-answer.ts';
-import { hasTooFewMonitors, poolRisks } from './ceph-risks.ts';
+import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import {
-  type CephCheck,
-  type CephPool,
+  attempt,
+  errorOf,
+  mergeGaps,
+  NOT_ASKED,
+  optional,
+  type Reading,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
+import { nonEmpty } from '../../collections/non-empty.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { absentAnswer } from '../../pve/ceph/absent-answer.ts';
+import { hasTooFewMonitors, poolRisks } from '../../pve/ceph/ceph-risks.ts';
+import {
   type CephReading,
-  type CephStatus,
-  type CephVersion,
+  CephSilent,
   likelyNodes,
   readCephFlags,
-  readCephPools,
   readCephStatus,
   readCephVersions,
-} from './read-ceph.ts';
-import { readCephConfig, readCephCrush, readCephDaemons, readCephFileSystems, readCephRules } from './read-ceph-details.ts';
+} from '../../pve/ceph/read-ceph.ts';
+import {
+  readCephConfig,
+  readCephCrush,
+  readCephDaemons,
+  readCephFileSystems,
+  readCephRules,
+} from '../../pve/ceph/read-ceph-details.ts';
+import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import type { CephCheck, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
+import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { keepSilence } from '../../pve/needs/ceph-storages.ts';
+import { readLastErrors } from '../../pve/related-lines/ceph-lines.ts';
+import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
+import { defineTool } from '../../pve/tool/define-tool.ts';
+import { serviceStep, withJournal } from '../../pve/tool/steps.ts';
+import { see, type Words } from '../../words/phrase.ts';
+import { whatWasLogged } from '../health/checks/ceph-parts.ts';
+import { deadDaemons, osdsByNode, poolRows, readPoolUsers, roomNotes } from './ceph-pools.ts';
 
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
 type Section = (typeof SECTIONS)[number];
 /** Sections that are read by default, in addition to the health status. */
 const DEFAULT_SECTIONS: readonly Section[] = ['pools', 'versions'];
+
+const MAX_STEPS = 2;
 
 export const getCephStatus = defineTool({
   name: 'get_ceph_status',
@@ -58,6 +81,7 @@ export const getCephStatus = defineTool({
       recovering: rate(),
       flags: list('set'),
       fsid: text(),
+      osds_by_node: list(),
     }),
     checks: table({ check: text(), severity: text(), summary: text(), details: list() }),
     pools: table({
@@ -71,6 +95,10 @@ export const getCephStatus = defineTool({
       rule: text(),
       application: list(),
       problem: text(),
+      id: int('begins the ids of its PGs'),
+      free: bytes('until its fullest OSD stops all writes'),
+      storages: list(),
+      guests: text('only for a pool with a problem'),
     }),
     versions: table({ kind: text(), version: text(), count: int(), where: list() }),
     daemons: table({
@@ -87,16 +115,18 @@ export const getCephStatus = defineTool({
     settings: table({ section: text(), name: text(), value: text(), mask: text() }, "in the monitors' database"),
     config: prose('ceph.conf'),
     crush: prose('placement map'),
+    journal: prose('last errors of the daemons that are down'),
   },
   async run(args, call) {
     const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
     const inventory = await readInventory(call);
-    const [status, flags, versions] = await Promise.all([
-      attempt({}, () => readCephStatus(call, onlineNodes(inventory))),
+    const [status, flags] = await Promise.all([
+      attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(keepSilence)),
       optional(() => readCephFlags(call)),
-      wants('versions') ? optional(() => readCephVersions(call)) : NOT_ASKED,
     ]);
+    if (status.data instanceof CephSilent) return silentAnswer(call, status.data, inventory);
     if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
+    const versions = wants('versions') ? await optional(() => readCephVersions(call)) : NOT_ASKED;
     const data = status.data?.data;
     const [problem] = status.problems;
     // If nothing could be read, this must be an error: an empty answer would look as if all were well.
@@ -105,20 +135,27 @@ export const getCephStatus = defineTool({
     const nodes = likelyNodes(data?.monitors ?? [], inventory);
     const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
       wants(section) ? present(section, () => reader(call, nodes)) : NOT_ASKED;
-    const [pools, daemons, fileSystems, rules, config, crush] = await Promise.all([
-      read('pools', readCephPools),
+    const [map, daemons, fileSystems, rules, config, crush] = await Promise.all([
+      data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
       read('daemons', readCephDaemons),
       read('filesystems', readCephFileSystems),
       read('rules', readCephRules),
       read('config', readCephConfig),
       read('crush', readCephCrush),
     ]);
+    const dead = data === undefined ? [] : deadDaemons(map.data ?? { status: data }, inventory);
+    const [users, errors] = await Promise.all([
+      map.data === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map.data),
+      readLastErrors(call, dead),
+    ]);
+    const pools = map.data && poolRows(map.data, users.data);
     return {
-      headline: data === undefined ? 'Ceph: its health could not be read' : headline(data, pools.data ?? [], inventory),
+      headline: data === undefined ? 'Ceph: its health could not be read' : headline(map.data ?? { status: data }, inventory),
       sections: {
-        ceph: data === undefined ? { flags: flags.data } : cephRecord(data, flags.data),
+        ceph:
+          data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map.data) },
         checks: data === undefined || data.checks.length === 0 ? undefined : data.checks.map(checkRow),
-        pools: pools.data?.map(poolRow),
+        pools,
         versions: versions.data === undefined || versions.data.length === 0 ? undefined : versions.data.map(versionRow),
         daemons: daemons.data?.map((d) => ({
           ...d,
@@ -130,12 +167,15 @@ export const getCephStatus = defineTool({
         settings: config.data?.data.settings,
         config: config.data?.data.file,
         crush: crush.data,
+        journal: pickedText(errors.data, call.now()),
       },
       gaps: mergeGaps(
         status,
         flags,
         versions,
-        pools,
+        map,
+        users,
+        errors,
         daemons,
         fileSystems,
         rules,
@@ -143,11 +183,33 @@ export const getCephStatus = defineTool({
         crush,
         ...(config.data === undefined ? [] : [config.data]),
       ),
-      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? [])],
-      next: data === undefined ? [] : nextSteps(data),
+      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map.data)],
+      next:
+        data === undefined
+          ? []
+          : [
+              ...dead.slice(0, MAX_STEPS).map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
+              ...nextSteps(data),
+            ],
     };
   },
 });
+
+async function silentAnswer(call: Call, { message, monitors }: CephSilent, inventory: Inventory) {
+  const daemons = monitors.map(({ kind, name, host = name }) => ({ kind, name, node: host }));
+  const reachable = daemons.filter(({ node }) => isOnline(inventory.nodes, node));
+  const errors = await readLastErrors(call, reachable);
+  return {
+    headline: `${message} Guests on it hang`,
+    sections: { daemons: monitors, journal: pickedText(errors.data, call.now()) },
+    gaps: mergeGaps(
+      errors,
+      offlineGaps(inventory),
+      unreadGaps(true, "Ceph's health, pools and OSDs can't be read without the monitors"),
+    ),
+    next: [whatWasLogged({}, 'mon')],
+  };
+}
 
 /**
  * Reads one section of the answer. Ceph is known to be in use, so if no node returns the data, it is reported as missing rather
@@ -161,7 +223,7 @@ async function present<T>(section: Section, read: () => Promise<CephReading<T>>)
 
 /** Ceph's checks say what is wrong, and the journals of its nodes say why. */
 function nextSteps({ checks, osds, osdsUp = osds }: CephStatus): readonly Words[] {
-  if (checks.every(({ muted }) => muted)) return [];
+  if (osdsUp === osds && checks.every(({ muted }) => muted)) return [];
   return [
     ...(osdsUp === osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
     withJournal(
@@ -183,9 +245,17 @@ function shortHealth(health: string): string {
   return health.replace(/^HEALTH_/, '').toLowerCase();
 }
 
-function headline(s: CephStatus, pools: readonly CephPool[], { nodes }: Inventory): string {
+/** A check's summary only counts its pools and daemons. */
+function summaryOf(check: CephCheck, pools: readonly CephPool[]): string {
+  const { parts, isCut } = partsOf(check, pools);
+  const names = isCut ? [] : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? name : `${kind}.${name}`));
+  const remarks = [shortList(names, 3), check.muted && 'muted'].filter(Boolean);
+  return remarks.length === 0 ? check.summary : `${check.summary} (${remarks.join('; ')})`;
+}
+
+function headline({ status: s, pools = [] }: CephMap, { nodes }: Inventory): string {
   const checks = [
-    ...s.checks.map((c) => (c.muted ? `${c.summary} (muted)` : c.summary)),
+    ...s.checks.map((check) => summaryOf(check, pools)),
     ...poolRisks(pools).map(({ pool, text }) => `pool ${pool} has ${text}`),
     ...(hasTooFewMonitors(s, nodes.length) ? [`only ${counted(s.monitors.length, 'monitor')}`] : []),
   ];
@@ -221,20 +291,6 @@ function managerText(s: CephStatus): string | undefined {
   if (s.managerAvailable === undefined && s.activeManager === undefined) return undefined;
   const active = s.managerAvailable === false ? 'NONE active' : `${s.activeManager ?? 1} active`;
   return `${active}, ${s.standbyManagers ?? 0} standby`;
-}
-
-function poolRow(pool: CephPool) {
-  const wanted = pool.wantedGroups === pool.groups ? undefined : pool.wantedGroups;
-  return {
-    ...pool,
-    pool: pool.name,
-    full: pool.usedShare,
-    copies: pool.size === undefined ? undefined : `${pool.size}, min ${pool.minSize ?? '?'}`,
-    pgs: pool.groups,
-    pgs_optimal: wanted,
-    application: pool.applications,
-    problem: poolRisks([pool])[0]?.text,
-  };
 }
 
 function versionRow(v: CephVersion) {

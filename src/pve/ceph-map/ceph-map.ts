@@ -1,0 +1,68 @@
+/** What rests on what in Ceph: a storage on pools, a pool on the OSDs of its rule, and an OSD on its node. */
+
+import { type Raw, textOf } from '../../api/lenient.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+import type { CrushRule } from './crush.ts';
+import type { CephOsd, CephPool, CephStatus } from './parse-ceph.ts';
+
+/** Whatever is absent wasn't read. */
+export interface CephMap {
+  readonly status: CephStatus;
+  readonly pools?: readonly CephPool[] | undefined;
+  readonly osds?: readonly CephOsd[] | undefined;
+  readonly rules?: ReadonlyMap<string, CrushRule> | undefined;
+}
+
+/** Where a storage keeps its data. An RBD storage on an erasure-coded pool keeps its images' headers in a second one. */
+export type CephPlace =
+  | { readonly kind: 'rbd'; readonly pool: string; readonly dataPool: string }
+  | { readonly kind: 'cephfs'; readonly fileSystem: string | undefined };
+
+/** Reads a storage's definition. Undefined unless it is on the Ceph of these nodes. A namespace shares the fate of its pool. */
+export function cephPlaceOf(definition: Raw): CephPlace | undefined {
+  const nameAt = (key: string) => oneLine(textOf(definition[key]) ?? '', 80) || undefined;
+  if (definition['monhost'] !== undefined) return undefined;
+  if (definition['type'] === 'cephfs') return { kind: 'cephfs', fileSystem: nameAt('fs-name') };
+  const pool = nameAt('pool') ?? 'rbd';
+  return definition['type'] === 'rbd' ? { kind: 'rbd', pool, dataPool: nameAt('data-pool') ?? pool } : undefined;
+}
+
+/** Follows the word Ceph. */
+export function placeName(place: CephPlace): string {
+  if (place.kind === 'cephfs') return `file system ${place.fileSystem ?? '(default)'}`;
+  return place.pool === place.dataPool ? `pool ${place.pool}` : `pools ${place.pool}, ${place.dataPool}`;
+}
+
+/** A storage that names no file system can be on any. */
+export function isOnPool(place: CephPlace, { name, applications, fileSystem }: CephPool): boolean {
+  if (place.kind === 'rbd') return name === place.pool || name === place.dataPool;
+  return applications.includes('cephfs') && mayBeSame(place.fileSystem, fileSystem);
+}
+
+/** The pool that a storage takes its space from. Undefined for a file system with several data pools. */
+export function dataPoolOf({ pools = [] }: CephMap, place: CephPlace | undefined): CephPool | undefined {
+  if (place?.kind !== 'cephfs') return pools.find(({ name }) => name === place?.dataPool);
+  const own = pools.filter((pool) => isOnPool(place, pool) && !pool.isMetadata);
+  return own.length === 1 ? own[0] : undefined;
+}
+
+export function mayBeSame(one: string | undefined, other: string | undefined): boolean {
+  return one === undefined || other === undefined || one === other;
+}
+
+export function ruleOf({ rules }: CephMap, pool: CephPool): CrushRule | undefined {
+  return rules?.get(pool.rule ?? '');
+}
+
+/** Without its rule, any OSD may hold a pool's data. */
+export function mayUseOsd(map: CephMap, pool: CephPool, osd: number): boolean {
+  return ruleOf(map, pool)?.osds.includes(osd) ?? true;
+}
+
+export function osdsUnder(map: CephMap, pool: CephPool): readonly CephOsd[] | undefined {
+  return map.osds?.filter(({ id }) => mayUseOsd(map, pool, id));
+}
+
+export function holdsData(osd: CephOsd): boolean {
+  return osd.in !== false && osd.up !== false;
+}

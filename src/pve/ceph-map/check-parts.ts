@@ -1,0 +1,86 @@
+/** Which parts of Ceph one of its health checks is about. That is taken from its words, so an unknown code is placed too. */
+
+import { groupBy } from '../../collections/group-by.ts';
+import { type CephMap, type CephPlace, isOnPool, mayBeSame, mayUseOsd } from './ceph-map.ts';
+import type { CephCheck, CephPool } from './parse-ceph.ts';
+
+export interface CephPart {
+  /** `pool`, `fs`, or a daemon's: `osd`, `mon`, `mgr`, `mds`. */
+  readonly kind: string;
+  /** For example `vmpool`, or `3` for osd.3. */
+  readonly name: string;
+}
+
+export interface CheckedPart extends CephPart {
+  /** The details about it. */
+  readonly lines: readonly string[];
+}
+
+export interface CheckParts {
+  /** The subjects of its details. */
+  readonly parts: readonly CheckedPart[];
+  /** True if Ceph has left details out, or one of them can't be placed. Any other part may then be affected too. */
+  readonly isCut: boolean;
+}
+
+/** The default of `mon_health_max_detail`. */
+const MAX_DETAILS = 50;
+const CUT_MARK = /left out for brevity|more pgs|\.\.\.|^Truncated/;
+const PG = /\bpg (\d+)\.[\da-f]+/;
+const DAEMON = /\b(osd|mon|mgr|mds)\.([\w-]+)/g;
+
+export function partsOf({ summary, details }: CephCheck, pools: readonly CephPool[] = []): CheckParts {
+  const placed = details.flatMap((line) => {
+    const part = subjectOf(line, pools);
+    return part === undefined ? [] : [{ ...part, line }];
+  });
+  const groups = details.filter((line) => PG.test(line));
+  const counts = [...summary.matchAll(/(\d+) pgs?\b/g)].map(([, count]) => Number(count));
+  const lacksGroups = groups.length >= MAX_DETAILS || groups.length < Math.max(0, ...counts);
+  const isUnplaced = groups.some((line) => subjectOf(line, pools) === undefined);
+  const byPart = [...groupBy(placed, ({ kind, name }) => `${kind} ${name}`).values()];
+  return {
+    parts: byPart.map((same) => ({ kind: same[0].kind, name: same[0].name, lines: same.map(({ line }) => line) })),
+    isCut: lacksGroups || isUnplaced || [summary, ...details].some((line) => CUT_MARK.test(line)),
+  };
+}
+
+function subjectOf(line: string, pools: readonly CephPool[]): CephPart | undefined {
+  const [, kind, daemon] = /^(osd|mon|mgr|mds)\.([\w-]+)/.exec(line) ?? [];
+  if (kind !== undefined && daemon !== undefined) return { kind, name: daemon };
+  const fileSystem = /^fs (\S+) /.exec(line)?.[1];
+  if (fileSystem !== undefined) return { kind: 'fs', name: fileSystem };
+  const pool = poolIn(line, pools);
+  return pool === undefined ? undefined : { kind: 'pool', name: pool };
+}
+
+/** A PG's id begins with the number of its pool. */
+function poolIn(line: string, pools: readonly CephPool[]): string | undefined {
+  const number = PG.exec(line)?.[1];
+  if (number !== undefined) return pools.find(({ id }) => id === Number(number))?.name;
+  const quoted = /\bpool '([^']+)'/.exec(line)?.[1];
+  const unquoted = /\b[Pp]ool (\S+)/.exec(line)?.[1];
+  return quoted ?? pools.find(({ name }) => name === unquoted)?.name;
+}
+
+/** The daemons that a check names anywhere, as in `daemons [osd.0,osd.4] have slow ops`. */
+export function daemonsIn({ summary, details }: CephCheck): readonly CephPart[] {
+  const found = [...[summary, ...details].join('\n').matchAll(DAEMON)];
+  return [...new Map(found.map(([whole, kind = '', name = '']) => [whole, { kind, name }])).values()];
+}
+
+/** Whether a pool may rest on a part. Every pool rests on the monitors and managers. */
+export function restsOn(map: CephMap, pool: CephPool, { kind, name }: CephPart): boolean {
+  if (kind === 'pool') return pool.name === name;
+  return kind !== 'osd' || mayUseOsd(map, pool, Number(name));
+}
+
+/** Whether a storage may rest on a part. If its pools weren't read, only its definition can rule that out. */
+export function liesOn(map: CephMap, place: CephPlace, part: CephPart): boolean {
+  const { kind, name } = part;
+  if (kind === 'mds') return place.kind === 'cephfs';
+  if (kind === 'fs') return place.kind === 'cephfs' && mayBeSame(place.fileSystem, name);
+  if (kind === 'pool' && place.kind === 'rbd') return name === place.pool || name === place.dataPool;
+  const own = (map.pools ?? []).filter((pool) => isOnPool(place, pool));
+  return own.length === 0 || own.some((pool) => restsOn(map, pool, part));
+}

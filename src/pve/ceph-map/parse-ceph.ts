@@ -1,0 +1,338 @@
+/** What Ceph says about itself, parsed. */
+
+import { lineOf } from '../../answer/shown-text.ts';
+import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+
+/** A problem that Ceph's own health check found. */
+export interface CephCheck {
+  /** For example, `OSD_DOWN` or `PG_DEGRADED`. */
+  readonly check: string;
+  /** For example, `HEALTH_WARN` or `HEALTH_ERR`. */
+  readonly severity: string;
+  readonly summary: string;
+  readonly details: readonly string[];
+  readonly muted: boolean;
+}
+
+/** State of the whole Ceph cluster. Sizes in bytes, rates per second. */
+export interface CephStatus {
+  /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
+  readonly health: string;
+  readonly checks: readonly CephCheck[];
+  readonly fsid: string | undefined;
+  readonly monitors: readonly string[];
+  readonly inQuorum: readonly string[];
+  readonly managerAvailable: boolean | undefined;
+  readonly activeManager: string | undefined;
+  readonly standbyManagers: number | undefined;
+  /** Number of CephFS metadata servers that are up, and the number required. */
+  readonly mdsUp: number | undefined;
+  readonly mdsMax: number | undefined;
+  readonly mdsStandby: number | undefined;
+  /** The names of the metadata servers that serve a file system. */
+  readonly mdsActive?: readonly string[];
+  readonly osds: number | undefined;
+  readonly osdsUp: number | undefined;
+  readonly osdsIn: number | undefined;
+  readonly groups: number | undefined;
+  /** Placement groups by state, most frequent first. */
+  readonly groupStates: readonly { readonly state: string; readonly count: number }[];
+  readonly used: number | undefined;
+  readonly available: number | undefined;
+  readonly total: number | undefined;
+  readonly objects: number | undefined;
+  /** Fraction of object replicas that are missing. */
+  readonly degraded: number | undefined;
+  readonly misplaced: number | undefined;
+  readonly readRate: number | undefined;
+  readonly writeRate: number | undefined;
+  readonly readOps: number | undefined;
+  readonly writeOps: number | undefined;
+  readonly recoveryRate: number | undefined;
+}
+
+export interface CephPool {
+  readonly name: string;
+  readonly id: number | undefined;
+  readonly type: string | undefined;
+  /** Number of replicas, and the minimum required for I/O. */
+  readonly size: number | undefined;
+  readonly minSize: number | undefined;
+  readonly groups: number | undefined;
+  /** The PG count recommended by the autoscaler. */
+  readonly wantedGroups: number | undefined;
+  readonly autoscale: string | undefined;
+  readonly used: number | undefined;
+  /** Fraction of the pool's capacity. */
+  readonly usedShare: number | undefined;
+  readonly rule: string | undefined;
+  readonly applications: readonly string[];
+  /** The CephFS file system whose data or metadata it holds. */
+  readonly fileSystem: string | undefined;
+  readonly isMetadata: boolean;
+}
+
+/** A Ceph version and the daemons or nodes running it. */
+export interface CephVersion {
+  /** For example, `node`, `mon`, `mgr`, `mds` or `osd`. */
+  readonly kind: string;
+  readonly version: string;
+  readonly who: readonly string[];
+}
+
+export interface CephOsd {
+  readonly id: number;
+  readonly host: string | undefined;
+  readonly deviceClass: string | undefined;
+  readonly up: boolean | undefined;
+  readonly in: boolean | undefined;
+  readonly weight: number | undefined;
+  /** The OSD's reweight value, from 0 to 1, which scales its share of the data. */
+  readonly reweight: number | undefined;
+  readonly groups: number | undefined;
+  readonly size: number | undefined;
+  readonly used: number | undefined;
+  readonly usedShare: number | undefined;
+  /** In milliseconds. */
+  readonly applyLatency: number | undefined;
+  readonly commitLatency: number | undefined;
+  readonly version: string | undefined;
+}
+
+export interface CephOsdTree {
+  readonly osds: readonly CephOsd[];
+  readonly flags: readonly string[];
+}
+
+/** A monitor, manager or metadata server. */
+export interface CephDaemon {
+  readonly kind: 'mon' | 'mgr' | 'mds';
+  readonly name: string;
+  readonly host: string | undefined;
+  readonly address: string | undefined;
+  /** For example, `running`, `active`, `standby` or `up:active`. */
+  readonly state: string | undefined;
+  /** Only for monitors. */
+  readonly inQuorum: boolean | undefined;
+  /** The file system that a metadata server serves. */
+  readonly fileSystem: string | undefined;
+}
+
+export function parseCephStatus(data: unknown): CephStatus {
+  const all = rawOf(data);
+  const health = rawOf(all['health']);
+  const monmap = rawOf(all['monmap']);
+  const mgrmap = rawOf(all['mgrmap']);
+  const fsmap = rawOf(all['fsmap']);
+  // Ceph releases before Octopus nest these values one level deeper.
+  const outer = rawOf(all['osdmap']);
+  const osdmap = outer['osdmap'] === undefined ? outer : rawOf(outer['osdmap']);
+  const pgmap = rawOf(all['pgmap']);
+  const names = commaList(all['quorum_names']);
+  return {
+    health: textOf(health['status']) ?? 'unknown',
+    checks: parseChecks(health),
+    fsid: textOf(all['fsid']),
+    monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...names])].sort(byText),
+    inQuorum: [...names].sort(byText),
+    managerAvailable: boolOf(mgrmap['available']),
+    activeManager: textOf(mgrmap['active_name']),
+    standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
+    mdsUp: intOf(fsmap['up']),
+    mdsMax: intOf(fsmap['max']),
+    mdsStandby: intOf(fsmap['up:standby']),
+    mdsActive: rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === 'up:active' ? (textOf(row['name']) ?? []) : [])),
+    osds: intOf(osdmap['num_osds']),
+    osdsUp: intOf(osdmap['num_up_osds']),
+    osdsIn: intOf(osdmap['num_in_osds']),
+    groups: intOf(pgmap['num_pgs']),
+    groupStates: rowsOf(pgmap['pgs_by_state'])
+      .flatMap((row) => {
+        const state = textOf(row['state_name']);
+        const count = intOf(row['count']);
+        return state === undefined || count === undefined || count === 0 ? [] : [{ state: oneLine(state, 80), count }];
+      })
+      .sort((a, b) => b.count - a.count || byText(a.state, b.state)),
+    used: numberOf(pgmap['bytes_used']),
+    available: numberOf(pgmap['bytes_avail']),
+    total: numberOf(pgmap['bytes_total']),
+    objects: intOf(pgmap['num_objects']),
+    degraded: numberOf(pgmap['degraded_ratio']),
+    misplaced: numberOf(pgmap['misplaced_ratio']),
+    readRate: numberOf(pgmap['read_bytes_sec']),
+    writeRate: numberOf(pgmap['write_bytes_sec']),
+    readOps: numberOf(pgmap['read_op_per_sec']),
+    writeOps: numberOf(pgmap['write_op_per_sec']),
+    recoveryRate: numberOf(pgmap['recovering_bytes_per_sec']),
+  };
+}
+
+/** Checks that Ceph rates as warnings, although guests hang, data is missing or recovery is stuck. */
+const GRAVE_WARNINGS: ReadonlySet<string> = new Set(['PG_AVAILABILITY', 'OBJECT_UNFOUND', 'PG_BACKFILL_FULL', 'POOL_FULL']);
+
+export function isGrave({ check, severity }: CephCheck): boolean {
+  return severity === 'HEALTH_ERR' || GRAVE_WARNINGS.has(check);
+}
+
+function parseChecks(health: Raw): readonly CephCheck[] {
+  const rank = (check: CephCheck) => (check.muted ? 2 : isGrave(check) ? 0 : 1);
+  return Object.entries(rawOf(health['checks']))
+    .map(([check, value]) => {
+      const row = rawOf(value);
+      return {
+        check: oneLine(check, 60),
+        severity: textOf(row['severity']) ?? 'unknown',
+        summary: lineOf(textOf(rawOf(row['summary'])['message']) ?? ''),
+        details: rowsOf(row['detail']).flatMap((d) => {
+          const message = textOf(d['message']);
+          return message === undefined ? [] : [lineOf(message)];
+        }),
+        muted: boolOf(row['muted']) ?? false,
+      };
+    })
+    .sort((a, b) => rank(a) - rank(b) || byText(a.check, b.check));
+}
+
+export function parseCephPools(data: unknown): readonly CephPool[] {
+  return listOf(data, 'Ceph pools')
+    .flatMap((row): CephPool[] => {
+      const name = textOf(row['pool_name']) ?? textOf(row['name']);
+      if (name === undefined) return [];
+      const cephfs = rawOf(rawOf(row['application_metadata'])['cephfs']);
+      return [
+        {
+          name: oneLine(name, 80),
+          id: intOf(row['pool']),
+          type: textOf(row['type']),
+          size: intOf(row['size']),
+          minSize: intOf(row['min_size']),
+          groups: intOf(row['pg_num']),
+          wantedGroups: intOf(row['pg_num_final']),
+          autoscale: textOf(row['pg_autoscale_mode']),
+          used: numberOf(row['bytes_used']),
+          usedShare: numberOf(row['percent_used']),
+          rule: textOf(row['crush_rule_name']),
+          applications: Object.keys(rawOf(row['application_metadata'])).sort(byText),
+          fileSystem: textOf(cephfs['data'] ?? cephfs['metadata']),
+          isMetadata: 'metadata' in cephfs,
+        },
+      ];
+    })
+    .sort((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0) || byText(a.name, b.name));
+}
+
+/** Returns the names of the active flags. */
+export function parseCephFlags(data: unknown): readonly string[] {
+  return listOf(data, 'Ceph flags')
+    .flatMap((row) => (boolOf(row['value']) === true ? (textOf(row['name']) ?? []) : []))
+    .sort(byText);
+}
+
+/** Groups daemons by type and version. */
+export function parseCephVersions(data: unknown): readonly CephVersion[] {
+  const found = new Map<string, { kind: string; version: string; who: string[] }>();
+  const add = (kind: string, version: string | undefined, who: string) => {
+    if (version === undefined) return;
+    const key = `${kind} ${version}`;
+    const entry = found.get(key) ?? { kind, version: oneLine(version, 40), who: [] };
+    entry.who.push(oneLine(who, 60));
+    found.set(key, entry);
+  };
+  const all = rawOf(data);
+  for (const kind of ['mon', 'mgr', 'mds', 'node']) {
+    for (const [id, value] of Object.entries(rawOf(all[kind]))) {
+      const row = rawOf(value);
+      const short = textOf(row['ceph_version_short']) ?? textOf(rawOf(row['version'])['str']);
+      add(kind, short, textOf(row['name']) ?? id.split('@')[0] ?? id);
+    }
+  }
+  // OSDs are returned as an array, with no metadata for those that are down.
+  for (const row of rowsOf(all['osd'])) {
+    const id = intOf(row['id']);
+    if (id !== undefined) add('osd', textOf(row['ceph_version_short']), `osd.${id}`);
+  }
+  return [...found.values()]
+    .map((entry) => ({ ...entry, who: entry.who.sort(byText) }))
+    .sort((a, b) => byText(a.kind, b.kind) || byText(b.version, a.version));
+}
+
+/** Flattens the tree returned by `/nodes/{node}/ceph/osd`. */
+export function parseCephOsds(data: unknown): CephOsdTree {
+  const all = rawOf(data);
+  const osds: CephOsd[] = [];
+  collect(all['root'], undefined, osds, 0);
+  osds.sort((a, b) => a.id - b.id);
+  return { osds, flags: commaList(all['flags']) };
+}
+
+const MAX_DEPTH = 12;
+
+function collect(value: unknown, host: string | undefined, into: CephOsd[], depth: number): void {
+  const row = rawOf(value);
+  const name = textOf(row['name']);
+  const type = textOf(row['type']);
+  if (type === 'osd' || (boolOf(row['leaf']) === true && /^osd\.\d+$/.test(name ?? ''))) {
+    const osd = osdOf(row, host);
+    if (osd !== undefined) into.push(osd);
+    return;
+  }
+  if (depth >= MAX_DEPTH) return;
+  const below = type === 'host' ? name : host;
+  for (const child of rowsOf(row['children'])) collect(child, below, into, depth + 1);
+}
+
+function osdOf(row: Raw, host: string | undefined): CephOsd | undefined {
+  const id = intOf(row['id']) ?? intOf(textOf(row['name'])?.replace(/^osd\./, ''));
+  if (id === undefined) return undefined;
+  const status = textOf(row['status']);
+  // For an OSD without statistics, the API makes up a size of 1 KiB and no usage.
+  const hasFigures = ![0, 1024].includes(numberOf(row['total_space']) ?? 0);
+  const figure = (key: string) => (hasFigures ? numberOf(row[key]) : undefined);
+  const percent = figure('percent_used');
+  return {
+    id,
+    host: textOf(row['host']) ?? host,
+    deviceClass: textOf(row['device_class']),
+    up: status === undefined ? undefined : status === 'up',
+    in: boolOf(row['in']),
+    weight: numberOf(row['crush_weight']),
+    reweight: numberOf(row['reweight']),
+    groups: intOf(row['pgs']),
+    size: figure('total_space'),
+    used: figure('bytes_used'),
+    usedShare: percent === undefined ? undefined : percent / 100,
+    applyLatency: figure('apply_latency_ms'),
+    commitLatency: figure('commit_latency_ms'),
+    version: textOf(row['ceph_version_short']),
+  };
+}
+
+function listLength(value: unknown): number | undefined {
+  return Array.isArray(value) ? value.length : undefined;
+}
+
+export function parseCephDaemons(kind: CephDaemon['kind'], data: unknown): readonly CephDaemon[] {
+  return listOf(data, 'Ceph daemons')
+    .flatMap((row): CephDaemon[] => {
+      const name = short(row['name']);
+      if (name === undefined) return [];
+      return [
+        {
+          kind,
+          name,
+          host: short(row['host']),
+          address: short(row['addr']),
+          state: short(row['state']),
+          inQuorum: kind === 'mon' ? boolOf(row['quorum']) : undefined,
+          fileSystem: short(row['fs_name']),
+        },
+      ];
+    })
+    .sort((a, b) => byText(a.name, b.name));
+}
+
+export function short(value: unknown): string | undefined {
+  const text = textOf(value);
+  return text === undefined ? undefined : oneLine(text, 120);
+}

@@ -1,0 +1,85 @@
+/**
+ * Which of Ceph's health checks stop the I/O of a storage. Proxmox VE calls it active as long as the monitors answer. Findings,
+ * placement and the guard against hanging requests all ask here.
+ */
+
+import { type CephMap, type CephPlace, isOnPool, mayBeSame } from './ceph-map.ts';
+import { liesOn, partsOf } from './check-parts.ts';
+import type { CephCheck } from './parse-ceph.ts';
+
+export interface Stoppage {
+  /** For example, `Ceph pool archive has reached its quota`. */
+  readonly why: string;
+  /** False if Ceph doesn't say whether this storage is among those affected. */
+  readonly isCertain: boolean;
+  readonly stopsReads: boolean;
+  /** True if some of its data can still be written. */
+  readonly isPartial?: boolean;
+}
+
+export const NO_QUORUM: Stoppage = { why: "Ceph's monitors don't answer", isCertain: true, stopsReads: true };
+
+/** The certain ones first. A check that is muted stops I/O just the same. */
+export function stoppagesOf(map: CephMap, place: CephPlace, checks = map.status.checks): readonly Stoppage[] {
+  const found = checks.flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
+  return found.sort((a, b) => Number(b.isCertain) - Number(a.isCertain));
+}
+
+type Judge = (check: CephCheck, place: CephPlace, map: CephMap) => readonly Stoppage[];
+
+const JUDGES: ReadonlyMap<string, Judge> = new Map([
+  ['OSDMAP_FLAGS', paused],
+  ['POOL_FULL', full],
+  ['PG_AVAILABILITY', inactive],
+  ['MDS_ALL_DOWN', ofFileSystem({ why: 'CephFS has no active metadata server', isCertain: true, stopsReads: true })],
+  ['FS_DEGRADED', ofFileSystem({ why: 'CephFS is degraded', isCertain: false, stopsReads: true })],
+  ['MDS_READ_ONLY', ofFileSystem({ why: 'CephFS has a read-only metadata server', isCertain: false, stopsReads: false })],
+]);
+
+function paused({ summary }: CephCheck): readonly Stoppage[] {
+  if (!/\bpause(?:rd|wr)\b/.test(summary)) return [];
+  return [{ why: 'Ceph is paused', isCertain: true, stopsReads: summary.includes('pauserd') }];
+}
+
+/** A pool that is only close to its quota can be listed too, as `pool 'a' has 9 GiB (max 10 GiB)`. */
+function full(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
+  const { parts } = partsOf(check, map.pools);
+  if (parts.length === 0) return [{ why: 'a pool of Ceph is full, which may be its own', isCertain: false, stopsReads: false }];
+  const own = parts.filter((part) => liesOn(map, place, part) && part.lines.some((line) => line.includes("' is full")));
+  return own.map(({ name, lines }) => ({
+    why: `Ceph pool ${name} ${/\(.*quota/.test(lines.join()) ? 'has reached its quota' : 'is full'}`,
+    isCertain: place.kind === 'rbd' || isMapped(map, place),
+    stopsReads: false,
+  }));
+}
+
+/** Without this check, PGs that aren't active are only peering for a moment. */
+function inactive(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
+  const { parts, isCut } = partsOf(check, map.pools);
+  const states = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
+  const count = states.reduce((sum, state) => sum + state.count, 0);
+  if (count === map.status.groups) return [{ why: 'Ceph has no active PG', isCertain: true, stopsReads: true }];
+  const own = parts.find((part) => liesOn(map, place, part));
+  if (own !== undefined && isMapped(map, place)) {
+    const isPartial = own.lines.length !== map.pools?.find(({ name }) => name === own.name)?.groups;
+    return [{ why: `Ceph pool ${own.name} has inactive PGs`, isCertain: true, stopsReads: true, isPartial }];
+  }
+  const areAllNamed = !isCut && parts.length > 0 && check.details.length >= count;
+  if (areAllNamed && isMapped(map, place)) return [];
+  return [{ why: 'Ceph has inactive PGs, which may be in its pool', isCertain: false, stopsReads: true }];
+}
+
+function ofFileSystem(stoppage: Stoppage): Judge {
+  return (check, place, map) => {
+    if (place.kind !== 'cephfs') return [];
+    const named = partsOf(check).parts.filter(({ kind }) => kind === 'fs');
+    if (named.length > 0 && !named.some((part) => liesOn(map, place, part))) return [];
+    return [{ ...stoppage, isCertain: stoppage.isCertain && (place.fileSystem !== undefined || isMapped(map, place)) }];
+  };
+}
+
+/** Whether a storage's pools are known. One that names no file system can be on any of several. */
+function isMapped({ pools = [] }: CephMap, place: CephPlace): boolean {
+  const own = pools.filter((pool) => isOnPool(place, pool));
+  return own.length > 0 && (place.kind === 'rbd' || own.every(({ fileSystem }) => mayBeSame(fileSystem, own[0]?.fileSystem)));
+}

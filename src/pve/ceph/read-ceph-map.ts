@@ -1,0 +1,36 @@
+import { attempt, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../api/call.ts';
+import type { CephMap } from '../ceph-map/ceph-map.ts';
+import { parseCrushRules } from '../ceph-map/crush.ts';
+import type { CephStatus } from '../ceph-map/parse-ceph.ts';
+import type { Inventory } from '../inventory/read-inventory.ts';
+import { type CephReading, likelyNodes, readCephOsds, readCephPools } from './read-ceph.ts';
+import { readCephCrush } from './read-ceph-details.ts';
+
+/** Whether Ceph reports anything that its parts could explain. An OSD that is down and out raises no health check. */
+export function isAmiss({ checks, osds, osdsUp, osdsIn }: CephStatus): boolean {
+  return checks.length > 0 || osdsUp !== osds || osdsIn !== osds;
+}
+
+/** Reads the pools and, if asked, the OSDs and rules under them: one request each. */
+export async function readCephMap(
+  call: Call,
+  inventory: Inventory,
+  status: CephStatus,
+  withOsds: boolean,
+): Promise<Reading<CephMap>> {
+  const nodes = likelyNodes(status.monitors, inventory);
+  const [pools, tree, crush] = await Promise.all([
+    readPart('pools', () => readCephPools(call, nodes)),
+    withOsds ? readPart('OSDs', () => readCephOsds(call, nodes)) : NOT_ASKED,
+    withOsds ? readPart('CRUSH rules', () => readCephCrush(call, nodes)) : NOT_ASKED,
+  ]);
+  const rules = crush.data === undefined ? undefined : parseCrushRules(crush.data);
+  return withGaps({ status, pools: pools.data, osds: tree.data?.osds, rules }, pools, tree, crush);
+}
+
+async function readPart<T>(what: string, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
+  const { data, ...gaps } = await attempt({}, read);
+  const unread = unreadGaps(data?.state === 'absent', `${what} not read, because none of the nodes checked has Ceph`);
+  return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
+}

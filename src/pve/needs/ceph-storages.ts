@@ -1,0 +1,82 @@
+/** What Ceph's state means for the storages on it. */
+
+import { attemptReading, deniedAsHidden, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../api/call.ts';
+import { CephSilent, readCephStatus } from '../ceph/read-ceph.ts';
+import { isAmiss, readCephMap } from '../ceph/read-ceph-map.ts';
+import { type CephMap, type CephPlace, isOnPool } from '../ceph-map/ceph-map.ts';
+import type { CephPool } from '../ceph-map/parse-ceph.ts';
+import { NO_QUORUM, type Stoppage, stoppagesOf } from '../ceph-map/stoppages.ts';
+import { type ConfigScan, readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
+import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import type { StorageDefinition } from '../storage/read-storage.ts';
+
+const MAX_GUESTS = 60;
+
+/** By storage. */
+export type Stoppages = ReadonlyMap<string, Stoppage>;
+
+export interface CephStorages {
+  /** Undefined if Ceph is absent, or couldn't be read. */
+  readonly map: CephMap | undefined;
+  readonly isAbsent: boolean;
+  readonly stoppages: Stoppages;
+}
+
+type Defined = Pick<StorageDefinition, 'storage' | 'ceph'> & { readonly enabled?: boolean };
+
+export function onOwnCeph(definitions: readonly Defined[]): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
+  return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));
+}
+
+/** A storage that names its monitors counts as external, but they can be those of these nodes. */
+export function mayHideUsers(definitions: readonly StorageDefinition[]): boolean {
+  return definitions.some(({ externalMonitors }) => externalMonitors !== undefined);
+}
+
+export function storagesOnPools(definitions: readonly Defined[], pools: readonly CephPool[]): readonly string[] {
+  return onOwnCeph(definitions).flatMap(({ storage, ceph }) => (pools.some((pool) => isOnPool(ceph, pool)) ? storage : []));
+}
+
+/**
+ * Asks Ceph only if one of these storages is on it.
+ *
+ * @param withOsds whether to read the OSDs and rules even while Ceph reports nothing
+ */
+export async function readCephStorages(
+  call: Call,
+  inventory: Inventory,
+  definitions: readonly Defined[],
+  withOsds = false,
+): Promise<Reading<CephStorages>> {
+  const own = onOwnCeph(definitions);
+  const unread = { map: undefined, isAbsent: false, stoppages: new Map() };
+  const { data = unread, ...gaps } = await attemptReading<CephStorages>(async () => {
+    const status = own.length === 0 ? undefined : await readCephStatus(call, onlineNodes(inventory)).catch(keepSilence);
+    if (status instanceof CephSilent)
+      return withGaps({ ...unread, stoppages: new Map(own.map(({ storage }) => [storage, NO_QUORUM])) });
+    if (status?.state !== 'present') return withGaps({ ...unread, isAbsent: true });
+    const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || isAmiss(status.data));
+    const worst = own.flatMap(({ storage, ceph }) =>
+      stoppagesOf(map, ceph)
+        .slice(0, 1)
+        .map((one) => [storage, one] as const),
+    );
+    return withGaps({ map, isAbsent: false, stoppages: new Map(worst) }, mapGaps);
+  });
+  return withGaps(data, deniedAsHidden(gaps, 'Ceph'));
+}
+
+/** For `catch`: that Ceph doesn't answer is a result. */
+export function keepSilence(thrown: unknown): CephSilent {
+  if (thrown instanceof CephSilent) return thrown;
+  throw thrown;
+}
+
+/** Only guests' configurations say which storages they use. Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
+export async function readGuestsForCeph(call: Call, inventory: Inventory): Promise<Reading<ConfigScan['configs']>> {
+  const guests = readableGuests(inventory);
+  const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });
+  const unread = inventory.guests.length - configs.length;
+  return withGaps(configs, gaps, truncationGaps(unread > 0, `the pools of ${unread} of the guests were not checked`));
+}

@@ -1,0 +1,41 @@
+/** Ceph says that a daemon is down, and only the journal of its node says why. */
+
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { unique } from '../../collections/unique.ts';
+import type { Digest, LineGroup } from '../../logs/digest.ts';
+import type { Call } from '../api/call.ts';
+import { readLastDayDigests } from '../logs/read-digest.ts';
+import type { PickedLine } from './read-lines-about.ts';
+
+const MAX_NODES = 3;
+const LINES_PER_DAEMON = 2;
+
+export interface DeadDaemon {
+  /** For example, `osd` or `mon`. */
+  readonly kind: string;
+  readonly name: string;
+  readonly node: string;
+}
+
+/** Each daemon's last errors of the last day. */
+export async function readLastErrors(call: Call, daemons: readonly DeadDaemon[]): Promise<Reading<readonly PickedLine[]>> {
+  const digests = await readLastDayDigests(call, unique(daemons.map(({ node }) => node)).slice(0, MAX_NODES));
+  const lines = digests.data.flatMap((digest) =>
+    daemons
+      .filter(({ node }) => node === digest.node)
+      .flatMap((daemon) => lastErrorsOf(digest, daemon))
+      .map((group) => ({ node: digest.node, group })),
+  );
+  return withGaps(lines, digests);
+}
+
+export function lastErrorsOf(digest: Digest, daemon: Pick<DeadDaemon, 'kind' | 'name'>): readonly LineGroup[] {
+  const { news, chronic } = digest.linesAbout((group) => isErrorOf(group, daemon));
+  return [...news, ...chronic].sort((a, b) => a.last - b.last).slice(-LINES_PER_DAEMON);
+}
+
+/** All OSDs of a node log under one name. An OSD's own lines begin with its name, or have its directory. */
+function isErrorOf({ program, level, example = '' }: LineGroup, { kind, name }: Pick<DeadDaemon, 'kind' | 'name'>): boolean {
+  if (program !== `ceph-${kind}` || level === 'info') return false;
+  return kind !== 'osd' || /(?:\bosd\.|\/ceph-)(\d+)\b/.exec(example)?.[1] === name;
+}
