@@ -16,7 +16,7 @@ export type IsOver = (share: number | undefined, limit: ThresholdName) => share 
 /** For example, `Node pve1: 6 disks; ZFS pool tank DEGRADED`. */
 export function nodeHeadline(node: string, part: NodeDisks | undefined, gaps: Gaps, isOver: IsOver): string {
   const parts = part === undefined ? [] : [amounts([part]), ...troubles(part, isOver)].filter((text) => text !== '');
-  if (parts.length > 0) return `Node ${node}: ${parts.join('; ')}${hiddenClause(gaps)}`;
+  if (parts.length > 0) return `Node ${node}: ${parts.join('; ')}${unreadClause(gaps)}${hiddenClause(gaps)}`;
   return `Node ${node}: ${gaps.hidden.length > 0 ? "this token can't see its disks" : "its disks can't be read right now"}`;
 }
 
@@ -27,7 +27,7 @@ export function clusterHeadline(parts: readonly NodeDisks[], gaps: Gaps, isOver:
     const found = troubles(part, isOver);
     return found.length === 0 ? [] : [`${part.node}: ${found.join(', ')}`];
   });
-  return `${[scope, ...byNode].join('; ')}${hiddenClause(gaps)}`;
+  return `${[scope, ...byNode].join('; ')}${unreadClause(gaps)}${hiddenClause(gaps)}`;
 }
 
 /** For example, `/dev/sda on pve1: PASSED, but 37 reallocated sectors`. */
@@ -59,6 +59,12 @@ function amounts(parts: readonly NodeDisks[]): string {
       ...count((part) => part.directories, 'mounted directory', 'mounted directories'),
     ].join(', ')
   );
+}
+
+/** A headline that names no fault would otherwise vouch for the parts that gave no answer. An outage is named before it anyway. */
+function unreadClause({ problems }: Gaps): string {
+  const isPartial = problems.some(({ broken, kind }) => broken === undefined && (kind === 'timeout' || kind === 'upstream'));
+  return isPartial ? "; some parts couldn't be read" : '';
 }
 
 function hiddenClause({ hidden }: Gaps): string {
