@@ -3,7 +3,9 @@ import { vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { expect, test } from 'vitest';
 import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
-import { factsOf, NOW } from '../../support/health-facts.ts';
+import { datastoreChecks } from '../../../src/pbs/checks/datastores.ts';
+import { hostChecks } from '../../../src/pbs/checks/host.ts';
+import { factsOf, NOW, node, storage } from '../../support/health-facts.ts';
 import { pool } from './cases-disks.ts';
 
 const GIB = 2 ** 30;
@@ -92,4 +94,31 @@ test.each([
   expect(finding.remark ?? checkOf('S05').remark).toMatch(remark);
   expect(finding.change !== undefined).toBe(canGrow);
   expect(finding.stopsWrites).toBe(share === 1 ? 'all' : undefined);
+});
+
+test.each([
+  ['a full thin pool', 'lvmthin', 100, /no space is left/, /^extend the pool/],
+  ['a file system with only its reserve left', 'dir', 96, /is reserved/, /^delete backups/],
+  ['a full datastore', 'pbs', 100, /no space is left/, /garbage collection/],
+])('the storage of %s', (_, plugin, used, evidence, remark) => {
+  const full = storage('s', { plugin, used: used * GIB, total: 100 * GIB });
+  const [finding] = found('S03', { storages: [full], nodes: [node('n1')], fillings: [{ storage: full, free: 0 }] });
+  expect(finding.evidence).toMatch(evidence);
+  expect(finding.remark ?? checkOf('S03').remark).toMatch(remark);
+});
+
+test("a backup server's pool that has stopped gets the same advice as a node's", () => {
+  const check = hostChecks.find(({ id }) => id === 'PBS-H01');
+  const zfsPools = ['SUSPENDED', 'DEGRADED'].map((health) => ({ name: health, health }));
+  const [onNode] = found('D03', pool(zfsPool([vdev('a', LOST)], { state: 'SUSPENDED' })));
+  expect(check.judge({ host: { zfsPools } }, by).map(({ remark }) => remark)).toEqual([onNode.remark, undefined]);
+});
+
+test('a datastore without any room needs some before its garbage collection', () => {
+  const check = datastoreChecks.find(({ id }) => id === 'PBS-D03');
+  const remarkWith = (free: number) => {
+    const datastores = [{ datastore: 'main', space: { used: 100 - free, free, total: 100 } }];
+    return check.judge({ survey: { rights: { has: () => false } }, datastores }, by)[0].remark ?? check.remark;
+  };
+  expect([0, 2].map(remarkWith)).toEqual([expect.stringMatching(/first enlarge/), expect.stringMatching(/^prune/)]);
 });

@@ -168,3 +168,14 @@ test('the headline of list_node_disks names a trouble exactly if check_health ha
     { seed: 25, numRuns: 300 },
   );
 });
+
+test.each([
+  ["Make sure the affected devices are connected, then run 'zpool clear'.", true],
+  ["Enable all features using 'zpool upgrade'.", false],
+])('list_node_disks and the action "%s"', async (action, isShown) => {
+  const expand = 'expansion of raidz1-0 in progress since Mon Nov 30 11:00:00 2026';
+  const h = await nodeWith({ zfs: [zfsPool([mirror()], { action, expand })] });
+  const { structured } = await h.call('list_node_disks', { node: 'pve1' }, { form: 'structured' });
+  const [shown] = structured['zfs'];
+  expect([shown.action, shown.expansion]).toEqual([isShown ? action : undefined, expand]);
+});
