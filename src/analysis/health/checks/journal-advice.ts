@@ -79,7 +79,8 @@ export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: 
   },
 };
 
-const CHECK_DISK = "check the disk's cable and SMART values; replace it only if it is at fault and its data has another copy";
+const CHECK_DISK =
+  "make sure that your backups are current, then check the disk's cable and SMART values; replace it only if it is at fault and its data has another copy";
 
 /** Undefined for a fault that has no finding of its own, or only as a state. */
 const REMARKS: Readonly<Record<FaultKind, string | undefined>> = {
