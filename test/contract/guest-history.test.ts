@@ -6,6 +6,8 @@ import { DAY } from '../../src/time/durations.ts';
 import { findingsOf } from '../support/findings-of.ts';
 import { knet, MONTH, openStory, type Story, type StoryTask } from '../support/ha-story.ts';
 import { reviewFrom } from '../support/small-cluster.ts';
+import { cases as ofCluster } from './health/cases-cluster.ts';
+import { cases as ofHa } from './health/cases-ha.ts';
 
 const startOf = (id: number, node: string, ago: number, more: Partial<StoryTask> = {}): StoryTask => ({
   ...{ type: id === 200 ? 'vzstart' : 'qmstart', id, node, ago, who: 'HA' },
@@ -221,4 +223,10 @@ test("list_guests reads the guests' storages only if fields= asks for them", asy
   expect(story.h.demo.requests.filter(({ path }) => path.endsWith('/config'))).toEqual([]);
   const { guests } = await story.ask('list_guests', { query: '116', fields: ['vmid', 'storages'] });
   expect(guests).toMatchObject([{ vmid: 116, storages: ['ceph-rbd'] }]);
+});
+
+test("Q02's command runs on a node that is there, and H01 says that disabling stops the guest", () => {
+  const [offline] = findingsOf('Q02', ofCluster['PVE-Q02'].fires);
+  expect(offline.command).toMatch(/^pvecm status/);
+  expect(findingsOf('H01', ofHa['PVE-H01'].fires)[0].remark).toContain('stops the guest');
 });

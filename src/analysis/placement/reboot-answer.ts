@@ -61,6 +61,8 @@ export const rebootOutput = {
 export interface RebootReport extends Reboot {
   readonly tasks: readonly Task[];
   readonly hasNetworkChanges: boolean;
+  /** As it is set. In maintenance mode, HA follows another. */
+  readonly setPolicy: ShutdownPolicy | undefined;
 }
 
 /**
@@ -104,6 +106,7 @@ export async function readReboot(
     ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, stoppedPools, ...checked.data }),
     tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
     hasNetworkChanges: network.data?.data.pending !== undefined,
+    setPolicy: policy,
   };
   return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, pools, checked);
 }
@@ -117,7 +120,7 @@ function usesHa({ model, node }: Reboot): boolean {
 }
 
 export function rebootSections(reboot: RebootReport) {
-  const { verdict, quorum, fenced, ceph, policy, steps, tasks, hasNetworkChanges, lostStorages, stalled, findings } = reboot;
+  const { verdict, quorum, fenced, ceph, setPolicy, steps, tasks, hasNetworkChanges, lostStorages, stalled, findings } = reboot;
   return {
     reboot: {
       safe: verdict,
@@ -126,7 +129,7 @@ export function rebootSections(reboot: RebootReport) {
       ceph: ceph && describeStall(ceph),
       lost_storages: nonEmpty(lostStorages.map((lost) => `${lost.storage}: ${describeServer(lost)}`)),
       stalled_guests: nonEmpty(stalled.map(({ vmid }) => String(vmid))),
-      shutdown_policy: usesHa(reboot) ? policy : undefined,
+      shutdown_policy: usesHa(reboot) ? setPolicy : undefined,
       aborted_tasks: tasks.length === 0 ? undefined : tasks.map(({ type, id = '' }) => `${type} ${id}`.trim()),
       network_changes: hasNetworkChanges || undefined,
     },
@@ -219,7 +222,8 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
     notes.push('Without quorum, the guests of other nodes keep running, but none can be started, changed or backed up.');
   if (fenced.length > 0)
     notes.push('A fenced node resets itself, which stops all its guests, including any that were moved there.');
-  if (policy !== undefined && usesHa(reboot)) notes.push(`Shutdown policy ${policy}: ${POLICIES[policy]}.`);
+  const reason = policy === reboot.setPolicy ? `Shutdown policy ${policy}` : 'Maintenance mode overrides the shutdown policy';
+  if (policy !== undefined && usesHa(reboot)) notes.push(`${reason}: ${POLICIES[policy]}.`);
   const stuck = steps.find(({ action }) => action === 'stop it first')?.guest;
   if (stuck !== undefined) {
     const set = `ha-manager set ${stuck.type === 'lxc' ? 'ct' : 'vm'}:${stuck.vmid} --state`;

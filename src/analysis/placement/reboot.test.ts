@@ -136,3 +136,10 @@ describe('what bites at the next start', () => {
     });
   });
 });
+
+test('a node in maintenance mode shows the shutdown policy that is set, and says what overrides it', async () => {
+  const cluster = { nodes: { n1: { lrm: 'maintenance mode' }, n2: {}, n3: {} }, guests: { 100: { ha: 'started' } } };
+  const { structured } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
+  expect(structured).toMatchObject({ reboot: { shutdown_policy: 'conditional' } });
+  expect(structured?.['notes']).toContainEqual(expect.stringMatching(/^Maintenance mode/));
+});
