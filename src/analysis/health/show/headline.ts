@@ -2,6 +2,7 @@
 
 import { counted, formatDuration, inSentence, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
+import { unique } from '../../../collections/unique.ts';
 import { findingsOf, type Trouble } from '../../../findings/causes.ts';
 import type { Area } from '../../../findings/check.ts';
 import { evidenceByObject } from '../../../findings/evidence.ts';
@@ -74,14 +75,16 @@ function blindAreas(unchecked: readonly Unchecked[], run: readonly Check[]): rea
 
 /** Says what the overview leaves to the full health check. */
 export function sparedNotes({ unchecked }: HealthVerdict): readonly string[] {
-  const notes = unchecked.flatMap(({ skipped, what, why }) => (skipped === 'spared' ? [`Left out: ${what}; ${why}.`] : []));
-  return [...new Set(notes)];
+  const spared = unchecked.filter(({ skipped }) => skipped === 'spared');
+  return [...groupBy(spared, ({ why }) => why)].map(
+    ([why, same]) => `Left out: ${inSentence(unique(same.flatMap(({ what }) => what ?? [])))}; ${why}.`,
+  );
 }
 
 /** Says how old the remembered data is. */
 export function ageNote(remembered: readonly ReusedData[]): readonly string[] {
   const ages = [...groupBy(remembered, ({ age }) => age > RECENT_S)].map(([isOld, same]) => {
-    const what = inSentence([...new Set(same.map(({ what }) => what))], 'and', 2);
+    const what = inSentence([...new Set(same.flatMap(({ what }) => what ?? []))], 'and', 2);
     const age = formatDuration(Math.max(...same.map(({ age }) => age)));
     return `${what} up to ${age} ago${isOld ? ' (deep=true reads them again)' : ''}`;
   });
