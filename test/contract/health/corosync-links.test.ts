@@ -77,3 +77,11 @@ test("what corosync logged before it was restarted doesn't count", () => {
 test("a member's only link is up, whatever the journal says", () => {
   expect(connectionsOf([member(1, [0]), member(2, [0])], new Map())).toMatchObject([{ state: 'up' }]);
 });
+
+test.each([
+  ['logs', true],
+  ['auditor', false],
+] as const)('the overview leaves the links to check_health only if that can read them: %s', async (role, isLeft) => {
+  const { notes = [] } = await (await openStory({ role })).ask('get_cluster_overview');
+  expect(notes.some((note) => /^Left out: .*corosync/.test(note))).toBe(isLeft);
+});

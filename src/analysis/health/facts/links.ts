@@ -23,10 +23,10 @@ async function readLinks(context: ReadContext): Promise<Fact<readonly Connection
   const isInScope = ({ ends }: Connection): boolean => node === undefined || ends.some((end) => end.node === node);
   const unread = connectionsOf(members, new Map()).filter(isInScope);
   if (!unread.some(isUnknown)) return { data: unread, omissions: [] };
-  if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const whyClosed = await journalFacts.journal.whyAbsent(call);
   if (whyClosed !== undefined)
     return { data: unread, omissions: [cannotTell(`only the journal shows their state, and ${whyClosed}`)] };
+  if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const digests = await readLastDayDigests(call, nodesInScope(context));
   const data = connectionsOf(members, new Map(digests.data.map((one) => [one.node, one]))).filter(isInScope);
   const why = "what was read of the journals doesn't show the state of every link";
