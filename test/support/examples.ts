@@ -80,6 +80,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...pools,
       ...(tag === undefined ? [] : [{ tag }]),
       { query: named[0] ?? '1' },
+      { fields: ['vmid', 'storages'] },
       { sort: 'disk' },
     ],
     get_guest: [

@@ -24,6 +24,8 @@ test('irregular runs are given no rhythm', () => {
 });
 
 test("a migration's start on its target is no restart", () => {
-  const moves = every(7 * MINUTE).map((ago) => task('qmigrate', { id: '100', start: NOW - ago - 5, end: NOW - ago + 20 }));
+  const moves = every(7 * MINUTE).map((ago) =>
+    task('qmigrate', { id: '100', node: 'n2', start: NOW - ago - 5, end: NOW - ago + 20 }),
+  );
   expect(restartsIn([...startsOf('100', every(7 * MINUTE)), ...moves])).toEqual([]);
 });
