@@ -61,6 +61,7 @@ export const cephChecks: readonly Check[] = [
     remark: "check the OSD's node and disk, then start the OSD again, or replace the disk if it has failed",
     command: 'ceph osd tree down',
     hasParts: true,
+    lacksNames: (ceph) => ceph.status.osdsUp !== ceph.status.osds && downOsds(ceph).length === 0,
     judge: (ceph) => {
       const { osds, osdsUp } = ceph.status;
       if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
@@ -333,10 +334,12 @@ interface CephCheckDefinition
   readonly command: string;
   /** True if its findings are about pools or daemons, which takes Ceph's map. */
   readonly hasParts?: true;
+  /** Whether parts are at fault that it can't name. None of them passes then. */
+  lacksNames?(ceph: CephInUse): boolean;
   judge(ceph: CephFacts & CephInUse): readonly Finding[];
 }
 
-function cephCheck({ command, judge, hasParts, ...info }: CephCheckDefinition): Check {
+function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckDefinition): Check {
   return defineCheck({
     ...info,
     area: 'ceph',
@@ -349,10 +352,12 @@ function cephCheck({ command, judge, hasParts, ...info }: CephCheckDefinition): 
       const findings = judge({ ...ceph, ...cephParts, pools: cephPools, nodes });
       return findings.map((finding) => ({ ...finding, ...onCephNode({ command, remark: info.remark, ...finding }, node) }));
     },
-    // A pool's finding may only have gone into the one about all of Ceph.
-    unknown: ({ ceph, cephPools = [] }) =>
-      ceph !== 'absent' && ceph.status.checks.some((check) => partsOf(check, cephPools).isCut)
-        ? cephPools.map(({ name }) => onPool(name))
-        : [],
+    unknown: ({ ceph, cephPools = [], cephParts }) => {
+      if (ceph === 'absent') return [];
+      if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
+      // A pool's finding may only have gone into the one about all of Ceph.
+      const isCut = ceph.status.checks.some((check) => partsOf(check, cephPools).isCut);
+      return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
+    },
   });
 }
