@@ -205,6 +205,17 @@ describe('out of sight', () => {
     expect(compare(before, run([], { readings })).listed).toEqual(['unchecked D01 pbs sda']);
   });
 
+  test.each([
+    ['S01 nas', ['node n1', 'node n2', 'storage iso on n1']],
+    ['S01 n1/nas', ['node n1', 'node n2', 'storage iso on n1']],
+    ['D01 n1', ['node n2', 'storage nas']],
+    ['D01 n1 /dev/sda', ['node n1', 'node n2', 'storage nas', 'storage nas on n1', 'storage iso on n1']],
+  ])('what has come back is seen again, although %s has gone', (key, seenAgain) => {
+    const removed = run([], { readings: [{ checks: JUDGED, mustList: 'object', objects: [] }] });
+    const unseen = ['node n1', 'node n2', 'storage nas', 'storage nas on n1', 'storage iso on n1'];
+    expect(compare(run([key], { unseen }), removed).seenAgain).toEqual(seenAgain);
+  });
+
   test('a finding is remembered until it can be checked again, for 30 days', () => {
     const blind = run([], { asOf: DAY, ...blindOn('D01', ['n2']) });
     const second = { ...blind, carried: compare(run(['D01 n2 sda']), blind).carried };

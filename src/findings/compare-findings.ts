@@ -118,8 +118,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
 
   function kindOfAppeared(finding: CurrentFinding): ChangeKind | undefined {
     if (finding.accepted === true) return isByNewEntry(finding) ? 'accepted' : undefined;
-    const at = finding.state?.since ?? finding.at;
-    const wasOverlooked = !isSameRelease && at !== undefined && at < before.asOf;
+    const wasOverlooked = !isSameRelease && mayPredate(finding, before.asOf);
     return wasOverlooked || then.missed(finding.check, nodeOf(finding)) ? 'first_seen' : 'new';
   }
 
@@ -185,9 +184,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     isSameRelease,
     changes: changes.sort((a, b) => rankOf(a.finding.severity) - rankOf(b.finding.severity)),
     idleEntries: newEntries.filter(({ key }) => !usedKeys.has(key)),
-    ...compareVisibility(before, now, isSameRelease),
-    // A place that has gone is no longer missed, but it isn't back.
-    ...(closed.size > 0 && { seenAgain: [] }),
+    ...compareVisibility(before, now, isSameRelease, [...closed]),
     unannounced: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
     untold: new Map(untold.map(({ finding, was }) => [finding, was ?? 'nothing'])),
     lostBackups: lost,
@@ -199,6 +196,12 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
 /** A failing disk doesn't recover by staying mute, so it is remembered until it passes or has gone. */
 function isRemembered(old: CarriedFinding, { asOf }: HealthRun): boolean {
   return asOf - old.seenAt < CARRIED_FOR || (old.device !== undefined && isOpenCritical(old));
+}
+
+/** A state that is logged again at each boot may be much older than its first line. */
+function mayPredate({ state, at }: CurrentFinding, time: number): boolean {
+  if (state !== undefined) return !state.isOnset || state.since < time;
+  return at !== undefined && at < time;
 }
 
 /** A state that began after it was last seen has ended in between, and is a new fault. */

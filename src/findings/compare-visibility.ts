@@ -3,6 +3,7 @@
 import { holds } from '../api/permissions.ts';
 import { type Requirement, requirementText } from '../api/requirement.ts';
 import type { CarriedFinding, GapReason, HealthRun, IncompleteCheck, SavedFinding } from './health-run.ts';
+import { withoutNode } from './pair-findings.ts';
 
 export interface VisibilityChange {
   /** The nodes that have stopped answering, e.g. `pve2 is not responding`. */
@@ -14,20 +15,34 @@ export interface VisibilityChange {
   readonly seenAgain: readonly string[];
 }
 
-export function compareVisibility(before: HealthRun, now: HealthRun, isSameRelease: boolean): VisibilityChange {
+/** @param closed the earlier findings whose object has gone */
+export function compareVisibility(
+  before: HealthRun,
+  now: HealthRun,
+  isSameRelease: boolean,
+  closed: readonly SavedFinding[],
+): VisibilityChange {
   const [then, today] = [visibilityOf(before), visibilityOf(now)];
   const lostChecks = before.judged.filter((check) => seesLess(check, then, today, isSameRelease));
   // An unreachable node or server reports no gaps of its own. Don't take that for a recovery.
   const seesLessNow = lostChecks.length > 0;
   const places = seesLessNow ? [] : added(now.unseen, before.unseen);
+  // A place that has gone is no longer missed, but it isn't back.
+  const back = places.filter((place) => !closed.some((old) => isAtObjectOf(place, old)));
   const privileges = seesLessNow ? [] : deniedOnlyIn(before, now);
   return {
     newlyUnanswered: added(before.unanswered, now.unanswered),
     noLongerVisible: added(before.unseen, now.unseen),
     lostPrivileges: deniedOnlyIn(now, before),
     lostChecks,
-    seenAgain: [...places, ...privileges.map((privilege) => `what needs ${privilege}`)],
+    seenAgain: [...back, ...privileges.map((privilege) => `what needs ${privilege}`)],
   };
+}
+
+/** Whether the place is the finding's object, or on it. A report saves only its name, such as `storage nas on pve1`. */
+function isAtObjectOf(place: string, finding: SavedFinding): boolean {
+  const [, ...names] = place.split(' ');
+  return (withoutNode(finding) ?? finding.on).split(' ').every((name) => names.includes(name));
 }
 
 export function hasLostVisibility({ newlyUnanswered, noLongerVisible, lostPrivileges, lostChecks }: VisibilityChange): boolean {

@@ -53,7 +53,7 @@ function worstOfEach<F extends SavedFinding>(findings: readonly F[], keyOf: KeyO
 }
 
 /** A storage is named with its node only while no other node is affected. */
-function withoutNode({ on, node }: SavedFinding): string | undefined {
+export function withoutNode({ on, node }: SavedFinding): string | undefined {
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
 
