@@ -179,8 +179,8 @@ export interface Watch {
 }
 
 interface WatchedObject {
-  /** As in a finding's target. */
-  readonly name: string;
+  /** As in a finding's target. Undefined if its lines may be about any object with these faults. */
+  readonly name: string | undefined;
   readonly device: string | undefined;
   /** The faults that its lines can end. */
   readonly faults: readonly string[];

@@ -16,7 +16,7 @@ export function courseOf(old: SavedFinding, { findings, watches = [] }: HealthRu
   const watch = watches.find((each) => each.node === node);
   if (watch === undefined) return 'unknown';
   const objects = watch.objects.filter(({ faults }) => faults.includes(fault));
-  const named = objects.filter(({ name }) => name === on);
+  const named = objects.filter(({ name = on }) => name === on);
   // After a reboot, its name can be another file system's.
   const own = device === undefined ? named : objects.filter((object) => object.device === device);
   if (own.some(({ endedAt = 0 }) => endedAt >= knownUntil)) return 'ended';

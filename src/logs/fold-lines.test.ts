@@ -70,3 +70,8 @@ test('the most severe line of a burst stays, however many faults came first', ()
   const lines = [...failed, 'EXT4-fs (dm-1): Remounting filesystem read-only', 'I/O error, dev sde, sector 8 op 0x0:(READ)'];
   expect(news(...lines.map((line, at) => [500 - at / 10, `kernel: ${line}`])).map(({ fault }) => fault)).toContain('read-only');
 });
+
+test('the most severe line of a burst stays, although it is neither its first error nor its last', () => {
+  const rows = [3, 3, 2, 3, 3].map((priority, at) => [500 - at / 10, `kernel: widget: ${'abcde'[at]} has failed`, priority]);
+  expect(news(...rows).map(({ priority }) => priority)).toContain(2);
+});

@@ -33,7 +33,12 @@ export interface StateLine {
   readonly uuid?: string | undefined;
   /** How many members an array lacks. */
   readonly missing?: number | undefined;
+  /** The member that an array drops. */
+  readonly member?: string | undefined;
 }
+
+/** The device of a line that may be about any device of its layer. */
+export const ANY_DEVICE = '*';
 
 /** The first group of a pattern is the device. */
 type Row = readonly [layer: Layer, effect: Effect, pattern: RegExp, kind?: StateKind];
@@ -85,9 +90,12 @@ const OF_FAULTS: Partial<Record<FaultKind, Omit<StateLine, 'device'>>> = {
 
 /** Spares most lines the patterns. */
 const OF_STORAGE = /^(?:md|EXT4-fs|XFS |BTRFS|Aborting journal|device-mapper: thin|\w+ event detected on md)/;
+/** A thin pool that is activated again logs no change of mode, and dmeventd doesn't name it by the kernel's number. */
+const POOL_ACTIVATED = /^Monitoring thin pool /;
 const UUID = /[Ff]ilesystem ([\da-f-]{36})|re-mounted ([\da-f-]{36})/;
 
 export function stateLineIn(family: ProgramFamily | undefined, message: string): StateLine | undefined {
+  if (family === 'storage' && POOL_ACTIVATED.test(message)) return { layer: 'thin pool', effect: 'stops', device: ANY_DEVICE };
   if (!OF_STORAGE.test(message)) return undefined;
   // Any process can log the kernel's words.
   if (family !== familyThatLogs(message)) return undefined;
@@ -99,9 +107,10 @@ export function stateLineIn(family: ProgramFamily | undefined, message: string):
   const ofFault = fault && OF_FAULTS[fault.kind];
   // mdadm calls md0 `/dev/md/0` too.
   if (ofFault && fault.volume) return { ...ofFault, device: fault.volume.replace(/^\d+$/, 'md$&'), missing };
+  const member = fault?.kind === 'raid-member' ? fault.volume : undefined;
   for (const [layer, effect, pattern, kind] of ROWS) {
     const device = pattern.exec(message)?.[1];
-    if (device !== undefined) return { layer, effect, kind, device, uuid };
+    if (device !== undefined) return { layer, effect, kind, device, uuid, member };
   }
   return undefined;
 }

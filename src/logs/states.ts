@@ -2,7 +2,7 @@
 
 import { groupBy } from '../collections/group-by.ts';
 import { MINUTE } from '../time/durations.ts';
-import { type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
+import { ANY_DEVICE, type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
 import type { Bucket } from './tally.ts';
 
 /** It holds no text from the journal. */
@@ -15,6 +15,8 @@ export interface State {
   readonly isOnset: boolean;
   /** How many members an array lacks, at least. */
   readonly missing: number;
+  /** The members that it has dropped. One that drops out again during its rebuild is no further loss. */
+  readonly dropped: readonly string[];
   readonly isRebuilding?: boolean;
 }
 
@@ -92,8 +94,11 @@ function apply(histories: Map<string, DeviceHistory>, change: Change): void {
   // The device's name has passed to another file system.
   const isOther = own.state !== undefined && uuid !== (own.uuid ?? uuid);
   if (!isOther) histories.set(keyOf(change), { ...after(own, change), uuid });
-  if (effect !== 'ends' || uuid === undefined) return;
-  for (const [key, other] of histories) if (other.uuid === uuid) histories.set(key, after(other, change));
+  for (const [key, other] of histories) {
+    const isSameFileSystem = effect === 'ends' && uuid !== undefined && other.uuid === uuid;
+    const mayBeMeant = device === ANY_DEVICE && other.layer === layer;
+    if (isSameFileSystem || mayBeMeant) histories.set(key, after(other, change));
+  }
 }
 
 function after(history: DeviceHistory, change: Change): DeviceHistory {
@@ -107,9 +112,11 @@ function after(history: DeviceHistory, change: Change): DeviceHistory {
     case 'rebuilds':
       return { ...history, state: state && { ...state, isRebuilding: true } };
     case 'rebuilt':
+      // The kernel also calls a recovery done when too few members are left to recover from.
+      if (state?.kind === 'raid-failed') return history;
       if (state === undefined || state.missing <= 1) return ended;
       // One rebuild can fill several places, and the kernel doesn't say how many.
-      return { ...history, state: { ...state, missing: state.missing - 1, isRebuilding: false }, stoppedAt: last };
+      return { ...history, state: { ...state, missing: state.missing - 1, dropped: [], isRebuilding: false }, stoppedAt: last };
     case 'stops':
     case 'taints':
       return { ...history, stoppedAt: history.stoppedAt ?? last };
@@ -119,16 +126,19 @@ function after(history: DeviceHistory, change: Change): DeviceHistory {
 }
 
 function worsened({ layer, state, endedAt, stoppedAt }: DeviceHistory, change: Change): State | undefined {
-  const { kind, effect, bucket } = change;
+  const { kind, effect, member, bucket } = change;
   if (kind === undefined) return state;
   const lacked = state?.missing ?? 0;
-  const missing = change.missing ?? (effect === 'begins' ? lacked + 1 : Math.max(lacked, 1));
+  const known = state?.dropped ?? [];
+  const isFurtherLoss = member !== undefined && !known.includes(member);
+  const dropped = isFurtherLoss ? [...known, member] : known;
+  const missing = change.missing ?? (isFurtherLoss ? lacked + 1 : Math.max(lacked, 1));
   const isOnset = effect === 'begins' || endedAt !== undefined;
-  const begun = { kind, first: bucket.first, last: bucket.last, isOnset, missing };
+  const begun = { kind, first: bucket.first, last: bucket.last, isOnset, missing, dropped };
   if (state === undefined || rankOf(layer, kind) > rankOf(layer, state.kind)) return begun;
   // What is logged after a restart is the state now, even if it is milder.
   if (stoppedAt !== undefined && (effect === 'begins' || kind !== state.kind)) return begun;
-  return { ...state, last: bucket.last, missing, isRebuilding: state.isRebuilding === true && effect === 'holds' };
+  return { ...state, last: bucket.last, missing, dropped, isRebuilding: state.isRebuilding === true && effect === 'holds' };
 }
 
 function rankOf(layer: Layer, kind: StateKind): number {

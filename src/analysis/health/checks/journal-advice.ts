@@ -27,6 +27,10 @@ export const DISK_GONE: StateAdvice = {
   command: SEE_MOUNTS,
 };
 
+export const BEING_REBUILT: StateAdvice = {
+  remark: 'make sure that your backups are current, and leave all members of the array in place until its rebuild has finished',
+};
+
 /** /proc/mdstat doesn't list LVM's RAID volumes, and no line says which of them it is. */
 export const OF_LVM_RAID: StateAdvice = { command: SEE_VOLUMES, stopsWrites: undefined };
 

@@ -12,7 +12,10 @@ import { watchOf } from './journal-states.ts';
 
 const [check = expect.unreachable()] = journalChecks;
 const disks = parseDisks(
-  ['sda', 'sdb'].map((name) => ({ devpath: `/dev/${name}`, type: 'hdd', used: 'ext4' })),
+  [
+    ...['sda', 'sdb'].map((name) => ({ devpath: `/dev/${name}`, type: 'hdd', used: 'ext4' })),
+    { devpath: '/dev/sdu', type: 'usb', used: 'vfat' },
+  ],
   false,
 );
 const [A, B] = ['0a1b2c3d-0000-4000-8000-00000000000a', '0a1b2c3d-0000-4000-8000-00000000000b'];
@@ -27,6 +30,7 @@ const mounted = (device: string, uuid = A, mode = 'r/w') =>
   `EXT4-fs (${device}): mounted filesystem ${uuid} ${mode} with ordered data mode.`;
 const unmounted = (device: string) => `EXT4-fs (${device}): unmounting filesystem ${A}.`;
 const pool = (mode: string, minor = 4) => `device-mapper: thin: 252:${minor}: switching pool to ${mode} mode`;
+const ACTIVATED = 'dmeventd[7]: Monitoring thin pool pve-data-tpool.';
 const btrfs = (level: string, text: string) => `BTRFS ${level} (device sda): ${text}`;
 const BTRFS_MOUNT = [
   btrfs('info', `first mount of filesystem ${A}`),
@@ -41,7 +45,7 @@ const STILL_READ =
 type Step = string | readonly string[];
 
 function rowsAt(ago: number, step: Step): readonly Row[] {
-  return [step].flat().map((line, at) => [ago - at / 10, line.startsWith('mdadm[') ? line : `kernel: ${line}`]);
+  return [step].flat().map((line, at) => [ago - at / 10, /^\w+\[/.test(line) ? line : `kernel: ${line}`]);
 }
 
 function foundIn(journal: Pick<ReturnType<typeof digestOfRows>, 'faults' | 'histories'>, now = NOW): readonly Found[] {
@@ -82,6 +86,14 @@ test.each<[string, readonly Step[], readonly string[]]>([
   ['a member is replaced while it works', [[REBUILT, LOST]], []],
   ['RAID 0', ['md/raid0md1: Disk failure on sdb detected, failing array.'], ['md1 raid-failed']],
   ['RAID 5 loses two', [LOST, 'md/raid:md0: Cannot continue operation (2/3 failed).'], ['md0 raid-failed']],
+  [
+    'a failed array has nothing to recover',
+    [['md/raid:md0: Cannot continue operation (2/4 failed).', REBUILT]],
+    ['md0 raid-failed'],
+  ],
+  ['one member drops out twice before it is rebuilt', [LOST, 'md: recovery of RAID array md0', LOST, REBUILT], []],
+  ['two members drop out, and one is rebuilt', [LOST, LOST.replace('sdb1', 'sda1'), REBUILT], ['md0 raid-degraded?']],
+  ["another program uses the kernel's words", [LOST, `smartd[9]: ${REBUILT}`], ['md0 raid-degraded']],
   ['ext4 goes read-only', [readOnly('sda3')], ['file system sda3 read-only']],
   ['a reboot alone', [readOnly('sda3'), BOOT], ['file system sda3 read-only?']],
   ['it is mounted again', [readOnly('sda3'), unmounted('sda3'), mounted('sda3')], []],
@@ -116,10 +128,16 @@ test.each<[string, readonly Step[], readonly string[]]>([
   ],
   ['a pulled disk is still being read', [PULLED, STILL_READ], ['file system sdc read-only']],
   ['a stick is pulled', [PULLED], []],
+  ['another stick takes its name', [[readOnly('sdu1'), unmounted('sdu1')]], []],
+  ['a USB disk goes read-only', [readOnly('sdu1')], ['file system sdu1 read-only']],
+  ['it is unmounted an hour later', [readOnly('sdu1'), unmounted('sdu1')], ['file system sdu1 read-only?']],
   ['one read fails on a disk that is there', [STILL_READ.replace('sdc', 'sda')], []],
   ['an NVMe disk drops out', [readOnly('nvme1n1p1')], ['file system nvme1n1p1 read-only']],
   ['a thin pool goes read-only', [pool('read-only'), pool('write', 9)], ['thin pool 252:4 pool-read-only']],
   ['it fails', [pool('read-only'), pool('fail')], ['thin pool 252:4 pool-failed']],
+  ['a pool is activated afterwards', [pool('fail'), ACTIVATED], ['thin pool 252:4 pool-failed?']],
+  ['a pool was activated before', [ACTIVATED, pool('fail')], ['thin pool 252:4 pool-failed']],
+  ["a pool's activation says nothing of an array", [LOST, ACTIVATED], ['md0 raid-degraded']],
   ['its metadata is extended', [pool('read-only'), pool('write')], []],
 ])('%s', (_, steps, expected) => {
   const states = foundAfter(steps).flatMap(({ finding: { on, fault, state } }) =>
@@ -139,6 +157,11 @@ test("the disk that a failed array has dropped gets the array's advice", () => {
   expect(disk).toMatchObject({ on: { object: '/dev/sdb' }, remark: array?.remark });
 });
 
+test("an array that is being rebuilt doesn't get the advice to add a member", () => {
+  const adviceAfter = (...steps: Step[]) => foundAfter(steps)[0]?.finding.remark;
+  expect(adviceAfter(HALF, 'md: recovery of RAID array md0')).not.toBe(adviceAfter(HALF));
+});
+
 test.each([
   ["a file system's errors, by its disk's name", 'EXT4-fs error (device sda3): bad inode', 'n1 /dev/sda', []],
   ["a btrfs member's errors, by the file system's name", btrfs('error', 'bdev /dev/sdb errs: wr 1'), 'n1 /dev/sda', []],
@@ -151,6 +174,19 @@ test.each([
 });
 
 describe('a report on each of several mornings', () => {
+  const FINDING = { check: check.id, severity: 'warning', what: '', label: '', node: 'n1' } as const;
+  /** The report of another release. */
+  const EARLIER = {
+    asOf: NOW + 0.6 * DAY,
+    release: '1',
+    findings: [],
+    judged: [check.id],
+    carried: [],
+    incomplete: [],
+    unseen: [],
+    denied: [],
+  };
+
   /** @param diary what is logged, by its day */
   function mornings(
     diary: readonly (readonly [day: number, step: Step])[],
@@ -256,21 +292,40 @@ describe('a report on each of several mornings', () => {
   });
 
   test.each([
+    [pool('fail'), ACTIVATED],
+    [readOnly('sda3'), unmounted('sda3')],
+  ])("can't check it once its device may have been stopped: %s", (begins, stops) => {
+    expect(
+      mornings(
+        [
+          [0.5, begins],
+          [2.5, stops],
+        ],
+        [1, 2, 3, 4, 5],
+      ),
+    ).toEqual(['open', 'open', 'unchecked', 'unchecked', 'unchecked']);
+  });
+
+  test("isn't resolved by a line from before it was last seen", () => {
+    const earlier = {
+      ...EARLIER,
+      release: '2',
+      findings: [{ ...FINDING, on: 'n1 md0', fault: 'raid-degraded', knownUntil: NOW + 0.6 * DAY }],
+    };
+    expect(mornings([[0.5, WHOLE]], [1], earlier)).toEqual(['unchecked']);
+  });
+
+  test("doesn't call a state new that a boot logs again after an upgrade", () => {
+    expect(mornings([[0.8, [BOOT, HALF]]], [1], EARLIER)).toEqual(['first_seen!']);
+    expect(mornings([[0.8, LOST]], [1], EARLIER)).toEqual(['new!']);
+  });
+
+  test.each([
     [LOST, 'n1 /dev/sdb', 'errors'],
     [readOnly('sda3'), 'n1 /dev/sda', 'errors'],
     [pool('read-only'), 'n1', 'pool-full'],
   ])("doesn't call a state new that an earlier release overlooked: %s", (line, on, fault) => {
-    const findings = [{ check: check.id, on, fault, severity: 'warning', what: '', label: on, node: 'n1' }] as const;
-    const earlier = {
-      asOf: NOW + 0.6 * DAY,
-      release: '1',
-      findings,
-      judged: [check.id],
-      carried: [],
-      incomplete: [],
-      unseen: [],
-      denied: [],
-    };
+    const earlier = { ...EARLIER, findings: [{ ...FINDING, on, fault }] };
     expect(mornings([[0.5, line]], [1], earlier)).toEqual(['first_seen!']);
   });
 });

@@ -6,13 +6,13 @@ import { type Cause, type Finding, type FindingTarget, onPart, related } from '.
 import type { Watch } from '../../../findings/health-run.ts';
 import type { Fault } from '../../../logs/digest.ts';
 import { withoutPartition } from '../../../logs/faults.ts';
-import { STATES } from '../../../logs/state-lines.ts';
+import { ANY_DEVICE, STATES } from '../../../logs/state-lines.ts';
 import type { DeviceHistory, State } from '../../../logs/states.ts';
 import { diskNamed } from '../../../pve/nodes/read-disks.ts';
 import { type Directory, directoriesOn, isOnNode, loadOnDevice, type StorageMap } from '../../../pve/storage-map/storage-map.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import type { LoggedFaults } from '../facts/journal.ts';
-import { DISK_GONE, OF_LVM_RAID, OF_STATES } from './journal-advice.ts';
+import { BEING_REBUILT, DISK_GONE, OF_LVM_RAID, OF_STATES } from './journal-advice.ts';
 import { withLoad } from './storage-users.ts';
 
 export const REAL_DISK = /^(?:[shv]d[a-z]+|nvme\d+n\d+|mmcblk\d+)$/;
@@ -47,7 +47,7 @@ function targetOf(node: string, { layer, device, uuid }: DeviceHistory): Finding
 
 export function watchOf(node: string, { histories = [], watchedSince }: LoggedFaults): Watch {
   const objects = histories.map((history) => {
-    const { name, device } = targetOf(node, history);
+    const { name, device }: Partial<FindingTarget> = history.device === ANY_DEVICE ? {} : targetOf(node, history);
     return { name, device, faults: STATES[history.layer], endedAt: history.endedAt, wasStopped: history.stoppedAt !== undefined };
   });
   return { node, since: watchedSince, objects };
@@ -71,7 +71,10 @@ export function stateFindings(node: string, logged: LoggedFaults, map: StorageMa
     // btrfs goes on without the member that it is called after.
     if (state.kind === 'missing-member') return mayHold(adding(finding, membersText(device, logged.faults)), storages);
     const disk = withoutPartition(device);
-    const isGone = REAL_DISK.test(disk) && logged.disks !== undefined && diskNamed(disk, logged.disks) === undefined;
+    const listed = diskNamed(disk, logged.disks ?? []);
+    // The next stick gets the name of one that was pulled. A disk in use keeps the finding about its errors.
+    if (listed?.type === 'usb' && isTidiedUp(open)) return undefined;
+    const isGone = REAL_DISK.test(disk) && logged.disks !== undefined && listed === undefined;
     if (!isGone) return state.kind === 'unreadable' ? undefined : mayHold(finding, storages);
     // A node that has lost its system disk doesn't answer.
     const onOwnDisks = directories.filter(({ isOnSystemDisk }) => !isOnSystemDisk);
@@ -108,9 +111,14 @@ function isOpen(history: DeviceHistory): history is Open {
 }
 
 /** Whether a disk that has gone was more than a stick: something still reads it, or it stayed mounted and may hold a storage. */
-function isMissed({ state, stoppedAt = Number.POSITIVE_INFINITY }: Open, directories: readonly string[]): boolean {
+function isMissed(open: Open, directories: readonly string[]): boolean {
+  const { state } = open;
   if (state.kind === 'unreadable' || state.last - state.first > ONE_REMOVAL) return true;
-  return directories.length > 0 && stoppedAt - state.first > TIDIED_UP_IN;
+  return directories.length > 0 && !isTidiedUp(open);
+}
+
+function isTidiedUp({ state, stoppedAt }: Open): boolean {
+  return stoppedAt !== undefined && stoppedAt - state.first <= TIDIED_UP_IN;
 }
 
 /** The API doesn't say which device a directory or a thin pool's number stands for. */
@@ -150,6 +158,7 @@ function findingOf(node: string, open: Open, now: number): Finding {
     reason: state.kind,
     stake: 'data',
     ...advice,
+    ...(isRebuilding && BEING_REBUILT),
     evidence:
       stoppedAt === undefined
         ? `${lasting}${isRebuilding ? ', and being rebuilt' : ''}`

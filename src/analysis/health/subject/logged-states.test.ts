@@ -49,6 +49,7 @@ test.each([
   [READ_ONLY, true, []],
   ['md/raid1:md0: active with 1 out of 2 mirrors', true, []],
   ['device-mapper: thin: 252:4: switching pool to fail mode', true, ['lvm']],
+  ['EXT4-fs (sdc1): shut down requested (2)', true, []],
   ['md: check of RAID array md0', false, []],
 ])('list_storage after "%s"', async (line, isShown, stopped) => {
   expect(await ask('list_storage', {}, line)).toMatchObject({ isShown, stopped, isAllClear: !isShown });
