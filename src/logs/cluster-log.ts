@@ -1,5 +1,6 @@
 /** What corosync and HA logged about links and fenced nodes. The result holds no text from the journal, except for names of nodes. */
 
+import type { BootSession } from './boot-sessions.ts';
 import type { Bucket } from './tally.ts';
 
 /** The last that was logged about one link to one peer. */
@@ -19,8 +20,8 @@ export interface Recovery {
   readonly time: number;
 }
 
-/** The steps by which a node that is cut off comes to reset itself, in their order. */
-export const ISOLATION = ['links', 'quorum', 'watchdog'] as const;
+/** The steps by which a node that is cut off comes to reset itself, in their order. HA also fences one that was shut down. */
+export const ISOLATION = ['links', 'quorum', 'watchdog', 'shutdown'] as const;
 export type IsolationStep = (typeof ISOLATION)[number];
 
 export interface ClusterLog {
@@ -43,7 +44,7 @@ const FENCED = /^fencing: acknowledged - got agent lock for node '([\w.-]+)'/;
 const RECOVERED = /^recover service '\w+:\d+' (?:from|to previous failed and) fenced node '([\w.-]+)'(?: to node '([\w.-]+)')?/;
 
 /** @param buckets oldest first */
-export function clusterLogIn(buckets: readonly Bucket[]): ClusterLog {
+export function clusterLogIn(buckets: readonly Bucket[], sessions: readonly BootSession[]): ClusterLog {
   const ofCorosync = buckets.filter(({ template, boot }) => template.program === 'corosync' && boot === buckets.at(-1)?.boot);
   const start = ofCorosync.findLast(({ template }) => STARTS.test(template.text));
   const ofMaster = buckets.filter(({ template }) => template.program === 'pve-ha-crm');
@@ -58,11 +59,17 @@ export function clusterLogIn(buckets: readonly Bucket[]): ClusterLog {
       const [, from, to] = RECOVERED.exec(text) ?? [];
       return from === undefined || vmid === undefined ? [] : [{ vmid, from, to: to ?? from, time }];
     }),
-    isolation: buckets.flatMap((bucket) => {
-      const step = isolationStepOf(bucket);
-      return step === undefined ? [] : [{ step, time: bucket.first }];
-    }),
+    isolation: sessions.flatMap(isolationIn),
   };
+}
+
+/** Every shutdown loses links and quorum on its way. */
+function isolationIn({ all, boot, work, isShutDown }: BootSession): ClusterLog['isolation'] {
+  const steps = (isShutDown ? [...boot, ...work] : all).flatMap((bucket) => {
+    const step = isolationStepOf(bucket);
+    return step === undefined ? [] : [{ step, time: bucket.first }];
+  });
+  return isShutDown ? [...steps, { step: 'shutdown', time: all.at(-1)?.last ?? 0 }] : steps;
 }
 
 function linksIn(buckets: readonly Bucket[]): readonly LinkState[] {

@@ -70,7 +70,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     faults: faultsIn(ofPeriod, scope),
     ...statesIn(buckets),
     stuckMail: stuckMailIn(buckets, period),
-    cluster: clusterLogIn(buckets),
+    cluster: clusterLogIn(buckets, sessions),
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     containerStarts: containerStartsIn(ofPeriod),

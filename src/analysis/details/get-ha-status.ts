@@ -116,7 +116,9 @@ export const getHaStatus = defineTool({
         ? await Promise.all([readHaTrouble(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
     const fencings =
-      inventory.data && isUsed && inventory.data.nodes.length > 1 ? await readRecentFencings(call, inventory.data) : NOT_ASKED;
+      inventory.data && isUsed && inventory.data.nodes.length > 1
+        ? await readRecentFencings(call, inventory.data, status?.managers ?? [])
+        : NOT_ASKED;
     const [newest = [], ...earlier] = (fencings.data ?? [])
       .toReversed()
       .map((one) => fencingClauses(one, ailing, review?.data.model, call.now()));

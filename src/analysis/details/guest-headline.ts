@@ -87,12 +87,14 @@ function startClauses(review: GuestReview): Clauses {
   return stranded.length > 0 ? stranded : only(start && describeStartObstacles(start, nowMs));
 }
 
-/** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news. */
+/** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */
 function downClauses(review: GuestReview): Clauses {
-  const { lastChange, recovered, nowMs } = review;
+  const { guest, lastChange, recovered, nowMs } = review;
   const fencedAt = recovered?.fencing.time ?? 0;
-  if (!wentDownUnasked(lastChange)) return nowMs / 1000 - fencedAt < DAY ? recoveryClauses(review) : [];
-  return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : only(lastChangeText(review));
+  if (wentDownUnasked(lastChange))
+    return fencedAt > (lastChange?.earlierStart?.start ?? nowMs) ? recoveryClauses(review) : only(lastChangeText(review));
+  if (nowMs / 1000 - fencedAt >= DAY) return [];
+  return guest.status === 'stopped' ? only(lastChangeText(review)) : recoveryClauses(review);
 }
 
 /** The worst fault that it can feel now. Of equally severe ones, its own. */

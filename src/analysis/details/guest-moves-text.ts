@@ -6,13 +6,13 @@ import { FENCING_SPAN, fencingText } from '../../pve/ha/fencings.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { MISSING_DISK } from '../../pve/tasks/explanations.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { localDisksOf } from '../placement/guest-dependencies.ts';
-import { saysIsGone } from '../placement/start-obstacles.ts';
 import type { Clauses } from './first-line.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
@@ -39,12 +39,12 @@ function formerNodeOf({ guest, recovered, details: { tasks = [] } }: GuestReview
 }
 
 function strandedOf(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
-  const { details, inventory, failed, recovered } = review;
+  const { guest, details, inventory, failed, recovered } = review;
   const node = formerNodeOf(review);
   const disks = localDisksOf(details.config, inventory);
-  const isGone = failed.some(({ status = '' }) => saysIsGone(status));
+  const isGone = failed.some(({ status = '' }) => MISSING_DISK.test(status));
   // Replication puts a copy here, and so may somebody who moves a configuration by hand.
-  const hasNoCopy = details.replication?.length === 0 && (recovered !== undefined || failed.length > 0);
+  const hasNoCopy = details.replication?.length === 0 && (recovered !== undefined || guest.haState === 'error');
   if (node === undefined) return undefined;
   if (details.config === undefined) return isGone ? { node, volumes: 'they' } : undefined;
   if (disks.length === 0 || !(isGone || hasNoCopy)) return undefined;
@@ -70,6 +70,9 @@ function leftBehindText(review: GuestReview): string | undefined {
   if (node === undefined) return undefined;
   if (strandedOf(review) === undefined)
     return recovered === undefined ? `it last started on ${node}, and no migration has finished since` : undefined;
+  const warning = `look on ${node} before you restore a backup, which lacks all that was written since`;
+  if (!inventory.nodes.some((one) => one.node === node))
+    return `${warning}. It is no longer a member, so copy the disks off it, and don't boot it on the cluster's network`;
   const folder = guest.type === 'qemu' ? 'qemu-server' : 'lxc';
   const steps = [
     ...(isOnline(inventory.nodes, node) ? [] : [`bring ${node} back`]),
@@ -77,7 +80,7 @@ function leftBehindText(review: GuestReview): string | undefined {
     `move its configuration back while it is stopped (from /etc/pve/nodes/${guest.node}/${folder}/ to /etc/pve/nodes/${node}/${folder}/)`,
     'start it there',
   ];
-  return `look on ${node} before you restore a backup, which lacks all that was written since. To use the disks there, ${inSentence(steps)}`;
+  return `${warning}. To use the disks there, ${inSentence(steps)}`;
 }
 
 function replicaText({ recovered, details: { config, replication = [] }, inventory }: GuestReview): string | undefined {

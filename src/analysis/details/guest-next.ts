@@ -34,7 +34,7 @@ export function guestNext(review: GuestReview): readonly Words[] {
       asClause,
     );
   const steps = [
-    ...fencingStep(review),
+    ...(isOldFencing(review) ? [] : fencingStep(review)),
     ...downStep(review),
     ...oldBootStep(review),
     ...taskStep(review),
@@ -75,6 +75,11 @@ function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
   const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
   const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
   return task === undefined ? [] : [see('get_task', `upid=${task.upid} shows its log.`)];
+}
+
+/** What is wrong today then has another cause, unless the guest has been down since. */
+function isOldFencing({ guest, recovered, inventory }: GuestReview): boolean {
+  return guest.haState !== 'error' && inventory.readAt - (recovered?.fencing.time ?? 0) > DAY;
 }
 
 function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Words[] {

@@ -10,10 +10,12 @@ import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
 import { readFencings } from '../../pve/ha/read-fencings.ts';
+import type { HaManager } from '../../pve/ha/read-ha.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import { type PickedLine, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
 import { examineOperations } from '../health/subject/examine-operations.ts';
 import type { Examined } from '../health/subject/show-findings.ts';
@@ -52,9 +54,19 @@ export function reasonClause(lines: readonly PickedLine[], ailing: readonly Gues
 const MAX_TASKS = 1_000;
 
 /** The last week's, oldest first. Beyond the tasks of nodes that have booted in that time, it reads nothing unless one was lost. */
-export async function readRecentFencings(call: Call, inventory: Inventory): Promise<Reading<readonly Fencing[]>> {
+export async function readRecentFencings(
+  call: Call,
+  inventory: Inventory,
+  managers: readonly HaManager[],
+): Promise<Reading<readonly Fencing[]>> {
+  const isLongGone = (node: string): boolean =>
+    managers.some(
+      (one) => one.role === 'lrm' && one.node === node && inventory.readAt - (one.heartbeat ?? inventory.readAt) > RECENT,
+    );
   const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
-  const lost = inventory.nodes.filter(({ node, status }) => status === 'offline' || (crashes.data.get(node) ?? []).length > 0);
+  const lost = inventory.nodes.filter(
+    ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,
+  );
   if (lost.length === 0) return withGaps([], crashes);
   const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS }));
   const fencings = await readFencings(

@@ -49,7 +49,7 @@ export interface StartObstacle {
 const HARMLESS_LOCKS: ReadonlySet<string> = new Set(['suspended']);
 
 /** Whether the reason of a failed start says that a file or volume is missing. */
-export function saysIsGone(reason: string): boolean {
+function saysIsGone(reason: string): boolean {
   return /no such (?:file|logical volume)|does not exist|not found/i.test(reason);
 }
 

@@ -29,6 +29,7 @@ const STEP_TEXTS: Readonly<Record<IsolationStep, string>> = {
   links: 'it lost corosync links',
   quorum: 'it lost quorum',
   watchdog: 'its watchdog expired',
+  shutdown: 'it had been shut down cleanly',
 };
 
 /**
@@ -38,13 +39,16 @@ const STEP_TEXTS: Readonly<Record<IsolationStep, string>> = {
  */
 export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
   const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
-  const isLogged = ({ vmid, from, time }: Recovery): boolean =>
-    logged.some((one) => one.vmid === vmid && one.from === from && one.time <= time + MINUTE && time - one.time < FENCING_SPAN);
+  const isLogged = ({ vmid, time }: Recovery): boolean =>
+    logged.some((one) => one.vmid === vmid && one.time <= time + MINUTE && time - one.time < FENCING_SPAN);
+  // If several nodes were lost together, the tasks don't tell which of them a guest came from.
+  const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
+    takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
   const signs = [
     ...digests.flatMap(({ cluster }) => cluster.fenced.map((one) => ({ ...one, isLogged: true, recoveries: [] }))),
     ...logged.map((one) => ({ node: one.from, time: one.time, isLogged: true, recoveries: [one] })),
     ...takeovers
-      .filter((one) => !isLogged(one))
+      .filter((one) => !isLogged(one) && !isAmbiguous(one))
       .map((one) => ({ node: one.from, time: one.time, isLogged: false, recoveries: [one] })),
   ].sort((a, b) => a.time - b.time);
   const firsts: typeof signs = [];
@@ -69,7 +73,7 @@ export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly R
 
 function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
   const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP <= sign.time && sign.time <= time) ?? [];
-  const isRead = signs.length > 0 || (digest !== undefined && digest.from <= time - LEAD_UP);
+  const isRead = signs.length > 0 || (digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= time - LEAD_UP);
   const steps = ISOLATION.filter((step) => signs.some((sign) => sign.step === step));
   return { from: signs[0]?.time ?? time - LEAD_UP, steps: isRead ? steps : undefined };
 }

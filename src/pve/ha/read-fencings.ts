@@ -20,6 +20,8 @@ import { readHaStatus } from './read-ha.ts';
 /** The fenced node, the master, and a few that can have been the master then. */
 const MAX_JOURNALS = 5;
 const MAX_LOGS = 4;
+/** HA waits this long before it fences a node. What starts sooner, the node handed over as it shut down. */
+const FENCE_DELAY = MINUTE;
 
 /**
  * The guests that HA started on another node without a migration. It does that only after a fencing.
@@ -71,7 +73,7 @@ async function readTakeoversFromOffline(
   const status = hasLoss ? await attempt({}, () => readHaStatus(call)) : NOT_ASKED;
   const lost = status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
   const takeovers = lost.flatMap(({ node: from, heartbeat = 0 }) => {
-    const after = tasks.filter(({ start = 0 }) => heartbeat < start && start - heartbeat < FENCING_SPAN);
+    const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY < start && start - heartbeat < FENCING_SPAN);
     return [...groupBy(after, taskVmid)].flatMap(([vmid, own]) => {
       const start = own.at(-1);
       if (vmid === undefined || start === undefined || !does(start, 'start') || migrationBehind(start, tasks) !== undefined)

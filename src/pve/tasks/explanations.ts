@@ -15,12 +15,16 @@ const NO_AGENT = 'The guest agent did not respond';
 /** The log calls such an image a disk, and suggests an option that doesn't move it. */
 export const LOCAL_IMAGE = /can't migrate local disk '[\w.-]+:iso\/|local cdrom image/;
 
+/** How the storages say that a guest's disk isn't there. A missing bridge, image or thin pool is another matter. */
+export const MISSING_DISK =
+  /-disk-\d[^']*'.*(?:does not exist|Failed to find logical volume)|(?:no such logical volume |no zvol device link for ')\S*-disk-\d/;
+
 /** Errors whose meaning depends on a name or address in them. */
 const BY_NAME: readonly Explanation[] = [
   [/\bq(?:mp|ga) command 'guest-[\w-]+' failed - got timeout|\bunable to connect to .* qga socket/, NO_AGENT],
   [/enterprise\.proxmox\.com\S*\s+401\b/, 'The enterprise repository needs a valid subscription key'],
   [LOCAL_IMAGE, "An ISO image from a local storage is in a CD drive: eject it, because with-local-disks doesn't move it"],
-  [/volume '[\w.-]+:[^']*-disk-\d[^']*' does not exist|no such logical volume/, NOT_HERE],
+  [MISSING_DISK, NOT_HERE],
 ];
 
 /** Wordings of an error, and what they mean. The first match counts, so narrow rows come before broad ones. */

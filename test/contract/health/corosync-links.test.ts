@@ -85,3 +85,20 @@ test.each([
   const { notes = [] } = await (await openStory({ role })).ask('get_cluster_overview');
   expect(notes.some((note) => /^Left out: .*corosync/.test(note))).toBe(isLeft);
 });
+
+test("the node that has lost most peers gets the finding, even if some journals weren't read", () => {
+  const journals = new Map(['n1', 'n2'].map((node) => [node, journalOf([down(900, 4, 0)])]));
+  const links = connectionsOf([...THREE, member(4)], journals);
+  expect(findingsOf('Q13', { links })).toMatchObject([{ on: { node: 'n4' } }]);
+});
+
+test("one node's check asks the other end of a link that seems down", async () => {
+  const story = await openStory({ journals: { pve1: [...bothUp, down(900, 2, 0)], pve2: [up(600, 1, 0)] } });
+  expect((await story.ask('check_health', { check: 'Q13', node: 'pve1' })).findings ?? []).toEqual([]);
+});
+
+test("the links to a node that has gone offline aren't judged", async () => {
+  const story = await openStory({ journals: { pve1: [...bothUp, down(900, 2, 0)] } });
+  for (const node of story.world.nodes) Object.assign(node, { online: node.node !== 'pve2' });
+  expect((await story.ask('check_health', { check: 'Q13' })).findings ?? []).toEqual([]);
+});

@@ -245,17 +245,17 @@ export const clusterChecks: readonly Check[] = [
 ];
 
 /**
- * A node that reaches nobody over a link stands for the other ends too.
+ * Of a connection's two ends, the one that has lost more peers on that link is reported. If neither has, both are.
  *
  * @param connections all of one link
  */
 function downLinks(connections: readonly Connection[], now: number): readonly Finding[] {
-  const isCutOff = (node: CorosyncNode): boolean =>
-    connections.every(({ ends, state }) => !ends.includes(node) || state === 'down');
   const down = connections.filter(({ state }) => state === 'down');
-  const blamed = down.flatMap((one) =>
-    (one.ends.some(isCutOff) ? one.ends.filter(isCutOff) : one.ends).map((end) => ({ ...one, end })),
-  );
+  const peersLostBy = (node: CorosyncNode): number => down.filter(({ ends }) => ends.includes(node)).length;
+  const blamed = down.flatMap((one) => {
+    const most = Math.max(...one.ends.map(peersLostBy));
+    return one.ends.filter((end) => peersLostBy(end) === most).map((end) => ({ ...one, end }));
+  });
   return [...groupBy(blamed, ({ end }) => end)].map(([end, own]) => {
     const [{ link }] = own;
     const peers = own.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);

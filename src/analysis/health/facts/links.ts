@@ -1,5 +1,6 @@
 /** The state of corosync's links, from the nodes' journals. */
 
+import { unique } from '../../../collections/unique.ts';
 import { type Connection, connectionsOf } from '../../../pve/ha/link-states.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../../pve/logs/read-digest.ts';
@@ -27,10 +28,16 @@ async function readLinks(context: ReadContext): Promise<Fact<readonly Connection
   if (whyClosed !== undefined)
     return { data: unread, omissions: [cannotTell(`only the journal shows their state, and ${whyClosed}`)] };
   if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
-  const digests = await readLastDayDigests(call, nodesInScope(context));
-  const data = connectionsOf(members, new Map(digests.data.map((one) => [one.node, one]))).filter(isInScope);
+  const readFrom = async (nodes: readonly string[]): Promise<readonly Connection[]> => {
+    const digests = await readLastDayDigests(call, nodes);
+    return connectionsOf(members, new Map(digests.data.map((one) => [one.node, one])));
+  };
+  const own = await readFrom(nodesInScope(context));
+  // Only the peer's journal shows at which end a link has failed.
+  const peers = own.flatMap(({ state, ends }) => (state === 'down' ? ends.map((end) => end.node) : []));
+  const data = await readFrom(unique([...nodesInScope(context), ...peers]));
   const why = "what was read of the journals doesn't show the state of every link";
-  return { data, omissions: data.some(isUnknown) ? [cannotTell(why)] : [] };
+  return { data, omissions: data.filter(isInScope).some(isUnknown) ? [cannotTell(why)] : [] };
 }
 
 function isUnknown({ state }: Connection): boolean {
