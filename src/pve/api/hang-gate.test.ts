@@ -477,3 +477,22 @@ test.each([
   await lab.run(lab.start().call('list_storage_content', { ...NAS, node: 'pve1', content: 'backup' }));
   expect(lab.count(/pve2.*content/)).toBe(times);
 });
+
+test("a report of pvestatd that has given up on a ZFS pool isn't the pool's recovery", async () => {
+  const lab = await openWorkers();
+  const hungAt = Date.now() / 1000;
+  const point = (time: number) => ({ time, total: 1 });
+  lab.hang(/disks\/zfs/);
+  lab.change = changing('{storage}/rrddata', () => [point(hungAt - 60), point(hungAt), { time: hungAt + 60 }]);
+  const losing = lab.start().ask('disks/zfs');
+  lab.stalledAt = Date.now();
+  await losing;
+  await lab.pass(40);
+  lab.stalledAt = undefined;
+  await lose(lab, 'disks/zfs');
+  expect(lab.held()).toBe(1);
+
+  lab.recover();
+  lab.change = changing('{storage}/rrddata', () => [point(hungAt), point(hungAt + 60)]);
+  expect([await lab.start().ask('disks/zfs'), lab.files()]).toEqual(['read', []]);
+});

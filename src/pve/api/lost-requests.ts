@@ -14,9 +14,9 @@ import { isBounded, isLost, type NodeLedger } from '../../api/node-ledger.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
 import type { RecordedRequest } from '../../api/request-files.ts';
 import type { Session } from '../../api/session.ts';
-import { resourcesOf } from './blocking.ts';
+import { resourcesOf, runBy } from './blocking.ts';
 import { endpoints, isEndpoint, type Resource } from './endpoints.ts';
-import { type NodeSigns, readDaemonRestart, wasAway, whyCephBlocks } from './node-signs.ts';
+import { type ListedStorage, type NodeSigns, readDaemonRestart, readFiguresSince, whyCephBlocks } from './node-signs.ts';
 import { segments } from './segments.ts';
 
 const LATE_MS = 5_500;
@@ -140,13 +140,30 @@ async function noteCompanion(review: Review, lost: HeldRequest): Promise<boolean
   // A token that sees less than the sender did can't tell that all is well.
   const seesAll = storages.length === names.length && (signs.uptime !== undefined || lost.detail['uptime'] === undefined);
   const isClear = !hangs && signs.isStalled === false && seesAll;
-  if (lost.hasCompanion !== undefined) return isClear;
+  if (lost.hasCompanion !== undefined) return isClear && !(await isZfsSilent(review, lost, storages));
   const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
   // What hangs much later may be another accident. That is worth the second slot, but never the last worker.
-  if (hangs && (!isOld || lostOn(ledger, node).length < SLOTS)) ledger.amend(lost, { hasCompanion: true });
+  if (hangs && (!isOld || lostOn(ledger, node).length < SLOTS))
+    ledger.amend(lost, { hasCompanion: true, isStatdCompanion: isStalled });
   if (!isClear || lost.state === 'left') return isClear;
-  const absences = await Promise.all(names.map((storage) => wasAway(read, { node, storage }, lost.sentAt, now)));
-  if (absences.includes(true)) ledger.amend(lost, { hasCompanion: true });
+  const histories = await Promise.all(names.map((storage) => readFiguresSince(read, { node, storage }, lost.sentAt, now)));
+  if (histories.some(wasAway)) ledger.amend(lost, { hasCompanion: true });
   else if (isOld) ledger.amend(lost, { hasCompanion: false });
   return true;
+}
+
+/** Whether pvestatd got no figures from a storage at first, and has got some since. */
+function wasAway(hasFigures: readonly boolean[] = []): boolean {
+  // The first step can have figures from before the outage.
+  const gap = hasFigures.slice(0, 2).indexOf(false);
+  return gap >= 0 && hasFigures.includes(true, gap);
+}
+
+/** pvestatd gives up on ZFS and goes on reporting, so only new figures from a pool show that the pool responds again. */
+async function isZfsSilent({ read, node, now }: Review, lost: HeldRequest, storages: readonly ListedStorage[]): Promise<boolean> {
+  if (lost.detail['isStatdCompanion'] !== true || lost.resources.includes('storages')) return false;
+  const pools = storages.filter((one) => runBy(one) === 'zfs');
+  const since = lost.sentAt + LAST_REPORT_MS;
+  const histories = await Promise.all(pools.map(({ storage }) => readFiguresSince(read, { node, storage }, since, now)));
+  return histories.some((hasFigures) => hasFigures?.includes(true) === false);
 }

@@ -122,22 +122,24 @@ export async function whyCephBlocks(
   return whyOn({ status, pools: listed && parseCephPools(rowsOf(listed.data)) });
 }
 
-/** Whether pvestatd got no figures from a storage at that time, and has got some since. The request doesn't touch the storage. */
-export async function wasAway(
+/**
+ * For each step of a storage's history since that time, whether pvestatd got figures from it. Undefined if it has no history to read.
+ * The request doesn't touch the storage.
+ */
+export async function readFiguresSince(
   read: GateReader,
   params: { node: string; storage: string },
   at: number,
   now: number,
-): Promise<boolean> {
+): Promise<readonly boolean[] | undefined> {
   const hours = (now - at) / 3_600_000;
   const timeframe = hours < 1 ? 'hour' : hours < 24 ? 'day' : 'week';
   const path = '/nodes/{node}/storage/{storage}/rrddata';
   const history = await ifReadable(read({ path, params, query: { timeframe } }, SIGN_MS));
-  const since = rowsOf(history?.data).filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));
-  const hasFigures = since.map(({ total }) => numberOf(total) !== undefined);
-  // The first step can have figures from before the outage.
-  const gap = hasFigures.slice(0, 2).indexOf(false);
-  return gap >= 0 && hasFigures.includes(true, gap);
+  const steps = rowsOf(history?.data);
+  if (steps.length === 0) return undefined;
+  const since = steps.filter(({ time }) => 1000 * (numberOf(time) ?? 0) >= at + (history?.clockOffset ?? 0));
+  return since.map(({ total }) => numberOf(total) !== undefined);
 }
 
 /** A sign that can't be read shows nothing. The limiter still protects the node, and the readers of that data report the failure. */
