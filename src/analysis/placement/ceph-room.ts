@@ -34,8 +34,8 @@ export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0
   const warnings = map.status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
   const [warning] = warnings.find(({ name }) => own.some((one) => one.name === name))?.lines ?? [];
   if (warning !== undefined) return { bytes: 0, why: `Ceph says that ${warning}` };
-  const room = roomIn(map, pool, NEAR_FULL);
+  const room = roomIn(map, pool, NEAR_FULL, 'uneven');
   return room === undefined
     ? unread
-    : { bytes: room.bytes, why: `osd.${room.osd} would be near full`, risk: poolRisks([pool])[0]?.text };
+    : { bytes: room.bytes, why: `osd.${room.osd} could become near full`, risk: poolRisks([pool])[0]?.text };
 }

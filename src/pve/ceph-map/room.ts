@@ -8,6 +8,9 @@ import type { CephOsd, CephPool } from './parse-ceph.ts';
 export const NEAR_FULL = 0.85;
 export const FULL = 0.95;
 
+/** By default, Ceph's balancer leaves an OSD with up to this many PGs of a pool too many. */
+const TOLERATED_GROUPS = 5;
+
 export interface Room {
   /** Of a guest's data. */
   readonly bytes: number;
@@ -15,8 +18,13 @@ export interface Room {
   readonly osd: number;
 }
 
-/** @param limit the share to which an OSD may fill. Undefined if the pool's rule or OSDs weren't read. */
-export function roomIn(map: CephMap, pool: CephPool, limit: number): Room | undefined {
+/**
+ * Undefined if the pool's rule or OSDs weren't read.
+ *
+ * @param limit the share to which an OSD may fill
+ * @param spread `uneven` for a promise: each OSD may then hold more of the pool than its weight says
+ */
+export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'even' | 'uneven' = 'even'): Room | undefined {
   const rule = ruleOf(map, pool);
   const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && weightOf([osd]) > 0);
   const { size: pieces, minSize = 0 } = pool;
@@ -29,12 +37,23 @@ export function roomIn(map: CephMap, pool: CephPool, limit: number): Room | unde
     // With no domain to spare, each gets its pieces whatever its size.
     const held = domains.length <= pieces ? most : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
     return domain.flatMap((osd) => {
-      const share = (pieceSize * held * weightOf([osd])) / weightOf(domain);
+      const due = (held * weightOf([osd])) / weightOf(domain);
+      const share = pieceSize * (spread === 'even' ? due : withChance(due, pool));
       if (osd.size === undefined || osd.used === undefined) return [];
       return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / share) }];
     });
   });
   return rooms.sort((a, b) => a.bytes - b.bytes)[0];
+}
+
+/**
+ * The share of a pool's PGs that chance can give an OSD: two standard deviations above its due. The API doesn't show where they
+ * are, and with few PGs, an OSD can get half as many again.
+ */
+function withChance(due: number, { groups }: CephPool): number {
+  if (!groups || due >= 1) return due;
+  const deviation = Math.sqrt(groups * due * (1 - due));
+  return Math.min(1, due + Math.min(2 * deviation, TOLERATED_GROUPS) / groups);
 }
 
 function weightOf(osds: readonly CephOsd[]): number {

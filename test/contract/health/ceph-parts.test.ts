@@ -139,6 +139,11 @@ describe("a storage whose pool takes no writes isn't available", () => {
 });
 
 describe('room is limited by the fullest OSD', () => {
+  function withGroups(pg_num: number): CephCluster {
+    const pool = { pool: 1, pool_name: 'vm', type: 'replicated', size: 3, min_size: 2, pg_num, crush_rule_name: 'ssd' };
+    return { storages: ['vm'], responses: { '/nodes/{node}/ceph/pool': [pool] } };
+  }
+
   async function fitting(cluster: CephCluster, disk: string) {
     const rows = (await askCeph(cluster, 'check_capacity', { disk })).rows('candidate_storages');
     return rows
@@ -156,6 +161,9 @@ describe('room is limited by the fullest OSD', () => {
     ['near-full', { checks: { POOL_NEARFULL: ['1 pool(s) nearfull', "pool 'vm' is nearfull"] } }, '1G', ['archive', 'ec']],
     ['inactive', inactive(1, 2), '1G', ['archive', 'ec']],
     ["the pools can't be read", { responses: NO_POOLS }, '1G', []],
+    ['a pool with few PGs can put most of them on one OSD', withGroups(16), '100G', []],
+    ['a smaller disk leaves room for that', withGroups(16), '70G', ['vm']],
+    ['many PGs spread evenly', withGroups(1024), '105G', ['vm']],
   ])('%s', async (_, cluster, disk, expected) => {
     expect(await fitting(cluster, disk)).toEqual(expected);
   });
