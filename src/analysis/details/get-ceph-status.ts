@@ -15,7 +15,7 @@ import {
 import { nonEmpty } from '../../collections/non-empty.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { absentAnswer } from '../../pve/ceph/absent-answer.ts';
-import { hasTooFewMonitors, poolRisks } from '../../pve/ceph/ceph-risks.ts';
+import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../pve/ceph/ceph-risks.ts';
 import {
   type CephReading,
   CephSilent,
@@ -256,6 +256,7 @@ function summaryOf(check: CephCheck, pools: readonly CephPool[]): string {
 function headline({ status: s, pools = [] }: CephMap, { nodes }: Inventory): string {
   const checks = [
     ...s.checks.map((check) => summaryOf(check, pools)),
+    ...(s.managerAvailable === false ? [WITHOUT_MANAGER] : []),
     ...poolRisks(pools).map(({ pool, text }) => `pool ${pool} has ${text}`),
     ...(hasTooFewMonitors(s, nodes.length) ? [`only ${counted(s.monitors.length, 'monitor')}`] : []),
   ];

@@ -46,7 +46,7 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   return firstLine(opening, inOrderOfImportance(review), gaps);
 }
 
-/** Its own trouble comes first, then faults in what it rests on, and only then what protects it. */
+/** Stopped writes and its own trouble come first, then faults in what it rests on, and only then what protects it. */
 function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   const { guest, isBrief, examination, figures, history, journal } = review;
   const findings = examination?.findings ?? [];
@@ -62,6 +62,7 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   return [
     startClauses(review),
     endClauses(review),
+    writeStopClauses(review, finding(worstFault(review))),
     own.some(isFault) ? finding(worstFault(review)) : [],
     only(loopText(review)),
     downClauses(review),
@@ -85,6 +86,13 @@ function startClauses(review: GuestReview): Clauses {
   const { start, nowMs } = review;
   const stranded = strandedClauses(review);
   return stranded.length > 0 ? stranded : only(start && describeStartObstacles(start, nowMs));
+}
+
+/** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
+function writeStopClauses({ guest, examination }: GuestReview, cause: Clauses): Clauses {
+  const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined);
+  if (stopped === undefined || !isActive(guest)) return [];
+  return cause.flatMap((clause) => [`storage ${stopped.name} is ${stopped.writeStop}; ${clause}`, clause]);
 }
 
 /** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */

@@ -32,3 +32,7 @@ const SAFE_MONITORS = 3;
 export function hasTooFewMonitors({ monitors }: CephStatus, nodes: number): boolean {
   return monitors.length > 0 && monitors.length < SAFE_MONITORS && nodes >= SAFE_MONITORS;
 }
+
+/** The monitors go on serving the last figures of a manager that has gone, and don't mark them. */
+export const WITHOUT_MANAGER =
+  "PG states, usage and rates are out of date until a manager runs, but guests' I/O doesn't need one";

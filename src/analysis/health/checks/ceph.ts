@@ -2,7 +2,7 @@ import { counted, shareOf, shortList } from '../../../answer/units.ts';
 import type { CheckInfo } from '../../../findings/check.ts';
 import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
-import { hasTooFewMonitors, poolRisks } from '../../../pve/ceph/ceph-risks.ts';
+import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../../pve/ceph/ceph-risks.ts';
 import { partsOf } from '../../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isGrave } from '../../../pve/ceph-map/parse-ceph.ts';
 import type { CephFacts } from '../facts/ceph.ts';
@@ -98,7 +98,7 @@ export const cephChecks: readonly Check[] = [
         on: CEPH,
         fault: flag,
         severity: flagSeverity([flag]),
-        evidence: `flag set: ${flag}`,
+        evidence: `flag set: ${flag}${flag === 'pause' ? ', which stops all reads and writes' : ''}`,
         ...unsetting(flag, flags, status),
       })),
   }),
@@ -164,7 +164,9 @@ export const cephChecks: readonly Check[] = [
     command: 'ceph status',
     judge: ({ status }) => {
       if (status.managerAvailable === false)
-        return [{ on: CEPH, severity: 'critical', evidence: 'no active manager', next: whatWasLogged({}, 'mgr') }];
+        return [
+          { on: CEPH, severity: 'critical', evidence: `no active manager; ${WITHOUT_MANAGER}`, next: whatWasLogged({}, 'mgr') },
+        ];
       return status.standbyManagers === 0 && status.monitors.length > 1
         ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
         : [];

@@ -25,6 +25,7 @@ import { type Check, defineCheck } from './define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
 /** `ha-manager rules config` shows neither the nodes nor the conflicts. */
+const RELAX = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
 const RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
 const FORGET: Change = {
   steps: ['ha-manager remove <name>'],
@@ -61,8 +62,15 @@ export const haChecks: readonly Check[] = [
     remark: 'leave the guest to HA for a few minutes; if it stays down, make sure that another node can run it',
     command: 'ha-manager status',
     needs: ['ha'],
-    judge: ({ ha: { status } }) =>
-      inStates(status, ['fence', 'recovery']).map((r) => ({ ...stateOf(r), causedBy: ifOffline([r.node]) })),
+    uses: ['nodes'],
+    judge: ({ ha, nodes }) =>
+      inStates(ha.status, ['fence', 'recovery']).map((r) => {
+        const finding = { ...stateOf(r), causedBy: ifOffline([r.node]) };
+        const [unmet] = nodes === undefined ? [] : unmetRules(rulesOf(r, ha), nodes);
+        if (unmet === undefined) return finding;
+        const evidence = `${finding.evidence}; HA's ${unmet.on.name} can't be satisfied: ${unmet.evidence}`;
+        return { ...finding, evidence, remark: RELAX };
+      }),
   }),
   defineCheck({
     id: 'PVE-H03',
@@ -146,19 +154,10 @@ export const haChecks: readonly Check[] = [
     severity: 'warning',
     what: "HA placement rule can't be satisfied",
     why: 'a guest stays down or violates the rule until the nodes it needs are online',
-    remark: 'bring the nodes that it needs back, or relax the rule under Datacenter > HA',
+    remark: RELAX,
     command: RULES,
     needs: ['ha', 'nodes'],
-    judge: ({ ha: { rules, groups, status }, nodes }) => {
-      // A guest that is meant to be off needs no node.
-      const wanted = status.resources.filter(({ requested = 'started' }) => requested === 'started');
-      const known = new Set(wanted.map((r) => r.sid));
-      const online = nodes.filter((n) => n.status === 'online').map((n) => n.node);
-      return [
-        ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes.length)),
-        ...(groups ?? []).flatMap((group) => strandedGroup(group, wanted, online)),
-      ];
-    },
+    judge: ({ ha, nodes }) => unmetRules(ha, nodes),
   }),
   defineCheck({
     id: 'PVE-H08',
@@ -305,6 +304,23 @@ function silent(
   if (verdict === 'failed') causedBy.push({ check: 'PVE-N08', node, fault: service });
   if (verdict === 'stopped') causedBy.push({ check: 'PVE-N09', node, fault: service });
   return [{ on: onNode(node), evidence: `no heartbeat for ${formatDuration(age)}`, causedBy }];
+}
+
+function unmetRules({ rules, groups, status }: FactData['ha'], nodes: FactData['nodes']): readonly Finding[] {
+  // A guest that is meant to be off needs no node.
+  const wanted = status.resources.filter(({ requested = 'started' }) => requested === 'started');
+  const known = new Set(wanted.map((r) => r.sid));
+  const online = nodes.filter((n) => n.status === 'online').map((n) => n.node);
+  return [
+    ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes.length)),
+    ...(groups ?? []).flatMap((group) => strandedGroup(group, wanted, online)),
+  ];
+}
+
+/** Leaves out the rules and groups that don't apply to the resource. */
+function rulesOf({ sid, group }: HaResource, ha: FactData['ha']): FactData['ha'] {
+  const rules = ha.rules?.filter(({ resources }) => resources.includes(sid));
+  return { ...ha, rules, groups: ha.groups?.filter((one) => one.group === group) };
 }
 
 /** Reports a rule that the online nodes can't satisfy. Skips disabled rules and rules that HA ignores because of a conflict. */

@@ -40,7 +40,8 @@ function ofStatd(node: string, { stuck }: NodeHangs): readonly Finding[] {
   if (stuck === undefined) return [];
   const since = stuck.since === undefined ? 'for five minutes or more' : `since ${isoTime(stuck.since)}`;
   const evidence = `pvestatd runs, but has reported nothing ${since}; a mount, LVM or ZFS probably hangs`;
-  return [{ on: onNode(node), fault: 'pvestatd', evidence }];
+  // Without Ceph's monitors, pvestatd waits for Ceph's storages on every node.
+  return [{ on: onNode(node), fault: 'pvestatd', evidence, causedBy: related({ check: 'PVE-E12' } as const) }];
 }
 
 const OUTCOMES: Readonly<Record<UnansweredRequest['state'], string>> = {
