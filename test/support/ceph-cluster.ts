@@ -128,7 +128,7 @@ function responsesOf({
   };
 }
 
-export async function askCeph(cluster: CephCluster, tool: string, args: Row = {}) {
+export async function askCeph(cluster: CephCluster, tool: string, args: Row = {}, form: 'structured' | 'text' = 'structured') {
   const responses = { ...responsesOf(cluster), ...cluster.responses };
   const asked: string[] = [];
   const { session } = stubCall((path, params, query) => {
@@ -140,7 +140,7 @@ export async function askCeph(cluster: CephCluster, tool: string, args: Row = {}
     if (path.endsWith('/pending')) return [{ key: 'scsi0', value: scsi0 }];
     return path.endsWith('/current') && 'vmid' in params ? { status: 'running', qmpstatus: 'running' } : [];
   });
-  const { structured = {}, text } = await runTool(toolNamed(tool), args, session, { form: 'structured', maxChars: 100_000 });
+  const { structured = {}, text } = await runTool(toolNamed(tool), args, session, { form, maxChars: 100_000 });
   const rows = (section: string) => rowsOf(structured[section]);
   return { answer: structured, text, asked, rows, findings: rows('findings').filter(({ id }) => String(id).startsWith('PVE-E')) };
 }

@@ -1,6 +1,6 @@
 /** What get_ceph_status says about Ceph's parts, and about what rests on them. */
 
-import { formatBytes, shortList, wholePercent } from '../../answer/units.ts';
+import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
@@ -19,6 +19,8 @@ import { guestsOnStorages, type StorageMap } from '../../pve/storage-map/storage
 import { osdUsage, shortRule } from '../health/checks/ceph-parts.ts';
 
 const MAX_GUESTS = 12;
+/** More OSDs than this are counted instead of named. */
+const MAX_OSDS = 24;
 /** From this share on, it is worth knowing how full an OSD's failure would leave its node. */
 const TIGHT = 0.75;
 
@@ -79,8 +81,13 @@ export function poolRows(map: CephMap, users: PoolUsers | undefined) {
 
 export function osdsByNode(map: CephMap | undefined): readonly string[] | undefined {
   const byHost = [...groupBy(map?.osds ?? [], ({ host = 'no node' }) => host)];
+  const isLarge = (map?.osds?.length ?? 0) > MAX_OSDS;
   return nonEmpty(
-    byHost.map(([host, osds]) => `${host}: ${osds.map(({ id, up }) => `osd.${id}${up === false ? ' (DOWN)' : ''}`).join(' ')}`),
+    byHost.map(([host, osds]) => {
+      const down = osds.filter(({ up }) => up === false).length;
+      if (isLarge) return `${host}: ${counted(osds.length, 'OSD')}${down === 0 ? '' : ` (${down} DOWN)`}`;
+      return `${host}: ${osds.map(({ id, up }) => `osd.${id}${up === false ? ' (DOWN)' : ''}`).join(' ')}`;
+    }),
   );
 }
 

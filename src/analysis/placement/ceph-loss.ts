@@ -2,10 +2,10 @@
 
 import { counted } from '../../answer/units.ts';
 import { unique } from '../../collections/unique.ts';
-import { type CephMap, cephPlaceOf, holdsData, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
+import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
-import { onOwnCeph, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
+import { onOwnCeph, type Stoppages, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
@@ -22,6 +22,7 @@ export function cephWithout(
   ceph: CephMap | 'absent' | undefined,
   all: readonly CephStorage[],
   node: string,
+  stoppages: Stoppages = new Map(),
 ): CephStall | undefined {
   const own = onOwnCeph(all.map(withPlace));
   if (ceph === 'absent' || own.length === 0) return undefined;
@@ -30,7 +31,7 @@ export function cephWithout(
     why,
     storages: on.map((s) => s.storage),
   });
-  if (ceph === undefined) return stall(false, "Ceph's state wasn't read");
+  if (ceph === undefined) return stall(false, [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read");
   const { status, pools } = ceph;
   const left = status.inQuorum.filter((monitor) => monitor !== node).length;
   if (status.monitors.length > 0 && left * 2 <= status.monitors.length) {
@@ -70,7 +71,8 @@ function poolWithout(ceph: CephMap, pool: CephPool, node: string): Omit<CephStal
     const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
     return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
   }
-  const isElsewhere = osds?.some((osd) => osd.host === node && isDown(osd)) !== true;
+  const own = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
+  const isElsewhere = !own.flat().some(isDown);
   const isRestoring = copies === minSize && isElsewhere && mayHaveState(ceph, pool, 'degraded');
   return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
 }
@@ -84,15 +86,10 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   if (osds === undefined) return isUndersized ? undefined : size - 1;
   const members = osds.filter((osd) => osd.in !== false);
   const lost = members.filter((osd) => osd.host === node || isDown(osd));
-  if (ruleOf(ceph, pool)?.domain === 'osd') return Math.max(0, Math.min(size, members.length) - lost.length);
-  const [hosts, lostHosts] = [hostsOf(members), hostsOf(lost)];
-  // If there are more copies than hosts and none is missing, a custom rule puts several on each host.
-  const perHost = isUndersized ? 1 : Math.ceil(size / hosts);
-  return Math.max(0, Math.min(size, hosts * perHost) - lostHosts * perHost);
-}
-
-function hostsOf(osds: readonly CephOsd[]): number {
-  return new Set(osds.map(({ host }) => host)).size;
+  const domains = byDomain(ceph, pool, members).length;
+  // If there are more copies than domains and none is missing, a custom rule puts several in each.
+  const perDomain = isUndersized ? 1 : Math.ceil(size / domains);
+  return Math.max(0, Math.min(size, domains * perDomain) - byDomain(ceph, pool, lost).length * perDomain);
 }
 
 /** Ceph names the OSDs that serve each degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD. */

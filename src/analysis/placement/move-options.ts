@@ -45,7 +45,7 @@ export interface ClusterWithoutNode {
 }
 
 export function clusterWithout(model: Model, node: string): ClusterWithoutNode {
-  const ceph = cephWithout(model.facts.ceph, [...model.storages.values()], node);
+  const ceph = cephWithout(model.facts.ceph, [...model.storages.values()], node, model.facts.stoppages);
   return {
     model,
     node,

@@ -1,6 +1,7 @@
 /** What rests on what in Ceph: a storage on pools, a pool on the OSDs of its rule, and an OSD on its node. */
 
 import { type Raw, textOf } from '../../api/lenient.ts';
+import { groupBy } from '../../collections/group-by.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { CrushRule } from './crush.ts';
 import type { CephOsd, CephPool, CephStatus } from './parse-ceph.ts';
@@ -56,7 +57,12 @@ export function ruleOf({ rules }: CephMap, pool: CephPool): CrushRule | undefine
 
 /** Without its rule, any OSD may hold a pool's data. */
 export function mayUseOsd(map: CephMap, pool: CephPool, osd: number): boolean {
-  return ruleOf(map, pool)?.osds.includes(osd) ?? true;
+  return ruleOf(map, pool)?.osds.has(osd) ?? true;
+}
+
+/** These OSDs by the failure domain of a pool. Without its rule, that is their host. */
+export function byDomain(map: CephMap, pool: CephPool, osds: readonly CephOsd[]): readonly (readonly CephOsd[])[] {
+  return [...groupBy(osds, ({ id, host }) => ruleOf(map, pool)?.osds.get(id) ?? host).values()];
 }
 
 export function osdsUnder(map: CephMap, pool: CephPool): readonly CephOsd[] | undefined {

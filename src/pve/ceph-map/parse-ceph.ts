@@ -130,6 +130,9 @@ export function parseCephStatus(data: unknown): CephStatus {
   const osdmap = outer['osdmap'] === undefined ? outer : rawOf(outer['osdmap']);
   const pgmap = rawOf(all['pgmap']);
   const names = commaList(all['quorum_names']);
+  const mdsIn = (state: string) =>
+    rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === state ? (textOf(row['name']) ?? []) : []));
+  const standbys = intOf(fsmap['up:standby']);
   return {
     health: textOf(health['status']) ?? 'unknown',
     checks: parseChecks(health),
@@ -141,8 +144,9 @@ export function parseCephStatus(data: unknown): CephStatus {
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
     mdsUp: intOf(fsmap['up']),
     mdsMax: intOf(fsmap['max']),
-    mdsStandby: intOf(fsmap['up:standby']),
-    mdsActive: rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === 'up:active' ? (textOf(row['name']) ?? []) : [])),
+    // Ceph doesn't count a hot standby, which it lists under the rank that it follows.
+    mdsStandby: standbys === undefined ? undefined : standbys + mdsIn('up:standby-replay').length,
+    mdsActive: mdsIn('up:active'),
     osds: intOf(osdmap['num_osds']),
     osdsUp: intOf(osdmap['num_up_osds']),
     osdsIn: intOf(osdmap['num_in_osds']),

@@ -1,7 +1,6 @@
 /** How much a pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too high. */
 
-import { groupBy } from '../../collections/group-by.ts';
-import { type CephMap, osdsUnder, ruleOf } from './ceph-map.ts';
+import { byDomain, type CephMap, osdsUnder, ruleOf } from './ceph-map.ts';
 import type { CephOsd, CephPool } from './parse-ceph.ts';
 
 /** Ceph's default ratios. The API doesn't show a cluster's own. */
@@ -25,13 +24,12 @@ export interface Room {
  * @param spread `uneven` for a promise: each OSD may then hold more of the pool than its weight says
  */
 export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'even' | 'uneven' = 'even'): Room | undefined {
-  const rule = ruleOf(map, pool);
   const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && weightOf([osd]) > 0);
   const { size: pieces, minSize = 0 } = pool;
-  if (rule === undefined || osds === undefined || pieces === undefined) return undefined;
+  if (ruleOf(map, pool) === undefined || osds === undefined || pieces === undefined) return undefined;
   // The API doesn't show k. It is at least 2, and min_size is k or k + 1.
   const pieceSize = pool.type === 'erasure' ? 1 / Math.max(2, minSize - 1) : 1;
-  const domains = [...groupBy(osds, ({ id, host }) => (rule.domain === 'osd' ? id : host)).values()];
+  const domains = byDomain(map, pool, osds);
   const most = Math.ceil(pieces / domains.length);
   const rooms = domains.flatMap((domain) => {
     // With no domain to spare, each gets its pieces whatever its size.
@@ -70,7 +68,7 @@ export interface Takeover {
 export function tightestTakeover(map: CephMap): Takeover | undefined {
   const takeovers = (map.pools ?? []).flatMap((pool) => {
     const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];
-    const hosts = [...groupBy(osds, ({ host }) => host).values()];
+    const hosts = byDomain(map, pool, osds);
     if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
     return hosts.flatMap((own) => {
       const sumOf = (key: 'size' | 'used'): number => own.reduce((sum, osd) => sum + (osd[key] ?? 0), 0);

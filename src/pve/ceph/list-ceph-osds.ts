@@ -156,6 +156,6 @@ function headline(rows: readonly OsdRow[], all: number, host: string | undefined
 
 function explainTimeout(thrown: unknown): never {
   if (!isCephTimeout(toApiError(thrown))) throw thrown;
-  const hint = see('get_ceph_status', 'shows whether they have lost their quorum.');
-  throw new ApiError('upstream', "Ceph's monitors didn't answer in time.", { hint });
+  const hint = see('get_ceph_status', 'shows whether its monitors have a quorum, and whether a manager is active.');
+  throw new ApiError('upstream', "Ceph didn't answer in time.", { hint });
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { parseCephFlags, parseCephOsds, parseCephPools, parseCephStatus, parseCephVersions } from '../ceph-map/parse-ceph.ts';
-import { readCephOsds, readCephStatus } from './read-ceph.ts';
+import { readCephOsds, readCephPools, readCephStatus } from './read-ceph.ts';
 
 const ABSENT = new ApiError('not-configured', 'Ceph is not set up here (binary not installed: /usr/bin/ceph-mon).');
 const SILENT = new ApiError('timeout', 'no answer');
@@ -169,5 +169,10 @@ describe('finding a node with Ceph', () => {
 
 test('running out of time before querying every node is a timeout, not "no Ceph"', async () => {
   const call = { ...stubCall(() => new ApiError('not-configured', 'no Ceph')), remaining: () => 0 };
-  await expect(readCephStatus(call, ['pve1'])).rejects.toMatchObject({ kind: 'timeout' });
+  await expect(readCephStatus(call, ['pve1', 'pve2'])).rejects.toMatchObject({ kind: 'timeout' });
+});
+
+test('pools that the call has read already are still known when its time has run out', async () => {
+  const call = { ...stubCall(() => [{ pool_name: 'vm' }]), remaining: () => 0 };
+  expect(await readCephPools(call, ['pve1'])).toMatchObject({ data: [{ name: 'vm' }] });
 });

@@ -134,7 +134,8 @@ export async function firstWithCeph<T>(
   let failure: ApiError | undefined;
   let reason: string | undefined;
   for (const node of nodes.slice(0, MAX_TRIED)) {
-    if (call.remaining() <= 0) {
+    // The call may have the first node's response already.
+    if (node !== nodes[0] && call.remaining() <= 0) {
       failure ??= new ApiError('timeout', `Time ran out before ${node} and the remaining nodes could be checked for Ceph.`);
       break;
     }

@@ -209,6 +209,11 @@ describe("when Ceph doesn't answer", () => {
     expect(Object.keys(await unusable({ responses })).sort()).toEqual(['archive', 'ec', 'files', 'vm']);
   });
 
+  test('the reboot plan says so', async () => {
+    const { answer } = await askCeph({ responses }, 'get_node_status', { node: 'n2', sections: ['reboot'] });
+    expect(answer['reboot']).toMatchObject({ ceph: expect.stringContaining('monitors') });
+  });
+
   test("Ceph's tools name the monitors, and ask once more only", async () => {
     const { rows, asked } = await askCeph({ responses }, 'get_ceph_status');
     expect(rows('daemons').map(({ name }) => name)).toEqual(['n1', 'n2', 'n3']);

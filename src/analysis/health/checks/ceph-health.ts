@@ -38,16 +38,30 @@ const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
 const PG_STATE = /(?:current state| is) ([a-z_+]+), (?:last )?acting/;
 
 const OF_FILE_SYSTEMS = /^(?:MDS|FS)_/;
+/** If a check names more OSDs than this, their findings share its summary, so that they fold. */
+const MAX_DESCRIBED = 3;
 
 /** @param heading what the evidence begins with */
 export function findingsOf(map: CephInUse, check: CephCheck, heading: string): readonly Finding[] {
   const { parts, isCut } = partsOf(check, map.pools);
   // Of PGs that are cut off, those that Ceph happens to name say nothing about the other pools.
   const placed = isCut ? parts.filter(({ lines }) => NAMED.test(lines[0] ?? '')) : parts;
-  const ofParts = placed.map((part) => findingOn(map, check, part, heading));
+  const hasManyOsds = placed.filter(({ kind }) => kind === 'osd').length > MAX_DESCRIBED;
+  const ofParts = placed.map((part) => {
+    // The finding that it restates has the details.
+    const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
+    const text = isRestated || hasManyOsds ? check.summary : describe(map, check, part);
+    return (isRestated ? affecting : naming)(map, isCut ? [] : [part], {
+      on: onCephPart(map, part),
+      fault: faultOf(check, part.lines[0]),
+      evidence: `${heading}: ${withCode(text, check)}`,
+      causedBy: causesOf(map, check, part),
+    });
+  });
   const others = check.details.filter((line) => NAMED.test(line) && !placed.some(({ lines }) => lines.includes(line)));
   const faults = placed.length + others.length === 0 ? [check.check] : unique(others.map((line) => faultOf(check, line)));
-  const evidence = [`${heading}: ${check.summary}`, ...(placed.length === 0 ? poolsAmong(map, parts) : [])].join('; ');
+  const named = placed.length === 0 ? [...poolsAmong(map, parts), ...daemonsAmong(check)] : [];
+  const evidence = [`${heading}: ${withCode(check.summary, check)}`, ...named].join('; ');
   // What only mentions daemons moves between them from one minute to the next, so it stays one finding.
   const isOfFileSystem = OF_FILE_SYSTEMS.test(check.check);
   const daemons = isCut ? [] : daemonsIn(check);
@@ -57,12 +71,16 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   return [...ofParts, ...whole].map((finding) => ({ ...finding, next, stopsWrites: writesStoppedBy(map, check, finding.on) }));
 }
 
-function findingOn(map: CephInUse, check: CephCheck, part: CheckedPart, heading: string): Finding {
-  const common = { on: onCephPart(map, part), fault: faultOf(check, part.lines[0]), causedBy: causesOf(map, check, part) };
-  // The finding that it restates has the details.
-  const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
-  if (isRestated) return affecting(map, [part], { ...common, evidence: `${heading}: ${check.summary}` });
-  return naming(map, [part], { ...common, evidence: `${heading}: ${describe(map, check, part)}` });
+/** Some checks say as little as `2 OSD(s)` or `osd.0 0.83`. */
+function withCode(text: string, { check }: CephCheck): string {
+  return text.split(' ').length > 2 ? text : `${text} (${check})`;
+}
+
+/** The daemons that only a check's details mention. */
+function daemonsAmong(check: CephCheck): readonly string[] {
+  if (daemonsIn({ ...check, details: [] }).length > 0) return [];
+  const names = daemonsIn(check).map(({ kind, name }) => `${kind}.${name}`);
+  return names.length === 0 ? [] : [`Ceph names ${shortList(names)}`];
 }
 
 /** What a list of PGs that is cut off still shows. */

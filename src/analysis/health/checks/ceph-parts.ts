@@ -1,9 +1,8 @@
 /** Ties Ceph's findings to its parts, and to the storages and guests that rest on those. */
 
 import { counted, formatPercent, shortList } from '../../../answer/units.ts';
-import { unique } from '../../../collections/unique.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../../findings/finding.ts';
-import { type CephMap, holdsData, osdsUnder, ruleOf } from '../../../pve/ceph-map/ceph-map.ts';
+import { byDomain, type CephMap, holdsData, osdsUnder, ruleOf } from '../../../pve/ceph-map/ceph-map.ts';
 import { type CephPart, liesOn } from '../../../pve/ceph-map/check-parts.ts';
 import type { CephCheck, CephPool } from '../../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../../pve/ceph-map/stoppages.ts';
@@ -91,11 +90,11 @@ export function cephCauses(storage: string, definitions: FactData['definitions']
 export function shortRule(map: CephMap, pool: CephPool | undefined): string | undefined {
   const domain = pool && ruleOf(map, pool)?.domain;
   const osds = pool && osdsUnder(map, pool)?.filter(holdsData);
-  if (pool === undefined || osds === undefined || (domain !== 'host' && domain !== 'osd')) return undefined;
-  const places = unique(osds.map(({ id, host }) => (domain === 'osd' ? id : host))).length;
+  if (pool === undefined || osds === undefined || domain === undefined) return undefined;
+  const places = byDomain(map, pool, osds).length;
   if (places >= (pool.size ?? 0)) return undefined;
   const names = osds.length === 0 ? '' : ` (${shortList(osds.map(({ id }) => `osd.${id}`))})`;
-  const found = counted(places, domain === 'osd' ? 'working OSD' : 'working host');
+  const found = counted(places, `working ${domain === 'osd' ? 'OSD' : domain}`);
   return `rule ${pool.rule} has ${found}${names} for size ${pool.size}, min_size ${pool.minSize}`;
 }
 

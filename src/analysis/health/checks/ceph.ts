@@ -1,4 +1,5 @@
 import { counted, shareOf, shortList } from '../../../answer/units.ts';
+import { unique } from '../../../collections/unique.ts';
 import type { CheckInfo } from '../../../findings/check.ts';
 import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
@@ -70,13 +71,16 @@ export const cephChecks: readonly Check[] = [
       const number = `${osds - osdsUp} down`;
       const down = downOsds(ceph);
       if (down.length === 0) return [{ on: CEPH, fault: number, evidence: share }];
+      // A row shows only some of the OSDs, so no host must be hidden behind the many of another.
+      const hosts = unique(down.flatMap(({ host }) => host ?? []));
       return down.map(({ name, host, isOut }) => {
         const part = { kind: 'osd', name };
+        const where = down.length > hosts.length ? hosts.join(', ') : host;
         return naming(ceph, [part], {
           on: onCephPart(ceph, part, host),
           fault: `osd.${name}`,
           formerFault: down.every((osd) => osd.isOut) ? number : undefined,
-          evidence: `${share}${host === undefined ? '' : `, on ${host}`}${isOut ? ', marked out' : ''}`,
+          evidence: `${share}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
           causedBy: ifOffline(host),
           next: whatWasLogged(ceph, 'osd', name, host),
         });

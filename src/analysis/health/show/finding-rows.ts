@@ -141,6 +141,8 @@ function variantsOf(advice: readonly Pick<Advice, 'command' | 'next'>[]): number
   return unique(advice.map(({ command, next }) => `${command} ${next}`)).length;
 }
 
+const MAX_CEPH_NAMES = 2;
+
 function rowOf({ check, severity, priority, members }: FindingGroup, context: RowContext, cellChars: number, nameOf: NameOf) {
   const { missing } = context;
   const findings = members.map(({ finding }) => finding);
@@ -164,7 +166,8 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
     count: names.length > 1 ? names.length : undefined,
-    ...cellsOf(labelled, cellChars),
+    // OSDs come by the dozen, and their names would leave no room for the evidence.
+    ...cellsOf(labelled, cellChars, check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length),
     why: textFor(missing, why),
     command,
     next: stepFor(missing, next) || undefined,
@@ -176,6 +179,7 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
 function cellsOf(
   all: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
   cellChars: number,
+  maxNames: number,
 ) {
   const on = withinCell(
     all.map(({ label }) => label),
@@ -185,7 +189,13 @@ function cellsOf(
   if (byEvidence.length === 1) return { on, evidence: all[0]?.evidence };
   const detailed = all.map(({ label, evidence }) => `${label} (${evidence})`);
   if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
-  const evidence = byEvidence.map(([evidence, same]) => `${same.map(({ name }) => name).join(', ')}: ${evidence}`);
+  const evidence = byEvidence.map(
+    ([evidence, same]) =>
+      `${shortList(
+        same.map(({ name }) => name),
+        maxNames,
+      )}: ${evidence}`,
+  );
   return { on, evidence: withinCell(evidence, cellChars).join('; ') };
 }
 

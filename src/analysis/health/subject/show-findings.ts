@@ -1,7 +1,7 @@
 /** Shows what the checks have found about one thing: as sections, in the first line and as next steps. */
 
 import { long, table, text } from '../../../answer/spec.ts';
-import { inSentence } from '../../../answer/units.ts';
+import { inSentence, shortList } from '../../../answer/units.ts';
 import { type Gaps, mergeGaps, truncationGaps } from '../../../api/reading.ts';
 import { nonEmpty } from '../../../collections/non-empty.ts';
 import { unique } from '../../../collections/unique.ts';
@@ -75,8 +75,22 @@ export function findingSections(examined: Examined) {
   const told = findings.filter((found) => isNotable(found) && !isRepeated(found, findings));
   return {
     sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(inData) },
-    inText: { findings: findingRows(told, examined), depends_on: nonEmpty(inText) },
+    inText: { findings: foldedRows(findingRows(told, examined)), depends_on: nonEmpty(inText) },
   };
+}
+
+/** More objects than this share one row if their evidence is the same, as that of a dead node's OSDs is. */
+const MAX_ALIKE = 3;
+
+function foldedRows(rows: ReturnType<typeof findingRows>) {
+  return rows?.flatMap((row) => {
+    const alike = rows.filter(
+      ({ severity, id, evidence }) => severity === row.severity && id === row.id && evidence === row.evidence,
+    );
+    const names = alike.flatMap(({ on }) => on ?? []);
+    if (row.on === undefined || names.length <= MAX_ALIKE) return [row];
+    return row.on === names[0] ? [{ ...row, on: shortList(names) }] : [];
+  });
 }
 
 /** Ceph's own health repeats what other findings say. */
