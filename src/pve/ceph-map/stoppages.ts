@@ -18,10 +18,16 @@ export interface Stoppage {
 }
 
 export const NO_QUORUM: Stoppage = { why: "Ceph's monitors don't answer", isCertain: true, stopsReads: true };
+const INACTIVE_SOMEWHERE: Stoppage = {
+  why: 'Ceph has inactive PGs, which may be in its pool',
+  isCertain: false,
+  stopsReads: true,
+};
 
 /** The certain ones first. A check that is muted stops I/O just the same. */
-export function stoppagesOf(map: CephMap, place: CephPlace, checks = map.status.checks): readonly Stoppage[] {
-  const found = checks.flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
+export function stoppagesOf(map: CephMap, place: CephPlace, checks?: readonly CephCheck[]): readonly Stoppage[] {
+  const found = (checks ?? map.status.checks).flatMap((check) => JUDGES.get(check.check)?.(check, place, map) ?? []);
+  if (checks === undefined && hasUnreportedInactive(map)) found.push(INACTIVE_SOMEWHERE);
   return found.sort((a, b) => Number(b.isCertain) - Number(a.isCertain));
 }
 
@@ -53,7 +59,12 @@ function full(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppa
   }));
 }
 
-/** Without this check, PGs that aren't active are only peering for a moment. */
+/** Ceph's health can take a minute to report inactive PGs. Unlike peering, these states don't pass by themselves. */
+function hasUnreportedInactive({ status }: CephMap): boolean {
+  if (status.checks.some(({ check }) => check === 'PG_AVAILABILITY')) return false;
+  return status.groupStates.some(({ state }) => /\b(?:peered|down|incomplete)\b/.test(state));
+}
+
 function inactive(check: CephCheck, place: CephPlace, map: CephMap): readonly Stoppage[] {
   const { parts, isCut } = partsOf(check, map.pools);
   const states = map.status.groupStates.filter(({ state }) => !/^active\b/.test(state));
@@ -66,7 +77,7 @@ function inactive(check: CephCheck, place: CephPlace, map: CephMap): readonly St
   }
   const areAllNamed = !isCut && parts.length > 0 && check.details.length >= count;
   if (areAllNamed && isMapped(map, place)) return [];
-  return [{ why: 'Ceph has inactive PGs, which may be in its pool', isCertain: false, stopsReads: true }];
+  return [INACTIVE_SOMEWHERE];
 }
 
 function ofFileSystem(stoppage: Stoppage): Judge {

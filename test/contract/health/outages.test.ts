@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { askCeph, groupLines } from '../../support/ceph-cluster.ts';
 import { findingsOf } from '../../support/findings-of.ts';
-import { ha, haRule, NOW, node } from '../../support/health-facts.ts';
+import { guest, ha, haRule, NOW, node } from '../../support/health-facts.ts';
 
 const PAUSED = {
   checks: { OSDMAP_FLAGS: ['pauserd,pausewr flag(s) set'] },
@@ -56,4 +56,24 @@ test.each([
   const facts = { ha: ha({ 'vm:100': 'recovery', 'vm:101': 'started' }, more), nodes: [node('n1')] };
   const [{ evidence }] = findingsOf('H02', facts);
   expect(/(?:rule|group) \w+/.exec(evidence)?.[0]).toBe(obstacle);
+});
+
+test.each([
+  ['has stopped', 'started', 600, 1],
+  ['has stopped', 'stopped', 600, 0],
+  ['runs', 'started', 5, 0],
+])('a frozen guest that is off, whose LRM %s and that is to be %s', (_, requested, age, count) => {
+  const managers = [{ role: 'lrm', node: 'n1', status: 'active', heartbeat: NOW - age }];
+  const facts = { ha: ha({ 'vm:100': 'freeze' }, { requested, managers }), guests: [guest(100, { status: 'stopped' })] };
+  expect(findingsOf('H10', facts)).toHaveLength(count);
+});
+
+test.each([
+  ['undersized+peered', false],
+  ['down', false],
+  ['peering', true],
+  ['active+undersized', true],
+])("in the minute before Ceph's health reports PGs that are %s, a disk fits: %s", async (state, fits) => {
+  const { rows } = await askCeph({ groups: { [state]: 8 }, storages: ['vm'] }, 'check_capacity', { disk: '1G' });
+  expect(rows('candidate_storages').some((row) => row.fits === true)).toBe(fits);
 });

@@ -207,15 +207,19 @@ export const haChecks: readonly Check[] = [
     needs: ['ha', 'guests'],
     uses: ['running'],
     unknown: ({ guests }) => guests.filter(({ status }) => status === 'unknown').map(onGuest),
-    judge: ({ ha: { status }, guests, running = [] }) => {
+    judge: ({ ha: { status }, guests, running = [] }, by) => {
       const off = new Set(guests.filter((g) => g.status === 'stopped').map((g) => g.vmid));
       const busy = new Set(running.map(taskVmid));
-      // The API calls a resource `starting` for as long as it should run and doesn't.
-      return inStates(status, ['starting'])
+      const deadLrms = managers(status, 'lrm').filter((m) => silent(m, status, undefined, by).length > 0);
+      const frozen = inStates(status, ['freeze']).filter(
+        (r) => r.requested === 'started' && deadLrms.some((m) => m.node === r.node),
+      );
+      // The API calls a resource `starting` for as long as it should run and doesn't, unless it is frozen.
+      return [...inStates(status, ['starting']), ...frozen]
         .filter(({ vmid }) => vmid !== undefined && off.has(vmid) && !busy.has(vmid))
         .map((r) => ({
           on: onResource(r),
-          evidence: `stopped on ${r.node}, and no task is starting it`,
+          evidence: `stopped on ${r.node}, and ${frozen.includes(r) ? "its start waits for that node's LRM" : 'no task is starting it'}`,
           causedBy: [NO_QUORUM, { check: 'PVE-H04', node: r.node }, { check: 'PVE-H05' }],
         }));
     },
