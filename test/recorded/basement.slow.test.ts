@@ -65,6 +65,20 @@ function unrecorded(): string[] {
     'pve1/lxc/402/rrddata?cf=AVERAGE&timeframe=month',
     // The log of a migration that ended OK.
     'pve2/tasks/UPID:pve2:00005646:0001D29E:6B237D84:qmigrate:312:root@pam!boot:/log?limit=5000&start=0',
+    // The first line of these starts, which says whether HA ran them.
+    ...[
+      'pve1:00001E9D:000320E6:6B2380DC:vzstart:401',
+      'pve1:000043BC:0001B803:6B237D40:vzstart:401',
+      'pve1:00007A88:000218EB:6B237E38:vzstart:401',
+      'pve1:00007FFE:0001161C:6B237BA1:vzstart:401',
+      'pve2:000002B8:00011A4F:6B237BAC:vzstart:404',
+      'pve2:00001EB0:00032134:6B2380DC:vzstart:404',
+      'pve2:000043CA:0001B814:6B237D40:vzstart:404',
+      'pve2:00007AC1:00021906:6B237E38:vzstart:404',
+    ].map((task) => `${task.split(':')[0]}/tasks/UPID:${task}:root@pam:/log?limit=1&start=0`),
+    // The defaults of vzdump.conf, which can exclude paths from a container's backup.
+    'pve1/vzdump/defaults',
+    'pve1/vzdump/defaults?storage=vault',
   ];
   return [
     // At most the last 500 lines of a journal were recorded, which is less than a page.

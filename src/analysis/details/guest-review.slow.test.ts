@@ -414,7 +414,7 @@ test('the headline of a guest in a loop names the user who stops it', async () =
   expect(clauses.find((clause) => clause.includes('6 times'))).toContain('ann@pve');
 });
 
-test('a guest that came from another node without a migration says where it last started', async () => {
+test('a guest that came from another node without a migration says where its disk should be', async () => {
   const eventsAfter = async (...earlier: (readonly [string, string, number, string])[]): Promise<string> => {
     reset();
     configure(OFF, { ...HEALTHY_VM, scsi0: 'local-lvm:vm-108-disk-0,size=8G' });
@@ -422,8 +422,8 @@ test('a guest that came from another node without a migration says where it last
     return eventsIn(await textOf(OFF));
   };
   const started = ['pve2', 'qmstart', HOUR, 'OK'] as const;
-  expect(await eventsAfter(started)).toContain('last started on pve2');
-  expect(await eventsAfter(['pve2', 'qmigrate', HOUR / 2, 'OK'], started)).not.toContain('last started on pve2');
+  expect(await eventsAfter(started)).toContain('vm-108-disk-0 should still be on pve2');
+  expect(await eventsAfter(['pve2', 'qmigrate', HOUR / 2, 'OK'], started)).not.toMatch(/(?:be|started) on pve2/);
 });
 
 // Last, because later calls would share the request that hangs.

@@ -64,7 +64,8 @@ describe('get_incident_timeline', () => {
     // Expected requests: two for tasks, three for metrics, two for replication status, the failed backup's log, and one for each
     // remaining source, the log of a task that warned, the cluster's release and the nodes' zone.
     // On two nodes, the journal, the privilege for it and the node's release take one each. So do the two running tasks.
-    expect(stats.requests).toBeLessThanOrEqual(28);
+    // With a node lost, the two others' whole task lists and the first line of one start show what HA did.
+    expect(stats.requests).toBeLessThanOrEqual(31);
   });
 
   test('without Sys.Syslog, the log is reported as hidden and the other events are shown', async () => {
@@ -260,6 +261,6 @@ describe('with a journal of its own', () => {
     ]);
     h.session.clearCache();
     const rows = tableOf((await h.call('get_incident_timeline', { vmid: 100, since: '15m' })).text);
-    expect(rows.filter(({ node }) => node === 'pve2').map(({ source }) => source)).toEqual(['journal', 'boot']);
+    expect(rows.filter(({ node }) => node === 'pve2').map(({ source }) => source)).toEqual(['journal', 'ha', 'boot']);
   });
 });

@@ -1,6 +1,6 @@
 /** Reads the evidence of fencings. It sends no request unless a node was lost or a guest has turned up without a migration. */
 
-import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { unique } from '../../collections/unique.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
@@ -15,7 +15,7 @@ import { canBeOfHa, readRunByHa } from '../tasks/read-ha-tasks.ts';
 import { type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { does } from '../tasks/task-types.ts';
 import { FENCING_SPAN, type Fencing, fencingsIn } from './fencings.ts';
-import { readHaStatus } from './read-ha.ts';
+import { type HaStatus, readHaStatus } from './read-ha.ts';
 
 /** The fenced node, the master, and a few that can have been the master then. */
 const MAX_JOURNALS = 5;
@@ -70,7 +70,7 @@ async function readTakeoversFromOffline(
 ): Promise<Reading<readonly Takeover[]>> {
   const isUsed = inventory.guests.some(({ haState }) => isManaged(haState));
   const hasLoss = isUsed && inventory.nodes.some(({ status }) => status === 'offline');
-  const status = hasLoss ? await attempt({}, () => readHaStatus(call)) : NOT_ASKED;
+  const status = hasLoss ? await readStatus(call) : NOT_ASKED;
   const lost = status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
   const takeovers = lost.flatMap(({ node: from, heartbeat = 0 }) => {
     const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY < start && start - heartbeat < FENCING_SPAN);
@@ -105,7 +105,7 @@ export async function readFencings(
   const takeovers = await readTakeovers(call, inventory, tasks, now - RECENT);
   const suspects = [...takeovers.data.map(({ from }) => from), ...lost];
   if (suspects.length === 0) return withGaps([], takeovers);
-  const status = await attempt({}, () => readHaStatus(call));
+  const status = await readStatus(call);
   const masters = status.data?.managers.flatMap(({ role, node }) => (role === 'master' ? node : [])) ?? [];
   const online = onlineNodes(inventory);
   const nodes = unique([...masters, ...suspects, ...online].filter((node) => online.includes(node))).slice(0, MAX_JOURNALS);
@@ -115,6 +115,11 @@ export async function readFencings(
 }
 
 /** @param time undefined for the last day, which other parts of an answer read too */
+async function readStatus(call: Call): Promise<Reading<HaStatus | undefined>> {
+  const status = await attempt({}, () => readHaStatus(call));
+  return withGaps(status.data, deniedAsHidden(status, 'HA status'));
+}
+
 async function readJournals(
   call: Call,
   nodes: readonly string[],
