@@ -61,12 +61,14 @@ test.each([
 
 test.each([
   ['list_storage', { node: 'pve1', content: 'vztmpl' }, /^\/nodes\/pve1\/storage(?:\?|$)/],
+  ['list_storage', { node: 'pve1', state: 'available' }, /^\/nodes\/pve1\/storage(?:\?|$)/],
   ['list_node_disks', { node: 'pve2' }, '/nodes/pve2/disks/lvmthin'],
+  ['list_node_disks', {}, '/nodes/pve2/disks/zfs'],
   ['list_node_disks', { node: 'pve2', sections: ['lvm', 'directories'] }, '/nodes/pve2/disks/lvm'],
 ])("the first line of %s %j changes if a node doesn't answer part of it", async (tool, args, match) => {
   const whole = await headline(tool, args);
   h.session.clearCache();
-  h.demo.faults.add({ kind: 'status-500', match });
+  h.demo.faults.add({ kind: 'html', match });
   const partial = await headline(tool, args);
   expect([whole, partial].map((line) => line?.includes("couldn't be"))).toEqual([false, true]);
 });

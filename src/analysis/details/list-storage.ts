@@ -122,7 +122,10 @@ export const listStorage = defineTool({
     const worst = worstFinding(examined);
     const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
     const space = room(found, free);
-    const opening = `${amount(found, all, definitions)}${args.state === undefined ? counts(found, stateOf, isInDoubt, live) : ` (state: ${args.state})`}`;
+    // The inventory goes on calling a storage available for five minutes after it has stopped answering.
+    const isConfirmed = live.problems.length === 0 && live.why === undefined;
+    const states = args.state === undefined ? counts(found, stateOf, isInDoubt || !isConfirmed) : ` (state: ${args.state})`;
+    const opening = `${amount(found, all, definitions)}${states}${isConfirmed ? '' : "; some states couldn't be confirmed"}`;
     const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
@@ -255,7 +258,7 @@ function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>):
 }
 
 /** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
-function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isInDoubt: boolean, live: Gaps): string {
+function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isInDoubt: boolean): string {
   const parts: string[] = ['inactive', ...WRITE_STOPS, 'disabled', 'unknown'].flatMap((state) => {
     const n = names(storages.filter((s) => stateOf(s) === state));
     return n === 0 ? [] : [`${n} ${state}`];
@@ -265,7 +268,5 @@ function counts(storages: readonly Storage[], stateOf: (storage: Storage) => str
   if (storages.length === 0) return '';
   if (parts.length > 0) return `: ${parts.join(', ')}`;
   if (isInDoubt) return '';
-  // The inventory goes on calling a storage available for five minutes after it has stopped answering.
-  if (live.problems.length > 0) return ", last reported as available, but that couldn't be confirmed on every node";
   return names(storages) === 1 ? ', available' : ', all available';
 }

@@ -63,7 +63,9 @@ function amounts(parts: readonly NodeDisks[]): string {
 
 /** A headline that names no fault would otherwise vouch for the parts that gave no answer. An outage is named before it anyway. */
 function unreadClause({ problems }: Gaps): string {
-  const isPartial = problems.some(({ broken, kind }) => broken === undefined && (kind === 'timeout' || kind === 'upstream'));
+  const isPartial = problems.some(
+    ({ broken, kind }) => broken === undefined && kind !== 'forbidden' && kind !== 'node-unreachable',
+  );
   return isPartial ? "; some parts couldn't be read" : '';
 }
 
