@@ -295,7 +295,6 @@ export function ceph(
     managerAvailable: true,
     activeManager: 'n1',
     standbyManagers: 1,
-    mdsUp: undefined,
     mdsMax: undefined,
     mdsStandby: undefined,
     osds: 6,

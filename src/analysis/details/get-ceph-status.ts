@@ -274,7 +274,7 @@ function cephRecord(s: CephStatus, flags: readonly string[] | undefined) {
         ? undefined
         : `${s.inQuorum.length} of ${s.monitors.length} in quorum (${s.inQuorum.join(', ')})${out.length === 0 ? '' : `; OUT: ${out.join(', ')}`}`,
     managers: managerText(s),
-    mds: s.mdsMax === undefined ? undefined : `${s.mdsUp ?? 0} of ${s.mdsMax} active, ${s.mdsStandby ?? 0} standby`,
+    mds: metadataServers(s),
     osds: s.osds === undefined ? undefined : `${s.osds} (${s.osdsUp ?? '?'} up, ${s.osdsIn ?? '?'} in)`,
     pgs: s.groups === undefined ? undefined : `${s.groups} (${s.groupStates.map((g) => `${g.count} ${g.state}`).join(', ')})`,
     size: s.total,
@@ -303,4 +303,9 @@ function mixedVersions(versions: readonly CephVersion[]): string[] {
   return running.size > 1
     ? [`The daemons are running ${running.size} different versions: ${[...running].sort().join(', ')}.`]
     : [];
+}
+
+function metadataServers({ mdsActive = [], mdsMax, mdsStandby = 0 }: CephMap['status']): string | undefined {
+  if (mdsMax === undefined && mdsActive.length === 0) return undefined;
+  return `${mdsActive.length}${mdsMax === undefined ? '' : ` of ${mdsMax}`} active, ${mdsStandby} standby`;
 }

@@ -2,6 +2,7 @@
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
+import { unique } from '../../collections/unique.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 
 /** A problem that Ceph's own health check found. */
@@ -27,7 +28,6 @@ export interface CephStatus {
   readonly activeManager: string | undefined;
   readonly standbyManagers: number | undefined;
   /** Number of CephFS metadata servers that are up, and the number required. */
-  readonly mdsUp: number | undefined;
   readonly mdsMax: number | undefined;
   readonly mdsStandby: number | undefined;
   /** The names of the metadata servers that serve a file system. */
@@ -135,15 +135,15 @@ export function parseCephStatus(data: unknown): CephStatus {
   const standbys = intOf(fsmap['up:standby']);
   return {
     health: textOf(health['status']) ?? 'unknown',
-    checks: parseChecks(health),
+    checks: [...laggyChecks(mdsIn('up:active(laggy or crashed)')), ...parseChecks(health)],
     fsid: textOf(all['fsid']),
     monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...names])].sort(byText),
     inQuorum: [...names].sort(byText),
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
-    mdsUp: intOf(fsmap['up']),
-    mdsMax: intOf(fsmap['max']),
+    // Ceph repeats this key for each file system, so only the last one's arrives.
+    mdsMax: unique(rowsOf(fsmap['by_rank']).map((row) => row['filesystem_id'])).length > 1 ? undefined : intOf(fsmap['max']),
     // Ceph doesn't count a hot standby, which it lists under the rank that it follows.
     mdsStandby: standbys === undefined ? undefined : standbys + mdsIn('up:standby-replay').length,
     mdsActive: mdsIn('up:active'),
@@ -173,10 +173,24 @@ export function parseCephStatus(data: unknown): CephStatus {
 }
 
 /** Checks that Ceph rates as warnings, although guests hang, data is missing or recovery is stuck. */
-const GRAVE_WARNINGS: ReadonlySet<string> = new Set(['PG_AVAILABILITY', 'OBJECT_UNFOUND', 'PG_BACKFILL_FULL', 'POOL_FULL']);
+const GRAVE_WARNINGS: ReadonlySet<string> = new Set([
+  'PG_AVAILABILITY',
+  'OBJECT_UNFOUND',
+  'PG_BACKFILL_FULL',
+  'POOL_FULL',
+  'MDS_LAGGY',
+]);
 
 export function isGrave({ check, severity }: CephCheck): boolean {
   return severity === 'HEALTH_ERR' || GRAVE_WARNINGS.has(check);
+}
+
+/** With no standby to replace it, a dead metadata server keeps its rank, and none of Ceph's own checks reports it. */
+function laggyChecks(names: readonly string[]): readonly CephCheck[] {
+  if (names.length === 0) return [];
+  const daemons = names.map((name) => `mds.${name}`).join(', ');
+  const summary = lineOf(`the MDS map marks ${daemons} as laggy or crashed, and no standby has taken over`);
+  return [{ check: 'MDS_LAGGY', severity: 'HEALTH_WARN', summary, details: [], muted: false }];
 }
 
 function parseChecks(health: Raw): readonly CephCheck[] {

@@ -39,6 +39,7 @@ const JUDGES: ReadonlyMap<string, Judge> = new Map([
   ['PG_AVAILABILITY', inactive],
   ['MDS_ALL_DOWN', ofFileSystem({ why: 'CephFS has no active metadata server', isCertain: true, stopsReads: true })],
   ['FS_DEGRADED', ofFileSystem({ why: 'CephFS is degraded', isCertain: false, stopsReads: true })],
+  ['MDS_LAGGY', ofFileSystem({ why: "a metadata server of CephFS doesn't respond", isCertain: false, stopsReads: true })],
   ['MDS_READ_ONLY', ofFileSystem({ why: 'CephFS has a read-only metadata server', isCertain: false, stopsReads: false })],
 ]);
 

@@ -15,6 +15,7 @@ const OWN = ['vm', 'archive', 'ec', 'files', 'local'];
 const STUCK = 'stuck inactive for 8m, current state undersized+peered, last acting [6]';
 const QUOTA = { POOL_FULL: ['1 pool(s) full', "pool 'archive' is full (running out of quota)"] };
 const OFFLINE = { MDS_ALL_DOWN: ['1 filesystem is offline', 'fs tank is offline because no MDS is active for it.'] };
+const CRASHED = { up: 1, max: 1, by_rank: [{ name: 'n1', status: 'up:active(laggy or crashed)' }] };
 const NO_POOLS = { '/nodes/{node}/ceph/pool': new ApiError('upstream', 'broken') };
 
 /** Ceph names 51 PGs at most. */
@@ -132,6 +133,7 @@ describe("a storage whose pool takes no writes isn't available", () => {
     ['no active PG', inactive(1, 1000), all('unwritable')],
     ['no metadata server', { checks: OFFLINE }, { files: 'unwritable' }],
     ['no metadata server, and no pools read', { checks: OFFLINE, responses: NO_POOLS }, { files: 'unwritable' }],
+    ['a metadata server that has crashed', { status: { fsmap: CRASHED } }, { files: 'impaired' }],
     ['paused', { checks: { OSDMAP_FLAGS: ['pauserd,pausewr flag(s) set'] } }, all('unwritable')],
   ])('%s', async (_, cluster, expected) => {
     expect(await unusable(cluster)).toEqual(expected);

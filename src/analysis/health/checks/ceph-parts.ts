@@ -78,7 +78,8 @@ export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: 
 export function cephCauses(storage: string, definitions: FactData['definitions'] = []): readonly Cause[] {
   const definition = definitions.find((one) => one.storage === storage);
   if (definition?.ceph === undefined) return [];
-  const faults = definition.ceph.kind === 'cephfs' ? ['PG_AVAILABILITY', 'MDS_ALL_DOWN', 'FS_DEGRADED'] : ['PG_AVAILABILITY'];
+  const faults =
+    definition.ceph.kind === 'cephfs' ? ['PG_AVAILABILITY', 'MDS_ALL_DOWN', 'MDS_LAGGY', 'FS_DEGRADED'] : ['PG_AVAILABILITY'];
   const stopping = faults.flatMap((fault): readonly Cause[] => [
     { check: 'PVE-E01', fault, storage },
     { check: 'PVE-E01', fault, name: CEPH.name },

@@ -39,8 +39,8 @@ export const cephChecks: readonly Check[] = [
     judge: (ceph) => {
       const { status, flags = [] } = ceph;
       const { health, checks } = status;
-      if (health === 'HEALTH_OK') return [];
       const open = checks.filter(({ muted }) => !muted);
+      if (open.length === 0 && health === 'HEALTH_OK') return [];
       if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
       return open.flatMap((check) =>
         findingsOf(ceph, check, health).map((finding) => ({

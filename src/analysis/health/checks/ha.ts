@@ -24,8 +24,8 @@ import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
 const NO_QUORUM: Cause = { check: 'PVE-Q01' };
-/** `ha-manager rules config` shows neither the nodes nor the conflicts. */
 const RELAX = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
+/** `ha-manager rules config` shows neither the nodes nor the conflicts. */
 const RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
 const FORGET: Change = {
   steps: ['ha-manager remove <name>'],
