@@ -30,7 +30,7 @@ describe('the view in a browser', { timeout: PATIENCE_MS }, () => {
     expect(await page.textContent('h1')).toBe(
       'pve3 is offline, so the state of its 3 guests is unknown. If one more node fails, the cluster loses quorum.',
     );
-    expect(await page.textContent('.do')).toContain('ssh pve3 systemctl status corosync pve-cluster');
+    expect(await page.textContent('.do')).toContain('pvecm status; journalctl -u corosync');
     expect(faults).toEqual([]);
     await page.close();
   });
