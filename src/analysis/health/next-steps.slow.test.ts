@@ -10,8 +10,12 @@ function withGraveOsds(status) {
 test.each([
   ['an OSD', (status) => status, /^get_incident_timeline node=pve\d /],
   ['an OSD that causes a worse finding', withGraveOsds, /^get_incident_timeline node=pve\d /],
-  ['every manager', (status) => ({ ...status, mgrmap: { available: false } }), /^get_incident_timeline since=/],
-  ['a monitor', (status) => ({ ...status, quorum_names: status.quorum_names.slice(0, -1) }), /^get_incident_timeline since=/],
+  ['every manager', (status) => ({ ...status, mgrmap: { available: false } }), /^get_incident_timeline service=ceph-mgr since=/],
+  [
+    'a monitor',
+    (status) => ({ ...status, quorum_names: status.quorum_names.slice(0, -1) }),
+    /^get_incident_timeline node=pve2 service=ceph-mon@pve2 since=/,
+  ],
 ])('if %s of Ceph is down, the answer leads to the journal', async (_, change, step) => {
   const h = await openHarness({ role: 'logs', frozenClock: true, coarseHistory: true });
   onTestFinished(() => h.close());
