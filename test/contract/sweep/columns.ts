@@ -36,6 +36,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'list_node_network interfaces.altnames',
   ],
   'nothing in it is in that state': [
+    'check_capacity candidate_storages.problem',
     'check_capacity nodes.ceph_if_node_fails',
     'get_ceph_status ceph.misplaced_pct',
     'get_ceph_status ceph.recovering_bytes_per_s',
@@ -51,6 +52,8 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_sdn controllers.changes',
     'get_sdn fabrics.changes',
     'get_sdn subnets.changes',
+    'list_node_disks zfs.expansion',
+    'list_node_disks zfs.removal',
     'list_replication jobs.running_for_s',
     'list_storage storages.unreachable_from',
   ],
