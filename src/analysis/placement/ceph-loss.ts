@@ -5,7 +5,7 @@ import { unique } from '../../collections/unique.ts';
 import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
-import { onOwnCeph, type Stoppages, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
+import { onOwnCeph, type Stoppages, storagesOnPools, withOwnMonitors } from '../../pve/needs/ceph-storages.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
@@ -24,8 +24,10 @@ export function cephWithout(
   node: string,
   stoppages: Stoppages = new Map(),
 ): CephStall | undefined {
-  const own = onOwnCeph(all.map(withPlace));
-  if (ceph === 'absent' || own.length === 0) return undefined;
+  if (ceph === 'absent') return undefined;
+  const defined = all.map(withPlace);
+  const own = onOwnCeph(ceph === undefined ? defined : defined.map((one) => withOwnMonitors(one, ceph.status)));
+  if (own.length === 0) return undefined;
   const stall = (isCertain: boolean, why: string, on = own): CephStall => ({
     isCertain,
     why,

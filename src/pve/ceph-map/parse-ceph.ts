@@ -23,6 +23,8 @@ export interface CephStatus {
   readonly checks: readonly CephCheck[];
   readonly fsid: string | undefined;
   readonly monitors: readonly string[];
+  /** For example, `10.0.0.1:6789/0`. */
+  readonly monitorAddresses?: readonly string[];
   readonly inQuorum: readonly string[];
   readonly managerAvailable: boolean | undefined;
   readonly activeManager: string | undefined;
@@ -138,6 +140,7 @@ export function parseCephStatus(data: unknown): CephStatus {
     checks: [...laggyChecks(mdsIn('up:active(laggy or crashed)')), ...parseChecks(health)],
     fsid: textOf(all['fsid']),
     monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...names])].sort(byText),
+    monitorAddresses: rowsOf(monmap['mons']).flatMap((row) => textOf(row['addr']) ?? []),
     inQuorum: [...names].sort(byText),
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),

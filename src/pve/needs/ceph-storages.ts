@@ -5,7 +5,7 @@ import type { Call } from '../api/call.ts';
 import { CephSilent, readCephStatus } from '../ceph/read-ceph.ts';
 import { isAmiss, readCephMap } from '../ceph/read-ceph-map.ts';
 import { type CephMap, type CephPlace, isOnPool } from '../ceph-map/ceph-map.ts';
-import type { CephPool } from '../ceph-map/parse-ceph.ts';
+import type { CephPool, CephStatus } from '../ceph-map/parse-ceph.ts';
 import { NO_QUORUM, type Stoppage, stoppagesOf } from '../ceph-map/stoppages.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../guests/config-scan.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
@@ -23,15 +23,26 @@ export interface CephStorages {
   readonly stoppages: Stoppages;
 }
 
-type Defined = Pick<StorageDefinition, 'storage' | 'ceph'> & { readonly enabled?: boolean };
+type Defined = Pick<StorageDefinition, 'storage' | 'ceph' | 'cephIfOwn' | 'externalMonitors'> & { readonly enabled?: boolean };
 
 export function onOwnCeph(definitions: readonly Defined[]): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
   return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));
 }
 
 /** A storage that names its monitors counts as external, but they can be those of these nodes. */
-export function mayHideUsers(definitions: readonly StorageDefinition[]): boolean {
+export function mayHideUsers(definitions: readonly Defined[]): boolean {
   return definitions.some(({ externalMonitors }) => externalMonitors !== undefined);
+}
+
+/** Places a storage on this Ceph if it names one of its monitors, as the storages of early releases all did. */
+export function withOwnMonitors(definition: Defined, { monitors, monitorAddresses = [] }: CephStatus): Defined {
+  const own = [...monitors, ...monitorAddresses].map(withoutPort);
+  const named = definition.externalMonitors?.split(/[\s,;]+/).map(withoutPort) ?? [];
+  return named.some((host) => own.includes(host)) ? { ...definition, ceph: definition.cephIfOwn } : definition;
+}
+
+function withoutPort(address: string): string {
+  return /^\[(.+)\]/.exec(address)?.[1] ?? /^([^:]+):[\d/]+$/.exec(address)?.[1] ?? address;
 }
 
 export function storagesOnPools(definitions: readonly Defined[], pools: readonly CephPool[]): readonly string[] {
@@ -41,7 +52,7 @@ export function storagesOnPools(definitions: readonly Defined[], pools: readonly
 /**
  * Asks Ceph only if one of these storages is on it.
  *
- * @param withOsds whether to read the OSDs and rules even while Ceph reports nothing
+ * @param withOsds whether to read the OSDs and rules even while Ceph reports nothing, and for a storage that only may be on it
  */
 export async function readCephStorages(
   call: Call,
@@ -52,12 +63,14 @@ export async function readCephStorages(
   const own = onOwnCeph(definitions);
   const unread = { map: undefined, isAbsent: false, stoppages: new Map() };
   const { data = unread, ...gaps } = await attemptReading<CephStorages>(async () => {
-    const status = own.length === 0 ? undefined : await readCephStatus(call, onlineNodes(inventory)).catch(keepSilence);
+    const isNeeded = own.length > 0 || (withOsds && mayHideUsers(definitions));
+    const status = isNeeded ? await readCephStatus(call, onlineNodes(inventory)).catch(keepSilence) : undefined;
     if (status instanceof CephSilent)
       return withGaps({ ...unread, stoppages: new Map(own.map(({ storage }) => [storage, NO_QUORUM])) });
     if (status?.state !== 'present') return withGaps({ ...unread, isAbsent: true });
     const { data: map, ...mapGaps } = await readCephMap(call, inventory, status.data, withOsds || isAmiss(status.data));
-    const worst = own.flatMap(({ storage, ceph }) =>
+    const placed = onOwnCeph(definitions.map((one) => withOwnMonitors(one, status.data)));
+    const worst = placed.flatMap(({ storage, ceph }) =>
       stoppagesOf(map, ceph)
         .slice(0, 1)
         .map((one) => [storage, one] as const),

@@ -39,6 +39,8 @@ export interface StorageDefinition {
   readonly externalMonitors?: string | undefined;
   /** Set for a storage on the Ceph that runs on these nodes. */
   readonly ceph?: CephPlace | undefined;
+  /** For a storage that names its monitors, where it is if those are the monitors of these nodes. */
+  readonly cephIfOwn?: CephPlace | undefined;
   /** The storage whose LUN holds this storage's volume group. */
   readonly base?: string | undefined;
   /** The settings that change how it is mounted or written to, as `key=value`. */
@@ -100,6 +102,7 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
           sparse: boolOf(row['sparse']),
           externalMonitors: textOf(row['monhost']),
           ceph: cephPlaceOf(row),
+          cephIfOwn: row['monhost'] === undefined ? undefined : cephPlaceOf({ ...row, monhost: undefined }),
           base: textOf(row['base'])?.split(':')[0],
           options: optionsOf(row),
         },

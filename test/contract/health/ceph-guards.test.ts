@@ -71,6 +71,15 @@ describe('an external Ceph', () => {
     expect([await fits('800G'), await fits('900G')]).toEqual([true, false]);
   });
 
+  test.each([
+    ['192.0.2.9:6789/0', true],
+    ['192.0.2.90:6789/0', false],
+  ])('is their own for the reboot plan if a monitor has the address %s: %s', async (addr, isOwn) => {
+    const status = { monmap: { mons: [{ name: 'n1', addr }, { name: 'n2' }, { name: 'n3' }] }, quorum_names: ['n1', 'n2'] };
+    const { answer } = await askCeph({ status, storages: ['far'] }, 'get_node_status', { node: 'n1', sections: ['reboot'] });
+    expect(answer['reboot'].ceph !== undefined).toBe(isOwn);
+  });
+
   test("may be that of these nodes, so a pool isn't said to affect nothing", async () => {
     const checks = { POOL_FULL: ['1 pool(s) full', "pool 'fast' is full (no space)"] };
     const affectsNothing = async (storages: string[]) =>
