@@ -1,6 +1,7 @@
 import { Command, CommanderError, Help, Option } from 'commander';
 import { ConfigErrors } from '../config/config-error.ts';
 import { VERSION } from '../server/version.ts';
+import { ownCommand } from '../words/own-command.ts';
 import { addAcceptCommand } from './accept/command.ts';
 import type { CheckFlags } from './check.ts';
 import type { DemoFlags } from './demo.ts';
@@ -20,12 +21,13 @@ const ORDER_OF_USE = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'cal
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   let code: ExitCode = EXIT.ok;
   const program = new Command('mcp-proxmox')
-    .description('Read-only MCP server for Proxmox VE and Proxmox Backup Server. Start with: mcp-proxmox setup')
-    .configureHelp({ visibleCommands: inOrderOfUse, subcommandTerm: (command) => command.name() })
-    .addHelpText(
-      'after',
-      '\nEach command has its own --help. Without a command, it serves an MCP client: see mcp-proxmox serve --help.',
-    )
+    .description(`Read-only MCP server for Proxmox VE and Proxmox Backup Server. Start with: ${ownCommand('setup')}`)
+    .configureHelp({
+      visibleCommands: inOrderOfUse,
+      subcommandTerm: (command) => command.name(),
+      commandUsage: (command) => ownCommand(command.parent === null ? command.usage() : `${command.name()} ${command.usage()}`),
+    })
+    .addHelpText('after', '\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.')
     .version(VERSION)
     .showHelpAfterError('(--help shows the flags)')
     .exitOverride();

@@ -1,12 +1,12 @@
 import { resolve } from 'node:path';
-import { commandLine } from './client-config.ts';
 import { CLIENT_IDS, type ClientDefinition, clientOf, type SecretSource } from './clients/clients.ts';
 import { type ClientSnippet, clientSnippet, DEFAULT_ENV_FILE, type EntryOptions, type PlainVariable } from './clients/entry.ts';
-import { hostEnvironment, ownLaunch } from './clients/host.ts';
+import { hostEnvironment } from './clients/host.ts';
 import { installLink } from './clients/links.ts';
 import { planChange } from './clients/plan-change.ts';
 import { renderFile } from './clients/render.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { commandLine, ownLaunch } from './installation.ts';
 
 export interface ClientConfigFlags {
   readonly name?: string | undefined;

@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CallToolResult, Client } from '@modelcontextprotocol/client';
 import { VERSION } from '../server/version.ts';
-import { commandLine } from './client-config.ts';
-import { ownLaunch } from './clients/host.ts';
+import { ownCommand } from '../words/own-command.ts';
 import { QUESTIONS } from './demo-questions.ts';
 import { answerForTerminal, callText } from './demo-text.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -121,14 +120,16 @@ function textOf(result: CallToolResult): string {
 }
 
 function nextStepsText(paint: Paint): string {
-  // The program may not be installed yet, and its full path would not fit in a line.
-  const isInClone = process.env['npm_lifecycle_event'] === 'demo';
-  const program = isInClone ? 'node dist/mcp-proxmox.mjs' : commandLine(ownLaunch(), []);
   const steps = [
     ['demo --full', "the whole answers, with what couldn't be seen"],
     ['view --demo', 'this cluster in your browser'],
     ['client-config CLIENT --demo', 'this cluster in your own AI client'],
     ['setup', 'connect your own cluster or backup server'],
   ];
-  return ['', paint.strong(`Next, run ${program} with`), ...alignColumns(steps).map((line) => INDENT + line), ''].join('\n');
+  return [
+    '',
+    paint.strong(`Next, run ${ownCommand('COMMAND')}, with one of these:`),
+    ...alignColumns(steps).map((line) => INDENT + line),
+    '',
+  ].join('\n');
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-import { runCommand } from './commands.ts';
-
 // `mcp-proxmox-check` is `mcp-proxmox check` under its old name.
-process.exitCode = await runCommand(['check', ...process.argv.slice(2)]);
+import { run } from './run.ts';
+
+await run(['check', ...process.argv.slice(2)]);

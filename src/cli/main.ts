@@ -1,7 +1,8 @@
 #!/usr/bin/env node
-/** The program's entry point. */
 import module from 'node:module';
 import { join } from 'node:path';
+/** The program's entry point. */
+import { run } from './run.ts';
 
 // Node 22 and later start faster with a compile cache. Keep it in the user's cache folder, because anyone who can write to the
 // shared temporary folder could make this program run their code.
@@ -9,5 +10,4 @@ const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
 const cache = XDG_CACHE_HOME || LOCALAPPDATA || (HOME && join(HOME, '.cache'));
 if (cache) (module as { enableCompileCache?(folder: string): void }).enableCompileCache?.(join(cache, 'mcp-proxmox'));
 
-const { runCommand } = await import('./commands.ts');
-process.exitCode = await runCommand(process.argv.slice(2));
+await run(process.argv.slice(2));

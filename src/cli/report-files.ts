@@ -89,7 +89,7 @@ function markerOf(previous: string): string {
   return `${previous}.failed`;
 }
 
-const MARKER_TEXT = "mcp-proxmox report has failed since this file's time. The next report that succeeds removes it.\n";
+const MARKER_TEXT = "The report has failed since this file's time. The next report that succeeds removes it.\n";
 
 /** @returns why the failure can't be noted, if it can't */
 export async function noteFailure(previous: string): Promise<string | undefined> {

@@ -27,7 +27,7 @@ export function serveCommand(): Command {
     .option('--fault <name>', 'with --demo: simulate an outage; --fault list shows the choices')
     .option('--http [host:port]', 'serve at /mcp (default 127.0.0.1:8765)')
     .optionsGroup(WHO)
-    .option('--auth-file <file>', 'callers and the hashes of their tokens (see mcp-proxmox http-token)')
+    .option('--auth-file <file>', 'callers and the hashes of their tokens (see the http-token command)')
     .option('--oauth-issuer <url>', 'with --auth-file: also accept logins at this identity provider')
     .option('--public-url <url>', 'with --oauth-issuer: the URL that clients use, such as https://mcp.example.com/mcp')
     .option('--oauth-audience <name>', "the tokens' aud claim, if it isn't the public URL")

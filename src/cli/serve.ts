@@ -4,6 +4,7 @@ import type { Settings } from '../config/settings.ts';
 import type { AuditLog } from '../server/audit-log.ts';
 import type { HttpFlags } from '../server/http/options.ts';
 import { serveOverStdio } from '../server/stdio.ts';
+import { ownCommand } from '../words/own-command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type OpenedSettings, openSettings } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';
@@ -45,7 +46,7 @@ export async function serve(flags: ServeFlags): Promise<ExitCode> {
     printLine(thrown.message);
     const hasSettings = flags.demo ?? flags.settings ?? flags.envFile ?? flags.config;
     if (hasSettings === undefined && Object.keys(process.env).every((name) => !/^(?:PROXMOX|PBS)_/.test(name))) {
-      printLine('No cluster? Try `mcp-proxmox --demo`. To connect yours, run `mcp-proxmox setup`.');
+      printLine(`No cluster? Add --demo to try a made-up one. To connect yours, run: ${ownCommand('setup')}`);
     }
     return EXIT.usage;
   }

@@ -3,7 +3,7 @@
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../collections/group-by.ts';
 import { type Acceptance, ENVIRONMENT_CLUSTER, type SkippedEntry } from '../config/settings.ts';
-import { shellWord } from '../words/shell-word.ts';
+import { clusterCommand, ownWord } from '../words/own-command.ts';
 import type { Lapse, LapsedEntry } from './accepting.ts';
 import { shortId } from './check.ts';
 
@@ -23,14 +23,15 @@ export function faultName({ name, fault = '' }: NamedFault): string {
  * or text from a cluster could talk an assistant into silencing alarms.
  */
 export function acceptLine(id: string, targets: readonly NamedFault[], cluster: string | undefined): string {
-  const names = [...new Set(targets.map((target) => shellWord(faultName(target))))];
+  const names = [...new Set(targets.map((target) => ownWord(faultName(target))))];
   const flags = [...clusterFlag(cluster), '--reason "known"'];
-  const words = names.some((name) => /^'?-/.test(name)) ? [...flags, '--', ...names] : [...names, ...flags];
-  return ['mcp-proxmox accept', shortId({ id }), ...words].join(' ');
+  const command = (words: readonly string[]): string => clusterCommand(['accept', shortId({ id }), ...words, ...flags].join(' '));
+  const looksLikeFlag = targets.some(({ name }) => name.startsWith('-'));
+  return looksLikeFlag ? [command([]), '--', ...names].join(' ') : command(names);
 }
 
 export function acceptCommand(flags: string, cluster: string | undefined): string {
-  return ['mcp-proxmox accept', flags, ...clusterFlag(cluster)].join(' ');
+  return clusterCommand(['accept', flags, ...clusterFlag(cluster)].join(' '));
 }
 
 function clusterFlag(cluster: string | undefined): readonly string[] {
@@ -60,7 +61,7 @@ export const LAPSE_TEXT: Readonly<Record<Lapse, string>> = {
   expired: 'has expired',
   'other-guest': 'was for another guest with that VMID',
   'cause-gone': 'its accepted cause is gone',
-  'other-address': "for an address that may be another cluster's (see mcp-proxmox accept --list)",
+  'other-address': `for an address that may be another cluster's (see ${clusterCommand('accept --list')})`,
   unmatched: 'matches no finding in what could be checked',
 };
 

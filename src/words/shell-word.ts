@@ -9,3 +9,21 @@ export function shellQuoted(word: string): string {
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : shellQuoted(word);
 }
+
+/** What cmd.exe or PowerShell acts on even between double quotes. A `$` that no name follows is plain text. */
+const ACTIVE_ON_WINDOWS = /["“”„`%\p{Cc}]|\$(?![\\ ]|$)/gu;
+
+/**
+ * Quotes a word for both cmd.exe and PowerShell, because we can't know which of them it is pasted into. They share no way of
+ * escaping, so a character that either would act on becomes `?`. The command then fails, instead of running a cluster's text.
+ */
+function windowsWord(word: string): string {
+  if (/^(?:--)?\w[\w=:./-]*$/.test(word)) return word;
+  // A backslash before the closing quote would escape it.
+  return `"${word.replace(ACTIVE_ON_WINDOWS, '?').replace(/\\+$/, '$&$&')}"`;
+}
+
+/** Quotes a word for the shell of a desktop. A command for a Proxmox node always uses `shellWord`. */
+export function wordFor(platform: string, word: string): string {
+  return platform === 'win32' ? windowsWord(word) : shellWord(word);
+}

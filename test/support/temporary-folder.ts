@@ -1,6 +1,6 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 
 /** What the tests that run npm or git need from the real home folder. */
 const SHARED_WITH_HOME = ['.npmrc', '.npm', '.gitconfig'];
@@ -16,6 +16,10 @@ export default function setup(): () => void {
   for (const name of process.platform === 'win32' ? [] : SHARED_WITH_HOME) {
     if (existsSync(join(homedir(), name))) symlinkSync(join(homedir(), name), join(home, name));
   }
-  Object.assign(process.env, { TMPDIR: folder, HOME: home, USERPROFILE: home });
+  // With a link on the PATH, the built program calls itself mcp-proxmox, wherever the clone lies.
+  const bin = join(folder, 'bin');
+  mkdirSync(bin);
+  if (process.platform !== 'win32') symlinkSync(resolve('dist/mcp-proxmox.mjs'), join(bin, 'mcp-proxmox'));
+  Object.assign(process.env, { TMPDIR: folder, HOME: home, USERPROFILE: home, PATH: bin + delimiter + process.env['PATH'] });
   return () => rmSync(folder, { recursive: true, force: true });
 }

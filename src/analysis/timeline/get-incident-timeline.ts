@@ -14,8 +14,8 @@ import { timeArguments } from '../../pve/metrics/metrics-period.ts';
 import { restartsIn } from '../../pve/tasks/repeats.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../../pve/tool/params.ts';
+import { ownWord } from '../../words/own-command.ts';
 import { see, type Words } from '../../words/phrase.ts';
-import { shellWord } from '../../words/shell-word.ts';
 import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
 import { jobBackupEvents } from './backup-events.ts';
 import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
@@ -178,8 +178,8 @@ function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery
 }
 
 function periodText({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
-  const start = `since=${shellWord(since)}`;
-  return until === undefined ? start : `${start} until=${shellWord(until)}`;
+  const start = `since=${ownWord(since)}`;
+  return until === undefined ? start : `${start} until=${ownWord(until)}`;
 }
 
 function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[] {

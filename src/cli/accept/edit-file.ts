@@ -16,7 +16,7 @@ import { replaceFile, UnusableFile } from '../replace-file.ts';
 
 const LIST = ['accepted'];
 const EMPTY_LIST = '{\n  "accepted": []\n}\n';
-const NEW_FILE = `// Findings that you have accepted. \`mcp-proxmox accept\` edits this file, and keeps your comments.\n${EMPTY_LIST}`;
+const NEW_FILE = `// Findings that you have accepted. The accept command edits this file, and keeps your comments.\n${EMPTY_LIST}`;
 
 export interface Edit {
   readonly add: readonly Acceptance[];

@@ -2,7 +2,7 @@ import { faultName } from '../../findings/accept-text.ts';
 import { type ClusterObjects, guestOf } from '../../findings/accepting.ts';
 import { type Found, shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
-import { shellWord } from '../../words/shell-word.ts';
+import { ownWord } from '../../words/own-command.ts';
 
 /** The finding's name, as the command takes it. */
 export function nameOf({ finding: { on, fault } }: Found): string {
@@ -12,6 +12,6 @@ export function nameOf({ finding: { on, fault } }: Found): string {
 export function findingLine(found: Found, around: ClusterObjects): string {
   const { check, finding, severity } = found;
   const title = titleOf(finding.on) === finding.on.name ? undefined : finding.on.title;
-  const label = [shellWord(nameOf(found)), guestOf(finding.on, around)?.name ?? title].filter(Boolean).join(' ');
+  const label = [ownWord(nameOf(found)), guestOf(finding.on, around)?.name ?? title].filter(Boolean).join(' ');
   return `${severity}  ${shortId(check)}  ${check.what}: ${label} (${finding.evidence})`;
 }

@@ -6,7 +6,7 @@ import { ApiError } from '../../api/errors.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText, faultName, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
 import { isBroad } from '../../findings/accepted-entries.ts';
-import { shellWord } from '../../words/shell-word.ts';
+import { ownWord } from '../../words/own-command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { keyOf } from './entries.ts';
@@ -46,7 +46,7 @@ export async function list(context: AcceptContext): Promise<ExitCode> {
 
 /** Quoted, so that it can be copied after --remove. */
 function entryWords({ id, on, fault, tag }: Acceptance): string {
-  return entryText(on === undefined ? { id, fault, tag } : { id, on: shellWord(faultName({ name: on, fault })), tag });
+  return entryText(on === undefined ? { id, fault, tag } : { id, on: ownWord(faultName({ name: on, fault })), tag });
 }
 
 function termsText({ severity, until, cause, allWarnings }: Acceptance): string {

@@ -1,4 +1,4 @@
-import type { Launch } from '../client-config.ts';
+import type { Launch } from '../installation.ts';
 import type { ClientDefinition, SecretSource } from './clients.ts';
 
 /** The default settings file. The server itself expands `~`. */

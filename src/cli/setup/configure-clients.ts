@@ -1,9 +1,10 @@
 import { dirname, join } from 'node:path';
 import { CLIENTS, type ClientDefinition, clientOf, type HostEnvironment } from '../clients/clients.ts';
 import { clientSnippet } from '../clients/entry.ts';
-import { hostEnvironment, ownLaunch } from '../clients/host.ts';
+import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
+import { ownLaunch } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
 /**

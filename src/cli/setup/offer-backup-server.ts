@@ -6,6 +6,7 @@ import { parseFingerprints } from '../../config/tls-values.ts';
 import { isSet } from '../../config/variables.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { ownCommand, ownWord } from '../../words/own-command.ts';
 import type { Proposal } from './ask-connection.ts';
 import { connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';
@@ -23,7 +24,8 @@ export async function offerBackupServer(ui: Dialog, storages: readonly StorageDe
   try {
     const { variables, checked } = await connect(ui, SERVER, { saved, proposal });
     const written = await writeSettings(ui, file, BACKUP_SERVER, variables);
-    if (written && checked === undefined) ui.warn(`Once the server is on, test it: mcp-proxmox check --settings ${file}`);
+    if (written && checked === undefined)
+      ui.warn(`Once the server is on, test it: ${ownCommand(`check --settings ${ownWord(file)}`)}`);
     if (written && proposals.length > 1)
       ui.info('A settings file holds one backup server. For several, see docs/backup-server.md.');
   } catch (thrown) {

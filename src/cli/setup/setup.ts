@@ -1,5 +1,5 @@
 import { resolvePath } from '../../config/read-file.ts';
-import { shellWord } from '../../words/shell-word.ts';
+import { ownCommand, ownWord } from '../../words/own-command.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { UnusableFile } from '../replace-file.ts';
@@ -19,7 +19,7 @@ export async function runSetup(): Promise<ExitCode> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true) {
     process.stderr.write(
       'mcp-proxmox setup: this command is interactive and needs a terminal. Without one, write the settings file yourself (see .env.example), then:\n' +
-        '  mcp-proxmox check --settings FILE\n  mcp-proxmox client-config CLIENT --settings FILE --write\n',
+        `  ${ownCommand('check --settings FILE')}\n  ${ownCommand('client-config CLIENT --settings FILE --write')}\n`,
     );
     return EXIT.usage;
   }
@@ -55,15 +55,13 @@ async function runWizard(ui: Dialog): Promise<ExitCode> {
         `To switch that off, add PROXMOX_HEALTH_SKIP=smart,storage-content to ${file}`,
     );
   // Other commands find the usual file by themselves.
-  const flag = file === DEFAULT_ENV_FILE ? '' : ` --settings ${shellWord(resolvePath(file, process.cwd()))}`;
-  ui.show('You can look without an assistant, too:', [
-    `mcp-proxmox view${flag}    # in your browser`,
-    `mcp-proxmox check${flag}   # the connection and the token`,
-  ]);
+  const flag = file === DEFAULT_ENV_FILE ? '' : ` --settings ${ownWord(resolvePath(file, process.cwd()))}`;
+  const check = ownCommand(`check${flag}`);
+  ui.show('To see the cluster in your browser, or to test the connection and the token:', [ownCommand(`view${flag}`), check]);
   const isWorking = checked !== undefined && checked.exit !== EXIT.unreachable && checked.exit !== EXIT.usage;
   const steps = [
-    ...(isWorking ? [] : [`The connection doesn't work yet. Test it with: mcp-proxmox check${flag}`]),
-    ...(left ?? [`No client is configured yet. Add one with: mcp-proxmox client-config CLIENT --write${flag}`]),
+    ...(isWorking ? [] : [`The connection doesn't work yet. Test it with: ${check}`]),
+    ...(left ?? [`No client is configured yet. Add one with: ${ownCommand(`client-config CLIENT --write${flag}`)}`]),
   ];
   ui.show('Left to do:', steps);
   ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);

@@ -9,6 +9,7 @@ import { dispatch } from '../../server/dispatch.ts';
 import { createRuntime } from '../../server/runtime.ts';
 import type { Tool } from '../../tool/define-tool.ts';
 import type { ToolOutcome } from '../../tool/run-tool.ts';
+import { ownCommand } from '../../words/own-command.ts';
 import { columnsOf } from '../demo-text.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { openSettings } from '../open-settings.ts';
@@ -29,7 +30,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
     const typed = parseCallArgs(words, findTool);
     if (typed.tool === undefined) {
       if (typed.flags.help !== undefined) process.stdout.write(`${USAGE}\n`);
-      else printLine('specify a tool; mcp-proxmox tools lists them');
+      else printLine(`specify a tool; ${ownCommand('tools')} lists them`);
       return typed.flags.help === undefined ? EXIT.usage : EXIT.ok;
     }
     const tool = findTool(typed.tool);
@@ -45,10 +46,10 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
-const USAGE = `Usage: mcp-proxmox call <tool> [--param value ... | --json '{...}'] [flags]
+const USAGE = `Usage: ${ownCommand('call')} <tool> [--param value ... | --json JSON] [flags]
 
-mcp-proxmox tools               lists the tools
-mcp-proxmox call <tool> --help  shows a tool's parameters
+${ownCommand('tools')}               lists the tools
+${ownCommand('call')} <tool> --help  shows a tool's parameters
 
 Flags:
   --json JSON        all parameters as one JSON object; - reads it from standard input
@@ -71,7 +72,7 @@ function findTool(name: string): Tool {
     catalog.map((t) => t.name),
   );
   throw new UsageError(
-    `there is no tool ${JSON.stringify(name.slice(0, 60))}; ${near === undefined ? 'mcp-proxmox tools lists them' : `did you mean ${near}?`}`,
+    `there is no tool ${JSON.stringify(name.slice(0, 60))}; ${near === undefined ? `${ownCommand('tools')} lists them` : `did you mean ${near}?`}`,
   );
 }
 
@@ -188,14 +189,14 @@ function toolHelp(tool: Tool, width: number): string {
     ];
   });
   const lines = [
-    `Usage: mcp-proxmox call ${tool.name} [--param value ... | --json '{...}']`,
+    `Usage: ${ownCommand('call')} ${tool.name} [--param value ... | --json JSON]`,
     '',
     ...wrapWords(tool.description, width),
     '',
     'Parameters:',
     ...hangingColumns(rows, width).flat(),
     '',
-    'mcp-proxmox call --help shows the other flags.',
+    `${ownCommand('call --help')} shows the other flags.`,
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { closest } from '../../config/suggest.ts';
 import type { Tool } from '../../tool/define-tool.ts';
+import { ownCommand } from '../../words/own-command.ts';
 
 /** A tool parameter, exposed as a command-line flag. */
 export interface Parameter {
@@ -160,7 +161,7 @@ function parameterFor(
   if (parameter !== undefined) return { parameter, negated: false };
   const positive = key.startsWith('no-') ? named(`--${key.slice(3)}`) : undefined;
   if (positive?.type === 'boolean') return { parameter: positive, negated: true };
-  if (tool === undefined) throw new UsageError('specify a tool; mcp-proxmox tools lists them');
+  if (tool === undefined) throw new UsageError(`specify a tool; ${ownCommand('tools')} lists them`);
   const flags = known.map((p) => p.flag);
   const near = closest(`--${key}`, flags);
   throw new UsageError(

@@ -8,6 +8,7 @@ import type { Requirement } from '../../api/requirement.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { scrubEnds } from '../../redact/long-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { clusterCommand } from '../../words/own-command.ts';
 import { see } from '../../words/phrase.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 
@@ -28,7 +29,7 @@ export function errorFromResponse(
   if (status === 403 || message === 'task access not allowed') {
     return new ApiError('forbidden', 'This token is not permitted to read that.', {
       needs: needsOf(message, path, params),
-      hint: 'The command mcp-proxmox check names the missing privileges, and how to grant them.',
+      hint: `The command ${clusterCommand('check')} names the missing privileges, and how to grant them.`,
       status,
     });
   }

@@ -1,6 +1,7 @@
 import { shortList } from '../../answer/units.ts';
 import type { CheckOn } from '../../findings/check.ts';
 import { type Finding, sameFault } from '../../findings/finding.ts';
+import { clusterCommand } from '../../words/own-command.ts';
 import { asClause } from '../../words/phrase.ts';
 import type { UnreadServer } from '../survey/read-reports.ts';
 import type { ExpectedBackups, ServerFacts } from './check.ts';
@@ -18,7 +19,7 @@ export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>>
   what: "Backup server can't be read",
   headline: "Backup server <label> can't be read",
   why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',
-  remark: 'make sure that the server is up, and test the token with mcp-proxmox check; accept this if it is off on purpose',
+  remark: `make sure that the server is up, and test the token with ${clusterCommand('check')}; accept this if it is off on purpose`,
   judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
 };
 

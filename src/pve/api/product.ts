@@ -1,5 +1,6 @@
 import { rowsOf, textOf } from '../../api/lenient.ts';
 import type { Product } from '../../api/product.ts';
+import { clusterCommand } from '../../words/own-command.ts';
 import { endpoints } from './endpoints.ts';
 import { createHangGate } from './hang-gate.ts';
 import { errorFromResponse } from './http-error.ts';
@@ -40,8 +41,7 @@ export const pve: Product<typeof endpoints> = {
     host: 'node',
     whole: 'the cluster',
     service: 'pveproxy',
-    howToTrust:
-      'Copy /etc/pve/pve-root-ca.pem from a node and set PROXMOX_CA_FILE to the copy, or set PROXMOX_TLS_FINGERPRINT (mcp-proxmox check shows it).',
+    howToTrust: `Copy /etc/pve/pve-root-ca.pem from a node and set PROXMOX_CA_FILE to the copy, or set PROXMOX_TLS_FINGERPRINT (${clusterCommand('check')} shows it).`,
     howToRenew:
       'Renew it (Node > System > Certificates). For the built-in one, run pvecm updatecerts --force on the node and reload pveproxy; clients that pin its fingerprint then need the new one.',
     howToCompareFingerprint:

@@ -110,7 +110,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   let known = register(parseCallers(first.text, options));
   if (known.byName.size === 0) {
     const problems = new Problems();
-    problems.add('--auth-file callers', { what: 'is empty', accepts: 'an entry that mcp-proxmox http-token prints' });
+    problems.add('--auth-file callers', { what: 'is empty', accepts: 'an entry that the http-token command prints' });
     problems.throwIfAny();
   }
   let { text } = first;
@@ -203,7 +203,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
     names.add(entry.name);
     const own = entry.sha256 === undefined ? [] : [entry.sha256].flat().map((hash) => hash.toLowerCase());
     if (options.tokens && own.length === 0 && entry.claims === undefined)
-      add(at('sha256'), 'is missing', 'the hash that mcp-proxmox http-token printed');
+      add(at('sha256'), 'is missing', 'the hash that the http-token command printed');
     if (entry.claims !== undefined && options.logins !== true)
       add(at('claims'), 'has no effect', 'it together with --oauth-issuer');
     if (entry.claims !== undefined && Object.keys(entry.claims).every((name) => COMMON_CLAIMS.includes(name)))

@@ -139,7 +139,7 @@ function authMode(flags: HttpFlags, local: boolean, problems: Problems): AuthMod
   problems.add('--http', {
     what: 'needs an authentication method',
     accepts:
-      '--auth-file FILE (mcp-proxmox http-token creates the entries), --trust-proxy-header NAME, or --no-auth on this machine',
+      '--auth-file FILE (the http-token command creates the entries), --trust-proxy-header NAME, or --no-auth on this machine',
   });
   return none;
 }

@@ -3,7 +3,7 @@ import { NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 /** Makes a tool call on behalf of a view. */
 export type Ask = (question: Question) => Promise<Reply>;
 
-const ENDED = 'The server for this page has stopped: start mcp-proxmox view again.';
+const ENDED = 'The server for this page has stopped: run the view command again.';
 
 /** Sends the tool call to the server that served the page. */
 export const askServer: Ask = async ({ tool, args }) => {

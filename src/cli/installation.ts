@@ -1,0 +1,114 @@
+/** How this program is installed, and so how a client, a scheduler or its user starts it. */
+
+import { existsSync, realpathSync } from 'node:fs';
+import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { homeFolder } from '../config/read-file.ts';
+import { ANYWHERE, type Invocation } from '../words/own-command.ts';
+import { shellWord, wordFor } from '../words/shell-word.ts';
+
+/** A command with full paths, which works without a shell's profile. */
+export interface Launch {
+  readonly command: string;
+  readonly args: readonly string[];
+}
+
+export interface Installation {
+  readonly platform: string;
+  readonly home: string;
+  /** The running Node.js. It is undefined in a bundle, which the client runs with its own built-in one. */
+  readonly node: string | undefined;
+  readonly script: string;
+  readonly isContainer: boolean;
+  /** Whether typing this name in a shell runs this file. */
+  readonly runs: (name: string, file: string) => boolean;
+}
+
+/** Where the Dockerfile puts the program. */
+const SCRIPT_IN_IMAGE = '/app/mcp-proxmox.mjs';
+
+/** Folders that last only as long as one shell or one npm command. */
+const SHORT_LIVED = /fnm_multishells|[\\/]node_modules[\\/]/;
+
+export function thisInstallation(): Installation {
+  return {
+    platform: process.platform,
+    home: homeFolder(),
+    node: process.versions['electron'] === undefined ? process.execPath : undefined,
+    script: ownScript(),
+    isContainer: existsSync('/.dockerenv') || existsSync('/run/.containerenv'),
+    runs: (name, file) => isSameFile(linksOnPath(name, process.env['PATH'] ?? '').at(0), file),
+  };
+}
+
+/** @param argv the arguments of this run */
+export function invocationOf(installation: Installation, argv: readonly string[]): Invocation {
+  const file = { type: 'string' } as const;
+  const options = { settings: file, 'env-file': file, config: file };
+  const { values } = parseArgs({ args: [...argv], options, strict: false });
+  // Callers over HTTP are on other machines, and must not learn this one's paths.
+  if (values['http'] !== undefined) return ANYWHERE;
+  const files = Object.entries({ '--settings': values.settings ?? values['env-file'], '--config': values.config });
+  const fileFlags = files.flatMap(([flag, path]) => (typeof path === 'string' ? [flag, pathWord(installation, path)] : []));
+  return {
+    program: programOf(installation),
+    settingsFlags: values['demo'] === undefined ? fileFlags : ['--demo'],
+    platform: installation.platform,
+  };
+}
+
+function programOf(installation: Installation): string {
+  const { platform, node, script, isContainer, runs } = installation;
+  // A container can't see the options that it was started with.
+  if (isContainer && script === SCRIPT_IN_IMAGE) return 'docker run -it --rm OPTIONS mcp-proxmox';
+  // PowerShell blocks npm's launchers by default, and takes a quoted path at the start of a line for a string.
+  if (platform === 'win32') return `node ${pathWord(installation, script)}`;
+  if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
+  const runtime = node === undefined || runs('node', node) ? 'node' : pathWord(installation, node);
+  return `${runtime} ${pathWord(installation, script)}`;
+}
+
+/** A path that works from any folder. `~` keeps it short, and keeps the user's name out of answers. */
+function pathWord({ platform, home }: Installation, path: string): string {
+  const full = /^(?:~|[a-z]:)[\\/]/i.test(path) ? path : resolve(path);
+  const homePrefix = [`${home}/`, '~/'].find((prefix) => full.startsWith(prefix));
+  if (platform === 'win32' || homePrefix === undefined) return wordFor(platform, full);
+  return `~/${shellWord(full.slice(homePrefix.length))}`;
+}
+
+/**
+ * Returns the command that a client uses to start this program. It uses a file path rather than a package name, because anyone who
+ * published a package with that name could run code with access to the token.
+ */
+export function ownLaunch(): Launch {
+  return { command: lastingNodePath(process.execPath, process.env['PATH'] ?? ''), args: [ownScript()] };
+}
+
+/** Writes a launch and further arguments as one line for a platform's shell. */
+export function commandLine({ command, args }: Launch, flags: readonly string[], platform: string = process.platform): string {
+  return [command, ...args, ...flags].map((word) => wordFor(platform, word)).join(' ');
+}
+
+function ownScript(): string {
+  const script = process.argv[1];
+  if (script === undefined) throw new Error('the path of this program is not known');
+  // A globally installed command is a symbolic link into the package. The old command for `check` lies beside the main one.
+  return realpathSync(script).replace(/-check\.mjs$/, '.mjs');
+}
+
+/**
+ * Desktop clients don't read the shell's profile, so they need an absolute path. A link on the PATH, such as Homebrew's, survives
+ * an upgrade of Node.js; the versioned file behind it doesn't.
+ */
+export function lastingNodePath(running: string, path: string): string {
+  return linksOnPath(basename(running), path).find((link) => isSameFile(link, running)) ?? running;
+}
+
+function linksOnPath(name: string, path: string): readonly string[] {
+  const links = path.split(delimiter).map((folder) => join(folder, name));
+  return links.filter((link) => isAbsolute(link) && !SHORT_LIVED.test(link) && existsSync(link));
+}
+
+function isSameFile(link: string | undefined, file: string): boolean {
+  return link !== undefined && realpathSync(link) === realpathSync(file);
+}

@@ -1,0 +1,35 @@
+/** Commands that the user runs on their own machine. Every text that tells them to run this program gets its name here. */
+import { wordFor } from './shell-word.ts';
+
+export interface Invocation {
+  /** What the user types to start this program, already quoted. */
+  readonly program: string;
+  /** The flags that chose this run's settings, already quoted. */
+  readonly settingsFlags: readonly string[];
+  readonly platform: string;
+}
+
+/** Reveals nothing about this machine. It is what remote callers, generated docs and tests see. */
+export const ANYWHERE: Invocation = { program: 'mcp-proxmox', settingsFlags: [], platform: 'linux' };
+
+let invocation = ANYWHERE;
+
+/** The entry point calls this before it loads a command, so that constants can hold commands too. */
+export function setInvocation(own: Invocation): void {
+  invocation = own;
+}
+
+/** @param rest what follows the program's name, with values quoted by `ownWord` */
+export function ownCommand(rest: string): string {
+  return `${invocation.program} ${rest}`;
+}
+
+/** Like `ownCommand`, for a command that must reach the same cluster as this run. */
+export function clusterCommand(rest: string): string {
+  return [ownCommand(rest), ...invocation.settingsFlags].join(' ');
+}
+
+/** Quotes a value for the user's own shell, if it needs that. */
+export function ownWord(word: string): string {
+  return wordFor(invocation.platform, word);
+}
