@@ -24,7 +24,7 @@ export async function lookUntilSettled<T>(look: Look<T>, mayPass: (seen: T) => b
     const pause = Math.min(longest, deadline - Date.now() - 2 * took);
     if (!mayPass(seen) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
-      linePrinter('report')(`found a trouble that may pass, such as a reboot: looking again in ${Math.round(pause / 1000)} s`);
+      linePrinter('report')(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
     await sleep(pause);
     started = Date.now();
     seen = (await lookWithin(deadline - started, look)) ?? seen;

@@ -35,14 +35,14 @@ const BLOCK_ERROR =
 /** The first row that matches wins. A row's key is part of its findings' identity, so it can't be renamed. */
 const TABLE = {
   'host-oom': {
-    name: 'a kill because the host was out of memory',
+    name: 'a process killed because the host was out of memory',
     grade: 'serious',
     part: 'memory',
     course: 'fatal',
     patterns: { kernel: [/^Out of memory(?: \(\w+\))?: Kill/] },
   },
   'limit-oom': {
-    name: 'a kill at the memory limit of a container or service',
+    name: 'a process killed at the memory limit of a container or service',
     grade: 'mild',
     part: 'guest',
     course: 'lasting',
@@ -281,24 +281,24 @@ export function faultTypeOf(lines: { readonly fault: FaultKind | undefined } | u
 }
 
 const TROUBLE: Readonly<Record<ProgramFamily, string>> = {
-  kernel: 'trouble in the kernel',
-  systemd: 'trouble with a service',
-  proxmox: 'trouble in Proxmox VE',
-  cluster: 'trouble in the cluster',
-  guests: 'trouble with a guest',
-  storage: 'trouble with storage',
-  network: 'trouble with the network',
-  mail: 'trouble with mail',
-  time: 'trouble with the clock',
-  power: 'trouble with the power supply',
+  kernel: 'a problem in the kernel',
+  systemd: 'a problem with a service',
+  proxmox: 'a problem in Proxmox VE',
+  cluster: 'a problem in the cluster',
+  guests: 'a problem with a guest',
+  storage: 'a problem with storage',
+  network: 'a problem with the network',
+  mail: 'a problem with mail',
+  time: 'a problem with the clock',
+  power: 'a problem with the power supply',
 };
 
 /** Programs with a narrower subject than their family's. */
 const TROUBLE_OF_PROGRAM: readonly (readonly [program: RegExp, name: string])[] = [
-  [/^(?:pve-ha-|ha-manager|watchdog-mux)/, 'trouble with HA'],
-  [/^vzdump/, 'trouble with a backup'],
-  [/-firewall$/, 'trouble with the firewall'],
-  [/^ceph-/, 'trouble with Ceph'],
+  [/^(?:pve-ha-|ha-manager|watchdog-mux)/, 'a problem with HA'],
+  [/^vzdump/, 'a problem with a backup'],
+  [/-firewall$/, 'a problem with the firewall'],
+  [/^ceph-/, 'a problem with Ceph'],
 ];
 
 /** What lines report, in words that quote nothing of them. Worded to follow "the node logged". */
@@ -307,7 +307,7 @@ export function troubleName(lines: {
   readonly family: ProgramFamily | undefined;
   readonly program: string;
 }): string {
-  const ofFamily = lines.family === undefined ? 'trouble with a program' : TROUBLE[lines.family];
+  const ofFamily = lines.family === undefined ? 'a problem with a program' : TROUBLE[lines.family];
   const [, ofProgram] = TROUBLE_OF_PROGRAM.find(([program]) => program.test(lines.program)) ?? [];
   return faultTypeOf(lines)?.name ?? ofProgram ?? ofFamily;
 }

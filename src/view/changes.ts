@@ -21,7 +21,7 @@ export const WORDS: Readonly<Record<ChangeKind, { readonly heading: string; read
   no_longer_reported: { heading: 'Resolved, or not reported by this release', counted: 'no longer reported' },
   better: { heading: 'Better', counted: 'better' },
   unchecked: { heading: "Can't be checked now", counted: "can't be checked now" },
-  held_back: { heading: 'Part of a known trouble, or being mended', counted: 'held back' },
+  held_back: { heading: 'Part of a known problem, or being fixed', counted: 'held back' },
 };
 
 /** The kinds that can be many after an upgrade or an outage, without anything having happened. They get less room. */
@@ -120,7 +120,7 @@ export function changeCounts(comparison: Comparison): string {
   const counts = [...always, ...others].map((kind) => countedAs(kind, countOf(kind)));
   const losses = [
     comparison.lostBackups.length > 0 && 'backups have vanished',
-    lostVisibilityOf(comparison) && 'less can be seen',
+    lostVisibilityOf(comparison) && 'less can be read',
   ];
   return [...losses, ...counts].filter(Boolean).join(', ');
 }
@@ -151,8 +151,8 @@ export function remarksOf({ comparison, otherCluster, failedSince }: News): read
   const remarks = {
     'Not compared': otherCluster && `the earlier report is about ${otherCluster}`,
     'Readable again': failedSince && `the reports since ${isoTime(failedSince)} failed`,
-    'Lost sight of, wholly or in part': comparison && lostVisibilityOf(comparison),
-    'Seen again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
+    'Can no longer be read, wholly or in part': comparison && lostVisibilityOf(comparison),
+    'Can be read again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
     'Newly accepted, though not found now': shortList(idle, MAX_NAMED),
   };
   return Object.entries(remarks).flatMap(([heading, words]) => (words ? [[heading, words] as const] : []));

@@ -24,7 +24,7 @@ export function besideFindings({ Health: health, ...others }: Replies): Replies 
   return answerOf(health) === undefined ? { ...others, Findings: health } : others;
 }
 
-/** "Not seen" appears only if it is news. Each line opens to show the causes, and the commands that grant missing privileges. */
+/** "Could not be read" appears only if it is news. Each line opens to show the causes, and the commands that grant missing privileges. */
 function unseenLines(replies: Replies): Child {
   const causes = causesIn(replies);
   const byDesign = causes.filter(({ isByDesign }) => isByDesign === true);
@@ -37,8 +37,8 @@ function unseenLines(replies: Replies): Child {
     return those.length > 0 && h(tag, h('summary', label, ` ${summaryOf(those)}`), table);
   };
   return [
-    line('details.un', [h('i.i.u'), h('b', 'Not seen:')], news, 'core'),
-    line('details.by.m', 'Not looked at:', byDesign, 'optional'),
+    line('details.un', [h('i.i.u'), h('b', 'Could not be read:')], news, 'core'),
+    line('details.by.m', 'Not checked:', byDesign, 'optional'),
   ];
 }
 

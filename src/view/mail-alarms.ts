@@ -84,7 +84,7 @@ function alarmOf(trouble: readonly [Listed, ...Listed[]]): Alarm {
     finding.check === first.check && finding.severity === severity && (its === undefined) === (kind === undefined);
   const own = trouble.filter(isOwn).map(({ finding }) => finding);
   const others = trouble.filter((each) => !isOwn(each)).map(({ finding }) => finding);
-  const grade = [severity, was && `was ${was}`, troubleSeverity !== severity && `part of a known ${troubleSeverity} trouble`];
+  const grade = [severity, was && `was ${was}`, troubleSeverity !== severity && `part of a known ${troubleSeverity} problem`];
   // The figures say which faults they are.
   const hasFigures = severity !== 'info' && own.every(({ figures }) => figures);
   const objects = hasFigures ? shortList(labelsOf(own), MAX_NAMED) : objectsText(own, MAX_NAMED);

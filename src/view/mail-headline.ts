@@ -43,7 +43,7 @@ function firstOf([first, ...others]: readonly string[]): string | undefined {
 function lossIn({ noLongerVisible, lostPrivileges, lostChecks }: Comparison): string | undefined {
   if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
   // One failed read is enough to put a node on this list.
-  if (noLongerVisible.length > 0) return `Lost sight of data on ${shortList(noLongerVisible, 1)}`;
+  if (noLongerVisible.length > 0) return `Data on ${shortList(noLongerVisible, 1)} can no longer be read`;
   return lostChecks.length === 0 ? undefined : `Some data for ${count(lostChecks.length, 'check')} can't be read`;
 }
 
@@ -63,6 +63,6 @@ function reliefIn(comparison: Comparison): string | undefined {
   );
   const { seenAgain, idleEntries } = comparison;
   if (closing.length > 0) return firstOf(closing);
-  if (seenAgain.length > 0) return `Seen again: ${shortList(seenAgain, 1)}`;
+  if (seenAgain.length > 0) return `Can be read again: ${shortList(seenAgain, 1)}`;
   return firstOf(idleEntries.map(({ text }) => `Accepted in advance: ${text}`));
 }

@@ -118,7 +118,7 @@ test('objects that need different things are named with their advice', () => {
 
 test('lost sight begins the mail, and comes with advice', () => {
   const mail = mailAfter({}, { unseen: [...(today.unseen ?? []), 'storage nas'] });
-  expect(mail).toMatch(/^demo: Lost sight of data on storage nas\n.*\n {2}To do: /s);
+  expect(mail).toMatch(/^demo: Data on storage nas can no longer be read\n.*\n {2}To do: /s);
 });
 
 test('backups that have vanished begin the mail, and no all-clear follows', () => {

@@ -52,7 +52,7 @@ export function mailOf(cluster: string, replies: Replies, news: News, configured
     ...(worst === undefined || isWorstTold ? [] : [`The worst that is still open: ${worst.headline}`]),
     ...(worst === undefined && happened !== undefined && alarms.every(isInfo) ? [`Now: ${verdict(replies)}`] : []),
     counts(answerOf(replies['Health'])).children.map(toText).join(', '),
-    ...(unseen === undefined ? [] : [`Not seen: ${unseen}`]),
+    ...(unseen === undefined ? [] : [`Could not be read: ${unseen}`]),
     ...(comparison === undefined ? [] : [`Compared with the report from ${isoTime(comparison.since)}`]),
   ];
   const subject = oneLine(`${cluster}: ${headline}`, Number.POSITIVE_INFINITY);

@@ -16,7 +16,7 @@ test("a healthy cluster is told so, with what wasn't looked at in one line", () 
   const drawn = drawnAt('', { Health: clear, Guests: { hidden: [{ what: 'the journal', privilege: 'Sys.Syslog' }] } });
   const [header] = visible(drawn, 'header');
   expect(titleOf(header)).toBe(HEALTHY);
-  expect(visible(header, 'summary').map(toText)).toEqual(['Not looked at: the journal']);
+  expect(visible(header, 'summary').map(toText)).toEqual(['Not checked: the journal']);
   expect(toText(header).match(/Sys\.Syslog/g)).toHaveLength(1);
 });
 

@@ -124,7 +124,7 @@ test('a check that sees less is called by its title', () => {
   const { check = '', what = '' } = data.checked.findings[0] ?? {};
   const judged = data.checked.judged.filter((id) => id !== check);
   const { text } = reportOf({ ...data, checked: { ...data.checked, judged } }, first.saved);
-  const lost = text.split('\n').find((line) => line.startsWith('Lost sight of'));
+  const lost = text.split('\n').find((line) => line.startsWith('Can no longer be read'));
   expect([check, what].filter((name) => lost?.includes(name))).toEqual([what]);
 });
 

@@ -58,7 +58,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
       groups,
       MAX_GROUPS,
     );
-    const heading = `${thousands(good)} of ${count(groups.length, 'group')} up to date${troubled === 0 ? '' : `, ${thousands(troubled)} with trouble`}`;
+    const heading = `${thousands(good)} of ${count(groups.length, 'group')} up to date${troubled === 0 ? '' : `, ${thousands(troubled)} with problems`}`;
     return part(place, 'Backups', groups.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }
@@ -77,7 +77,7 @@ export function serverJobsPart(place: ViewContext, reply: Reply): Child {
       jobs,
       MAX_JOBS,
     );
-    const heading = troubled === 0 ? `${jobs.length}, none failing` : `${troubled} of ${jobs.length} with trouble`;
+    const heading = troubled === 0 ? `${jobs.length}, none failing` : `${troubled} of ${jobs.length} with problems`;
     return part(place, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }

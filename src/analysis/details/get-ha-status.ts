@@ -68,8 +68,8 @@ export const getHaStatus = defineTool({
       failback: bool(),
       comment: text(),
     }),
-    depends_on: table(dependencyColumns, 'what HA or a guest with a problem needs, if it is in trouble'),
-    journal: prose("HA's and corosync's lines of the last day on two nodes, if HA is in trouble"),
+    depends_on: table(dependencyColumns, 'what HA or a failing guest needs, if that has a problem'),
+    journal: prose("HA's and corosync's lines of the last day on two nodes, if HA has a problem"),
     managers: table({
       role: text(),
       node: text(),

@@ -88,7 +88,7 @@ export const getTask = defineTool({
     findings: findingsTable,
     related_objects: table(dependencyColumns),
     start_settings: prose("its guest's present settings that a start can fail on"),
-    journal: prose('trouble with its guest or node while it ran, and in the boot since which every start has failed'),
+    journal: prose('problems with its guest or node while it ran, and in the boot since which every start has failed'),
     log_excerpt: prose('errors, warnings and the end'),
     log: prose(),
   },

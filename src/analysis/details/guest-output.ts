@@ -39,7 +39,7 @@ export const guestOutput = {
   findings: findingsTable,
   journal: table(
     { time: time('of the first'), line: long(text()) },
-    "the last day's lines that report trouble with it, and then its node's from the time of that trouble",
+    "the last day's lines that report a problem with it, and then its node's from the same time",
   ),
   history: table(
     { time: detail(time()), what: long(text()), event: extra(text('the same without its time')) },

@@ -98,7 +98,7 @@ export const listRecentTasks = defineTool({
       succeeded_later: time('the next run of a failed task, if it succeeded'),
       upid: text(),
     }),
-    depends_on: table(dependencyColumns, 'what the newest failed task needed, if it is in trouble now'),
+    depends_on: table(dependencyColumns, 'what the newest failed task needed, if that has a problem now'),
     log_excerpt: prose('of the newest task that failed or warned'),
   },
   nodeOf: (args) => args.node,

@@ -51,7 +51,7 @@ export const listReplication = defineTool({
       schedule: text(),
       comment: text(),
     }),
-    depends_on: table(dependencyColumns, 'what the failing and late jobs need, if it is in trouble'),
+    depends_on: table(dependencyColumns, 'what the failing and late jobs need, if that has a problem'),
     log: prose('log of the last run'),
   },
   async run(args, call) {

@@ -25,7 +25,7 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
   const unchecked = verdicts.flatMap((verdict) => verdict.unchecked).filter(hidesTrouble);
   const gaps = gapsOf(unchecked, hiddenData);
   const skipped = unchecked.filter((one) => !isReportedElsewhere(one));
-  const unexplained = unreadGaps(skipped.length > 0, `not looked at: ${inSentence(missingData(skipped))}`);
+  const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);
   const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
   return withGaps({ findings, isCutShort: unchecked.some(isAccidental) }, gaps, unexplained);
 }

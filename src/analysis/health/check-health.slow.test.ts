@@ -291,7 +291,7 @@ describe('the embedded cluster', () => {
   test('lists the most severe findings first, and says how to learn more', async () => {
     const { text } = await auditor.call('check_health');
     expect(text.split('\n')[0]).toMatch(
-      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them incomplete; not looked at: pve3, /,
+      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them incomplete; not checked: pve3, /,
     );
     const severities = [...text.matchAll(/^(critical|warning|info)\tPVE-/gm)].map((m) => m[1]);
     expect(severities).toEqual([...severities].sort((a = '', b = '') => SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)));
@@ -575,7 +575,7 @@ describe('5 nodes and 500 guests', () => {
     const ofGuests = large.demo.requests.filter(({ path }) => /\/(?:qemu|lxc)\/\d+\/(?!config)/.test(path));
     expect(ofGuests.length).toBeLessThanOrEqual(FULLY_CHECKED * requestsPerGuest(healthChecks));
     const answer = parsed(outcome);
-    expect(answer.summary).toMatch(/not looked at: .*details of \d+ guests/);
+    expect(answer.summary).toMatch(/not checked: .*details of \d+ guests/);
     expect(answer.coverage).toBe('partial');
     expect(outcome.structured?.['next']).toContainEqual(expect.stringMatching(/^check_health deep=true /));
     expect(found(await ask(large))).toEqual(found(answer));
@@ -740,7 +740,7 @@ describe('checks that need an offline node are not counted as run', () => {
     const answer = await ask(auditor, { ...args, deep: true });
     const asked = healthChecks.filter(({ id, about }) => matching.test(id) && about !== 'cluster');
     expect(asked.length).toBeGreaterThan(20);
-    expect(answer.summary).toMatch(/; not looked at: pve3/);
+    expect(answer.summary).toMatch(/; not checked: pve3/);
     expect(answer.findings.map((f) => f.id)).toContain(finds);
     return runOf(answer, asked);
   }

@@ -100,7 +100,7 @@ describe('get_cluster_overview', () => {
       expect(text).toMatch(new RegExp(`^Hidden: .*: needs ${what}`, 'm'));
     expect(text).not.toMatch(/## guests|if_node_fails/);
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"This token has no privileges, so almost nothing can be seen; pve3 is offline. Cluster (Proxmox VE 9.2.11): 2 of 3 nodes online; this token can't see any guests; 2 critical, 2 warnings; not looked at: pve3 and most checks of cluster, disks, ha, guests, backups and 8 more"`,
+      `"This token has no privileges, so almost nothing can be seen; pve3 is offline. Cluster (Proxmox VE 9.2.11): 2 of 3 nodes online; this token can't see any guests; 2 critical, 2 warnings; not checked: pve3 and most checks of cluster, disks, ha, guests, backups and 8 more"`,
     );
   });
 

@@ -182,7 +182,7 @@ function gapsFor({ gaps, verdict }: Examination): Gaps {
   const isWorthNaming = ({ needs }: Unchecked): boolean => needs === undefined || needs.privilege === 'Sys.Audit';
   const named = mergeGaps(gaps, gapsOf(verdict.unchecked.filter(isWorthNaming), hiddenData));
   const { coverage } = mergeGaps(named, gapsOf(verdict.unchecked, hiddenData));
-  return explainedBy('check_health says why some data was not looked at', { ...named, coverage });
+  return explainedBy('check_health says why some data was not checked', { ...named, coverage });
 }
 
 function describeNodes({ inventory, facts }: Examination): string {

@@ -98,8 +98,8 @@ describe('logEvents', () => {
 
   test.each([
     ['pvedaemon', 'authentication failure; rhost=192.0.2.7 user=root@pam msg=failure', 'failed logins'],
-    ['vzdump', 'job errors', 'trouble with a backup'],
-    ['wombat', 'job errors', 'trouble in Proxmox VE'],
+    ['vzdump', 'job errors', 'a problem with a backup'],
+    ['wombat', 'job errors', 'a problem in Proxmox VE'],
   ])('an entry of %s is named without quoting it', (tag, message, name) => {
     expect(logEvents(parseClusterLog([{ ...row(70, message, 3), tag }]), [])).toMatchObject([{ name }]);
   });

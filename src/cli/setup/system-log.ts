@@ -3,7 +3,7 @@ import { JOURNAL_NOTICE } from '../../pve/access/token-text.ts';
 import type { Dialog } from './dialog.ts';
 
 export function askAboutSystemLog(ui: Dialog): Promise<boolean> {
-  ui.info("The nodes' system log often tells why a node rebooted or a VM died. Reading it needs the privilege Sys.Syslog.");
+  ui.info("The nodes' system log often shows why a node rebooted or a VM died. Reading it needs the privilege Sys.Syslog.");
   ui.info(JOURNAL_NOTICE);
   return ui.confirm('May the token read the system log?');
 }

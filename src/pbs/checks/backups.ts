@@ -62,7 +62,7 @@ export const backupChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Last backup did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",
-    remark: 'read why it broke off, then run the backup again',
+    remark: 'read why it was interrupted, then run the backup again',
     next: see('list_backup_server_tasks', 'type=backup state=failed'),
     parts: ['backups'],
     reads: ['result'],

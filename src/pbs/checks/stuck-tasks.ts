@@ -14,7 +14,7 @@ export const stuckTaskCheck: ServerCheck = {
   isTransient: true,
   stake: 'copy',
   what: 'Job or restore hangs on the backup server',
-  why: 'it never fails, so nobody is told; a job starts no further run, and a restore keeps its snapshot locked',
+  why: 'it never fails, so nobody is notified; a job starts no further run, and a restore keeps its snapshot locked',
   remark:
     'see whether data still moves, as a very large disk or a mounted backup logs nothing either; if not, check the disks, tape or remote before you stop the task',
   next: see('list_backup_server_tasks', 'state=running'),

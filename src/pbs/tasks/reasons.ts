@@ -63,7 +63,7 @@ export function reasonText(status: string | undefined, reasons: readonly string[
   const [first] = reasons;
   const unfinished = onlyUnfinished(reasons);
   if (status === undefined || status === 'OK') return undefined;
-  if (status === 'unknown') return 'it broke off without a result';
+  if (status === 'unknown') return 'it was interrupted, and left no result';
   if (unfinished !== undefined) return `it ran into unfinished snapshots: ${shortList(unfinished, 3)}`;
   if (first === undefined || !needsLog(status)) return shortenError(elided(status), MAX_CHARS);
   return shortenError(first, MAX_CHARS) + (reasons.length > 1 ? ` (+${reasons.length - 1} more)` : '');

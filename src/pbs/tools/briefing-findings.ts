@@ -26,7 +26,7 @@ export const findingsTable = table({
   evidence: long(text()),
   caused_by: text('a less severe finding that explains this one'),
   leads_to: list('what this finding explains'),
-  related: list('other findings of the same trouble, neither cause nor effect'),
+  related: list('other findings of the same problem, neither cause nor effect'),
 });
 
 const CHECKS: readonly CheckOn<ServerFacts>[] = [...serverChecks.map(onEveryServer), unreadServerCheck];

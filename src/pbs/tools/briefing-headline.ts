@@ -36,7 +36,7 @@ export function headlineOf(read: Reports, found: readonly Trouble[]): string {
   const parts = [
     `Backup server ${inSentence(reports.map((report) => report.survey.server))}: ${verdict}`,
     !isBlind && size,
-    !isBlind && lacking.length > 0 && `not looked at: ${inSentence(lacking)}`,
+    !isBlind && lacking.length > 0 && `not checked: ${inSentence(lacking)}`,
   ];
   const headline = parts.filter((part) => part !== false).join('; ');
   // A critical finding is worth hearing first.

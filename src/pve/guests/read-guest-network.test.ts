@@ -31,7 +31,7 @@ describe('addresses', () => {
     ]);
     expect(network.leftOut).toBe(4);
     const notes = networkNotes(network, guestOf()).join(' ');
-    expect(notes).toContain('Configured but not seen in the guest: 2001:db8::10/64 (net0)');
+    expect(notes).toContain('Configured but not reported by the guest: 2001:db8::10/64 (net0)');
     expect(notes).toContain('no matching network device in the configuration: "docker0"');
     expect(notes).toContain('No DHCP address is currently assigned to net1');
     expect(notes).toContain('4 loopback and link-local');

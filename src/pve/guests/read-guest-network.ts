@@ -207,7 +207,7 @@ export function missingAddressNotes(network: GuestNetwork): readonly string[] {
   const drift = network.addresses.filter((a) => a.source === 'config').map((a) => `${a.address} (${a.nic})`);
   const waiting = withoutLease(network);
   return [
-    ...(drift.length === 0 ? [] : [`Configured but not seen in the guest: ${drift.join(', ')}.`]),
+    ...(drift.length === 0 ? [] : [`Configured but not reported by the guest: ${drift.join(', ')}.`]),
     ...(waiting.length === 0 ? [] : [`No DHCP address is currently assigned to ${waiting.join(', ')}.`]),
   ];
 }

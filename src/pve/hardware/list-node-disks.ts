@@ -101,7 +101,7 @@ export const listNodeDisks = defineTool({
       checksum_errors: int(),
       message: text(),
     }),
-    journal: prose('lines of the last day about the disks of two nodes, if they are in trouble'),
+    journal: prose('lines of the last day about the disks of two nodes, if they have a problem'),
     directories: table({ node: text(), path: text(), device: text(), type: text(), options: text() }),
     smart: record({ disk: text(), health: text(), life_left: percent() }),
     smart_attributes: table({

@@ -258,7 +258,7 @@ export const cephChecks: readonly Check[] = [
     hasSeveralFaults: true,
     what: 'Ceph health checks muted',
     why: "the problems remain, but don't count towards Ceph's health",
-    remark: 'mend what the muted check reports, then unmute it',
+    remark: 'fix what the muted check reports, then unmute it',
     command: 'ceph health detail',
     hasParts: true,
     judge: (ceph) =>

@@ -256,7 +256,7 @@ export const guestConfigChecks: readonly Check[] = [
     what: 'Privileged container',
     why: 'anyone who breaks out of it is root on the node',
     remark:
-      "the option can't be changed in place: restore a backup as an unprivileged container with a new VMID, and mend the owners of bind mounts",
+      "the option can't be changed in place: restore a backup as an unprivileged container with a new VMID, and fix the owners of bind mounts",
     needs: ['details'],
     judge: ({ details }) =>
       each(details, ({ config }, guest) =>

@@ -177,8 +177,7 @@ function unlocking({ lock = '' }: Guest): Change {
   const first = 'First make sure that the task that set the lock has really ended';
   if (lock === 'migrate')
     return { steps, risk: `${first}, and that no copy runs on the other node: two copies would corrupt shared disks` };
-  if (HALF_WRITTEN.has(lock))
-    return { steps, risk: `${first}. It may have left a disk half written, which unlocking won't mend` };
+  if (HALF_WRITTEN.has(lock)) return { steps, risk: `${first}. It may have left a disk half written, which unlocking won't fix` };
   return { steps, risk: `${first}: without the lock, other operations can run into it` };
 }
 

@@ -79,7 +79,7 @@ export const nodeAddressChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     what: 'Same address on several nodes',
-    why: 'if they share a network, connections reach the wrong node or break off',
+    why: 'if they share a network, connections reach the wrong node or are interrupted',
     remark: 'give one of the nodes another address, unless their networks are separate',
     command: 'ssh <node> ip address show',
     needs: ['membership', 'networks', 'everyNode'],

@@ -143,7 +143,7 @@ export const notificationChecks: readonly Check[] = [
         on: CLUSTER,
         fault,
         faultTitle: what,
-        evidence: `nobody is told of: ${what}; ${matchers}`,
+        evidence: `nobody is notified of: ${what}; ${matchers}`,
         causedBy,
       }));
     },

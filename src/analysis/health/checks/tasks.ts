@@ -20,7 +20,7 @@ import { onJob } from './judged-backups.ts';
 import { outcomeOf } from './task-aftermath.ts';
 
 const REASON_CHARS = 120;
-const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'broke off', warning: 'ended with warnings' };
+const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'was interrupted', warning: 'ended with warnings' };
 
 /** What went wrong in a streak of tasks. */
 interface TaskFault {

@@ -44,8 +44,8 @@ async function evidenceFor({ session, demo }: Harness): Promise<readonly string[
 test('the finding about each boot names its own cause, and quotes no line', async () => {
   const evidence = await evidenceFor(logs);
   expect(evidence).toEqual([
-    expect.stringContaining("a kill because the host was out of memory and the expiry of HA's watchdog"),
-    expect.stringContaining('logged trouble in the kernel;'),
+    expect.stringContaining("a process killed because the host was out of memory and the expiry of HA's watchdog"),
+    expect.stringContaining('logged a problem in the kernel;'),
     expect.stringContaining('nothing unusual'),
   ]);
   expect(evidence.join()).not.toContain('wombat');

@@ -30,7 +30,7 @@ export const findingColumns = {
   evidence: long(text()),
   caused_by: long(list('the findings that explain this one; in data, their ids')),
   leads_to: long(list('text only: the findings that follow from it, which have no row of their own')),
-  related: long(list('other findings of the same trouble, neither cause nor effect; in data, their ids')),
+  related: long(list('other findings of the same problem, neither cause nor effect; in data, their ids')),
   why: extra(text('why it matters')),
   command: extra(whole(text('for a person to run; it only looks'))),
   next: extra(text('a tool call that shows more')),

@@ -50,7 +50,7 @@ test.each<[Partial<Unchecked>, string]>([
   [{ skipped: 'unable' }, 'disks (partly)'],
   [{ kind: 'timeout', nodes: ['n1'] }, 'disks (n1)'],
 ])('%j is named as not looked at', (part, name) => {
-  expect([isComplete(lacking(part)), notLookedAt(lacking(part), 3)]).toEqual([false, `not looked at: ${name}`]);
+  expect([isComplete(lacking(part)), notLookedAt(lacking(part), 3)]).toEqual([false, `not checked: ${name}`]);
 });
 
 test("something that doesn't apply leaves the check complete", () => {

@@ -41,12 +41,12 @@ function isOfDownNode({ isDown, kind }: Unchecked): boolean {
 const MANY_KINDS = 12;
 const MAX_AREAS = 5;
 
-/** Names what wasn't looked at, most severe first: `not looked at: pve3, guest agents and 2 more`. */
+/** Names what wasn't looked at, most severe first: `not checked: pve3, guest agents and 2 more`. */
 export function notLookedAt(verdict: HealthVerdict, most: number): string | undefined {
   const silent = verdict.unchecked.filter((u) => hidesTrouble(u) && isOfDownNode(u));
   const nodes = [...new Set(silent.flatMap(({ nodes = [] }) => nodes))].sort();
   const names = [...(nodes.length > 2 ? [counted(nodes.length, 'node')] : nodes), ...dataNotLookedAt(verdict)];
-  return names.length === 0 ? undefined : `not looked at: ${inSentence(names, 'and', most)}`;
+  return names.length === 0 ? undefined : `not checked: ${inSentence(names, 'and', most)}`;
 }
 
 /** Names the data that wasn't looked at, most severe first, apart from that of nodes that don't respond. */

@@ -37,7 +37,7 @@ export function journalNotes(
   const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
   const shows = absence === undefined ? 'unusual journal lines, tasks and peaks' : 'the tasks, boots and peaks';
   return {
-    notes: absence === undefined ? [] : [`The system log (journal) was not looked at: ${absence.why}.`],
+    notes: absence === undefined ? [] : [`The system log (journal) was not checked: ${absence.why}.`],
     next: [see('get_incident_timeline', `${subject ?? ''}since=24h shows ${shows} of the last day.`)],
   };
 }

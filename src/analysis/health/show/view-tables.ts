@@ -24,8 +24,8 @@ export const viewTables = {
   troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
   details: table({
     trouble: extra(text()),
-    is_cause: extra(bool('true if the others of its trouble follow from it')),
-    is_related: extra(bool('true if it belongs to its trouble, but as neither cause nor effect')),
+    is_cause: extra(bool('true if the other findings of its problem follow from it')),
+    is_related: extra(bool('true if it belongs to its problem, but as neither cause nor effect')),
     check: extra(text()),
     what: extra(text()),
     why: extra(text()),
