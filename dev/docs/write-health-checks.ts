@@ -3,6 +3,7 @@ import { entryOf, FACT_NAMES, type FactName } from '../../src/analysis/health/fa
 import { withSources } from '../../src/analysis/health/read/define-fact.ts';
 import { isPerGuestFact } from '../../src/analysis/health/read/read-facts.ts';
 import { formatDuration } from '../../src/answer/units.ts';
+import { groupBy } from '../../src/collections/group-by.ts';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { HEALTH_SKIP_NAMES, HEALTH_SKIPS } from '../../src/config/settings.ts';
 import { AREAS } from '../../src/findings/check.ts';
@@ -48,15 +49,25 @@ export function healthChecksPage(checks: readonly Check[]): string {
     '| data | requests per cluster | per node | per guest | reused for | skipped by |',
     '| --- | --- | --- | --- | --- | --- |',
   );
-  for (const entry of new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name))))) {
-    const { what, cluster = '', node = '', guest = '', keep } = entry;
-    const skips = HEALTH_SKIP_NAMES.filter((skip) => withSources(entry).some(({ disturbs }) => disturbs === HEALTH_SKIPS[skip]));
-    if (what !== undefined && `${cluster}${node}${guest}` !== '')
-      lines.push(
-        `| ${[what, cluster, node, guest, keep === undefined ? '' : formatDuration(keep), skips.join(', ')].join(' | ')} |`,
-      );
-  }
-  return `${lines.join('\n')}\n`;
+  return `${[...lines, ...costRows()].join('\n')}\n`;
+}
+
+/** One row for each kind of data. Several facts can read the same kind, and their requests add up. */
+function costRows(): string[] {
+  const entries = new Set(FACT_NAMES.flatMap((name) => withSources(entryOf(name))));
+  const costly = [...entries].filter(
+    ({ what, cluster, node, guest }) => what !== undefined && (cluster ?? node ?? guest) !== undefined,
+  );
+  return [...groupBy(costly, ({ what }) => what)].map(([what, same]) => {
+    const requests = (['cluster', 'node', 'guest'] as const).map((per) => {
+      const counts = same.flatMap((entry) => entry[per] ?? []);
+      return counts.length === 0 ? '' : counts.reduce((sum, count) => sum + count);
+    });
+    const { keep } = same[0];
+    const sources = same.flatMap((entry) => withSources(entry));
+    const skips = HEALTH_SKIP_NAMES.filter((skip) => sources.some(({ disturbs }) => disturbs === HEALTH_SKIPS[skip]));
+    return `| ${[what, ...requests, keep === undefined ? '' : formatDuration(keep), skips.join(', ')].join(' | ')} |`;
+  });
 }
 
 /** Generates src/findings/check-ids.ts. */
