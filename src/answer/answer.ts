@@ -38,6 +38,10 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly notes?: readonly string[] | undefined;
   /** Overrides the tool's output declaration. For example, an answer about several guests has different columns. */
   readonly output?: OutputSpec | undefined;
+  /** Columns that come before those named in `fields`, because the rows mean nothing without them. */
+  readonly leadingFields?: readonly string[] | undefined;
+  /** True if `fields` decided what was read. The cursor then holds them, so that it continues the same table by itself. */
+  readonly keepsFields?: boolean | undefined;
   /** Ever shorter first pages. The renderer takes the first that fits, instead of cutting every section. */
   shorter?(): Iterable<Pick<Answer<O>, 'sections' | 'inText' | 'notes'>>;
   /** Suggested follow-up calls, made with `see`. Repeats and the tools that the caller lacks are left out. */

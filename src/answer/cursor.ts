@@ -16,6 +16,8 @@ const VERSION = 4;
 const SIGNATURE_CHARS = 16;
 /** Arguments up to this length are stored in the cursor. Longer ones are stored as a hash, so the caller must repeat them. */
 const MAX_ARGS = 200;
+/** The caller must repeat a longer list of fields. */
+const MAX_FIELDS = 300;
 
 /** The point at which a list resumes. */
 export interface Position {
@@ -67,14 +69,16 @@ const Content = z.tuple([
   z.number(),
   z.number(),
   z.array(z.union([z.string(), z.number()])),
-  z.number().optional(),
+  z.number().nullish(),
+  z.array(z.string()).optional(),
 ]);
 
 /** Encodes a cursor that resumes after a row. Long keys are shortened with `foldKey` to keep the cursor small. */
-export function encodeCursor(cursor: CursorScope & Position): string {
+export function encodeCursor(cursor: CursorScope & Position, fields: readonly string[] = []): string {
   const { tool, args, after, before, beside, asked } = cursor;
   const content: z.infer<typeof Content> = [tool, boundArgs(args), asked, before, [...foldKey(after)]];
-  if (beside !== undefined) content.push(beside);
+  if (fields.length > 0 && canonical(fields).length <= MAX_FIELDS) content.push(beside ?? null, [...fields]);
+  else if (beside !== undefined) content.push(beside);
   const text = Buffer.from(JSON.stringify(content)).toString('base64url');
   return signatureOf(text, cursor) + text;
 }
@@ -93,8 +97,11 @@ export function isCursorOf(cursor: string, identity: string): boolean {
 /** If the cursor contains the original call's arguments, merges them with this call's. */
 export function withCursorArgs(raw: unknown, scope: Pick<CursorScope, 'tool' | 'identity'>): unknown {
   const given: Readonly<Record<string, unknown>> = typeof raw === 'object' && raw !== null ? { ...raw } : {};
-  const [tool, args] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];
-  return tool === scope.tool && args?.startsWith('{') === true ? { ...JSON.parse(args), ...given } : raw;
+  const [tool, args, , , , , fields] = (typeof given['cursor'] === 'string' && contentOf(given['cursor'], scope)) || [];
+  const hasFields = 'fields' in given || 'columns' in given;
+  return tool === scope.tool && args?.startsWith('{') === true
+    ? { ...JSON.parse(args), ...(fields && !hasFields && { fields }), ...given }
+    : raw;
 }
 
 function refuse(why: string): ApiError {
@@ -113,5 +120,5 @@ export function decodeCursor(text: string, scope: CursorScope): Position {
   if (tool !== scope.tool) throw refuse(`it belongs to ${tool}, not to ${scope.tool}`);
   if (args !== boundArgs(scope.args))
     throw refuse('it was created with different arguments; only limit and fields can change between pages');
-  return { after, before, beside, asked };
+  return { after, before, beside: beside ?? undefined, asked };
 }

@@ -207,3 +207,15 @@ it('a section that only the view shows gets no table of cluster names in the tex
     resolveSections(multiClusterOutput(declared), merged, { form }).map(({ name }) => name);
   expect([names('text'), names('structured')]).toEqual([['rows'], ['rows', 'verdict']]);
 });
+
+it("ends a merged page where one cluster's rows were cut, so that an export skips none", () => {
+  const paged = (ids: readonly number[]) => ({ rows: ids.map((id) => ({ node: 'n', id })), key: ({ id }: Row) => [id] });
+  const parts = [
+    { cluster: 'alpha', answer: answerOf(paged([1, 2, 3])) },
+    { cluster: 'beta', answer: answerOf(paged([8, 9])) },
+  ];
+  expect(mergeAnswers(output, parts, { limit: 2 }).sections['rows']).toMatchObject({
+    rows: [{ id: 1 }, { id: 2 }],
+    beyond: { before: 0, behind: 3 },
+  });
+});

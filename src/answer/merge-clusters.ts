@@ -61,6 +61,7 @@ function ownColumn(key: string): string {
 export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[], place: PageWindow = {}): Answer {
   const answered = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [] : [{ cluster, answer }]));
   const failed = parts.flatMap(({ cluster, answer }) => (answer instanceof Error ? [{ cluster, error: answer }] : []));
+  const { output: asked, leadingFields = [], keepsFields } = answered[0]?.answer ?? {};
   const merged = (sectionsOf: (answer: Answer) => Answer['sections']) =>
     Object.entries(output).flatMap(([name, spec]) => {
       const own = answered.flatMap(({ cluster, answer }): ClusterData<unknown>[] => {
@@ -82,6 +83,9 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
   const fits = whole.length <= HEADLINE_CHARS;
   return {
     headline: fits ? whole : `${lead}${failed.length === 0 ? '' : ' answered'}`,
+    output: multiClusterOutput(withFurtherColumns(output, asked)),
+    keepsFields,
+    leadingFields: leadingFields.length === 0 ? [] : ['cluster', ...leadingFields],
     sections: Object.fromEntries(merged(({ sections }) => sections)),
     inText: replaced('inText'),
     inExport: replaced('inExport'),
@@ -93,6 +97,17 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
     next: answered.flatMap(({ cluster, answer }) => (answer.next ?? []).map((step) => stepOn(cluster, String(step)))),
     switchedOff: answered.flatMap(({ answer }) => answer.switchedOff ?? [])[0],
   };
+}
+
+/** Adds the columns that `fields` has made up, such as a guest's settings. They are the same for all clusters. */
+function withFurtherColumns(output: OutputSpec, own: OutputSpec = {}): OutputSpec {
+  const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] => {
+    const further = own[name];
+    if (section.form !== 'table' || further?.form !== 'table') return [name, section];
+    const added = Object.entries(further.columns).filter(([key, { extra }]) => extra && !Object.hasOwn(section.columns, key));
+    return [name, { ...section, columns: { ...section.columns, ...Object.fromEntries(added) } }];
+  });
+  return Object.fromEntries(sections);
 }
 
 /** A call names its cluster already; advice for a person doesn't. */
@@ -167,13 +182,18 @@ function mergePaged(own: readonly ClusterData<Paged<Row>>[], place: PageWindow):
 function mergePages(own: readonly ClusterData<Paged<Row>>[], { after, limit = MAX_ROWS }: PageWindow): Paged<Row> {
   const keys = new Map<Row, SortKey>();
   const beyond = { before: 0, behind: 0 };
+  const ends: SortKey[] = [];
   for (const { cluster, data } of own) {
     const page = pageOf<Row>({ ...data, key: (row) => [...data.key(row), clusterPart(cluster)] }, { after, limit });
     for (const { row, key } of page.rows) keys.set(ownRow(cluster, row), key);
     beyond.before += page.before;
     beyond.behind += page.available - page.rows.length;
+    if (page.available > page.rows.length) ends.push(...page.rows.slice(-1).map(({ key }) => key));
   }
-  return { rows: [...keys.keys()], key: (row) => keys.get(row) ?? [], beyond };
+  // A cursor beyond the last row taken from one cluster would skip that cluster's next rows.
+  const [end] = ends.sort(compareFolded);
+  const rows = [...keys].flatMap(([row, key]) => (end === undefined || compareFolded(key, end) <= 0 ? [row] : []));
+  return { rows, key: (row) => keys.get(row) ?? [], beyond: { ...beyond, behind: beyond.behind + keys.size - rows.length } };
 }
 
 function mergeUnfinished(own: readonly ClusterData<Paged<Row>>[]): Paged<Row> {

@@ -90,11 +90,18 @@ function pickColumns(columns: Columns, fields: readonly string[]): NamedColumn[]
   });
 }
 
-function tableSection(name: string, columns: Columns, data: unknown, options: SectionOptions): TableSection {
+function tableSection(
+  name: string,
+  columns: Columns,
+  data: unknown,
+  options: SectionOptions,
+  leading: readonly string[] = [],
+): TableSection {
   const all = shownColumns(columns, options);
   if (isPaged(data)) {
     const page = pageOf(data, options);
-    const picked = options.fields === undefined || options.fields.length === 0 ? undefined : pickColumns(columns, options.fields);
+    const { fields = [] } = options;
+    const picked = fields.length === 0 ? undefined : pickColumns(columns, [...leading, ...fields]);
     return {
       form: 'table',
       name,
@@ -135,7 +142,7 @@ export function resolveSections<O extends OutputSpec>(output: O, answer: Answer<
     if (spec.form === 'table') {
       // Only one table per answer can be paged; any others are sorted and shown as plain tables.
       const plain = paged && isPaged(data) ? pageOf(data, {}).rows.map(({ row }) => row) : data;
-      const section = tableSection(name, spec.columns, plain, options);
+      const section = tableSection(name, spec.columns, plain, options, answer.leadingFields);
       if (section.columns.length === 0) continue;
       paged ||= section.page !== undefined;
       sections.push(...(spec.continued ? restOf(section, options) : [section]));

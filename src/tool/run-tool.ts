@@ -109,13 +109,14 @@ export async function respond(around: AnswerContext, ask: () => ValidatedCall): 
         : decodeCursor(prepared.cursor, scope);
     const answer = await read({ after, asked });
     const declared = withEarlierNames(scope.tool, answer.output ?? output);
+    const keptFields = answer.keepsFields === true ? prepared.fields : undefined;
     const options = {
       now: around.now(),
       ...pageOf(prepared),
       after,
       before,
       cursorFor: (last: SortKey, reached: number, reachedBeside?: number) =>
-        encodeCursor({ ...scope, after: last, before: reached, beside: reachedBeside, asked }),
+        encodeCursor({ ...scope, after: last, before: reached, beside: reachedBeside, asked }, keptFields),
     };
     const render = (redacted: number) => renderAnswer(declared, answer, { form, maxChars, redacted, beside, ...options });
     const first = render(0);
