@@ -36,6 +36,13 @@ describe('list_node_network', () => {
     expect(stats.requests).toBeLessThanOrEqual(7);
   });
 
+  test('without node=, lists all nodes, and reports the one that is offline', async () => {
+    const { text } = await h.call('list_node_network', { changes: true });
+    expect([...new Set(tableOf(text, 'interfaces').map((r) => r['node']))]).toEqual(['pve1', 'pve2']);
+    expect(linesOf(text, 'Problem')).toEqual([expect.stringMatching(/^pve3 /)]);
+    expect(text).toContain('--password [redacted]');
+  });
+
   test('pending changes are counted, and shown only with changes=true', async () => {
     const usual = await h.call('list_node_network', { node: 'pve1' });
     expect(usual.text).toContain('The table shows the edited configuration (lines added: 2, removed: 1)');

@@ -1,11 +1,14 @@
 import { z } from 'zod';
-import { bool, int, list, prose, table, text } from '../../answer/spec.ts';
+import type { Answer } from '../../answer/answer.ts';
+import { bool, extra, int, list, prose, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
-import { visiblePrefix } from '../../api/reading.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { see, type Words } from '../../words/phrase.ts';
-import { readInventory } from '../inventory/read-inventory.ts';
+import type { Call } from '../api/call.ts';
+import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { node } from '../tool/params.ts';
@@ -13,43 +16,48 @@ import { sdnSteps, withJournal } from '../tool/steps.ts';
 import { faultText, networkFaults, rivalGateways } from './network-faults.ts';
 import { type NodeInterface, type NodeNetwork, type PendingNetwork, readNodeNetwork } from './read-node-network.ts';
 
+const columns = {
+  iface: text(),
+  type: text(),
+  active: bool('switched on, with or without a cable'),
+  autostart: bool(),
+  method: text(),
+  addresses: list(),
+  gateway: list(),
+  ports: list('bridge ports or bond members'),
+  vlan: text('id and the device it is on'),
+  bridge_vids: text('VLANs allowed on a VLAN-aware bridge'),
+  bond: text('mode'),
+  bridge: text('its Open vSwitch bridge'),
+  mtu: int('if set'),
+  options: list('other configuration lines'),
+  altnames: list(),
+  comment: text(),
+  problem: text(),
+};
+
+const NO_CARRIER_NOTE = 'The API shows no carrier: a NIC with a pulled cable is still active.';
+
 export const listNodeNetwork = defineTool({
   name: 'list_node_network',
   title: 'Node network interfaces',
   toolset: 'nodes',
   description:
-    'Network configuration of a host: IP addresses, bridges (vmbr0), bonds, VLANs, MTU, and interfaces that are down or missing. changes=true shows changes that are not applied yet.',
+    'Network configuration of one host or all: IP addresses, bridges (vmbr0), bonds, VLANs, MTU, and interfaces that are down or missing. changes=true shows changes that are not applied yet.',
   searchHint: 'nic nics interface interfaces bridge bridges bond vlan mtu vmbr cable link lan host ip address unplugged',
   params: {
-    node,
+    node: node.optional(),
     changes: z.boolean().describe('Show pending changes').optional(),
   },
   paged: true,
   output: {
-    interfaces: table({
-      iface: text(),
-      type: text(),
-      active: bool('switched on, with or without a cable'),
-      autostart: bool(),
-      method: text(),
-      addresses: list(),
-      gateway: list(),
-      ports: list('bridge ports or bond members'),
-      vlan: text('id and the device it is on'),
-      bridge_vids: text('VLANs allowed on a VLAN-aware bridge'),
-      bond: text('mode'),
-      bridge: text('its Open vSwitch bridge'),
-      mtu: int('if set'),
-      options: list('other configuration lines'),
-      altnames: list(),
-      comment: text(),
-      problem: text(),
-    }),
+    interfaces: table({ ...columns, node: extra(text('shown without node=')) }),
     changes: prose('pending changes as a diff'),
   },
   nodeOf: (args) => args.node,
-  async run(args, call) {
+  async run(args, call, page) {
     const inventory = await readInventory(call);
+    if (args.node === undefined) return listAllNodes(call, inventory, args.changes === true, page.fields);
     requireOnlineNode(inventory, args.node);
     const reading = await readNodeNetwork(call, args.node);
     const { interfaces, pending } = reading.data;
@@ -68,20 +76,56 @@ export const listNodeNetwork = defineTool({
       headline: parts.filter((part) => part !== undefined).join('; '),
       sections: {
         interfaces: {
-          rows: interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name) })),
+          rows: interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: args.node })),
           key: (row) => [row.iface ?? ''],
         },
         changes: args.changes === true && pending !== undefined ? scrubFreeText(pending.diff).text : undefined,
       },
       gaps: reading,
-      notes: [
-        'The API shows no carrier: a NIC with a pulled cable is still active.',
-        ...(pending === undefined ? [] : [pendingNote(pending, args.changes === true)]),
-      ],
+      notes: [NO_CARRIER_NOTE, ...(pending === undefined ? [] : [pendingNote(pending, args.changes === true)])],
       next: [...toTimeline(args.node, problems.size > 0, args.changes === true), ...sdnSteps(inventory, args.node)],
     };
   },
 });
+
+async function listAllNodes(
+  call: Call,
+  inventory: Inventory,
+  showsChanges: boolean,
+  fields: readonly string[] = [],
+): Promise<Answer> {
+  const { results, gaps: unread } = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
+  const gaps = mergeGaps(unread, offlineGaps(inventory), ...results.map(({ data }) => data));
+  const networks = results.map(({ item: node, data: { data } }) => ({ node, ...data }));
+  const rows = networks.flatMap((network) => {
+    const problems = problemsOf(network);
+    return network.interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: network.node }));
+  });
+  const faulty = rows.filter(({ problem }) => problem !== undefined);
+  const edited = networks.flatMap(({ node, pending }) => (pending === undefined ? [] : [{ node, diff: pending.diff }]));
+  const editedNodes = shortList(edited.map(({ node }) => node));
+  const parts = [
+    `${counted(rows.length, `${visiblePrefix(gaps)}interface`)} on ${networks.length} of ${counted(inventory.nodes.length, 'node')}`,
+    shortList(
+      faulty.map(({ iface, node, problem }) => `${iface} on ${node} (${problem})`),
+      3,
+    ),
+    edited.length === 0 ? '' : `for ${editedNodes}, the table shows changes that are not applied yet`,
+  ];
+  const diffs = edited.map(({ node, diff }) => `${node}:\n${scrubFreeText(diff).text}`);
+  return {
+    output: { interfaces: table({ node: text(), ...columns }), changes: prose() },
+    leadingFields: fields.includes('node') ? [] : ['node'],
+    headline: parts.filter((part) => part !== '').join('; '),
+    sections: {
+      interfaces: { rows, key: (row) => [String(row['node']), String(row['iface'])] },
+      changes: showsChanges && edited.length > 0 ? diffs.join('\n') : undefined,
+    },
+    gaps,
+    notes: [NO_CARRIER_NOTE, ...(edited.length === 0 || showsChanges ? [] : ['changes=true shows the diffs.'])],
+    next: faulty.slice(0, 1).flatMap(({ node }) => toTimeline(node, true, showsChanges)),
+  };
+}
 
 function toTimeline(name: string, hasProblems: boolean, isAboutChanges: boolean): readonly Words[] {
   if (isAboutChanges && !hasProblems) return [];
