@@ -38,7 +38,7 @@ export async function fanOut<K, T>(
         if (kind === 'cancelled') throw thrown;
         // The request shares the call's deadline and may time out just before it. Treat that as running out of time, not as a
         // failure.
-        if (kind === 'timeout' && call.remaining() <= SLACK_MS) return { item, state: 'late' as const };
+        if (kind === 'timeout' && isOutOfTime(call)) return { item, state: 'late' as const };
         return { item, state: 'failed' as const, thrown };
       } finally {
         done += 1;
@@ -82,6 +82,10 @@ export function eachNode<C extends CallContext, T>(
 function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);
   return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.words, { cause: error }) : error;
+}
+
+export function isOutOfTime(call: CallContext): boolean {
+  return call.remaining() <= SLACK_MS;
 }
 
 /** Timers for the same deadline fire up to this many milliseconds apart. */

@@ -35,3 +35,11 @@ export function closest(word: string, known: readonly string[]): string | undefi
   }
   return best?.word;
 }
+
+/** Up to three known words that may have been meant: the closest, then those that begin alike or share a part with it. */
+export function nearest(word: string, known: readonly string[]): readonly string[] {
+  const plain = word.toLowerCase();
+  const parts = plain.split(/[^a-z\d]+/);
+  const related = known.filter((other) => other.startsWith(plain) || parts.includes(other) || other.split('_').includes(plain));
+  return [...new Set([closest(plain, known) ?? [], related].flat())].slice(0, 3);
+}

@@ -73,7 +73,9 @@ export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   month: ['1m', '30d'],
   year: ['1y', '365d', '12m'],
   mem: ['memory', 'ram'],
-  disk: ['disk usage', 'disk used', 'file systems', 'filesystems', 'filesystem', 'storage'],
+  disk: ['disk usage', 'disk used', 'file systems', 'filesystems', 'filesystem', 'storage', 'size'],
+  disks: ['disk', 'volumes', 'drives'],
+  nics: ['nic', 'network', 'networks', 'network cards', 'interfaces'],
   acl: ['acls', 'entries', 'permissions'],
 };
 

@@ -73,7 +73,7 @@ export function examplesFor(world: DemoWorld): Examples {
       ...nodes.map((args) => ({ ...args, sections: ['versions', 'subscription'] })),
       ...nodes.map((args) => ({ ...args, sections: ['reboot'] })),
     ],
-    list_node_network: nodes,
+    list_node_network: [{}, ...nodes],
     list_guests: [
       ...whole,
       ...nodes,
@@ -81,6 +81,11 @@ export function examplesFor(world: DemoWorld): Examples {
       ...(tag === undefined ? [] : [{ tag }]),
       { query: named[0] ?? '1' },
       { fields: ['vmid', 'storages'] },
+      { fields: 'ip mac bridge vlan gateway nic_model nic_firewall os kernel hostname agent cpu_type vcpus'.split(' ') },
+      { fields: 'disks disk_size iso clone_of created notes snapshots last_backup backup_state'.split(' ') },
+      { fields: 'args cipassword cicustom env hookscript lxc smbios1 sshkeys'.split(' ') },
+      { list: 'disks' },
+      { list: 'nics' },
       { sort: 'disk' },
     ],
     get_guest: [

@@ -24,6 +24,11 @@ export function unscanned(guests: readonly Guest[], after: SortKey | undefined):
   return remainingGuests(guests, after, SCAN) ?? [];
 }
 
+/** Infinite if no backup server must be asked guest by guest. */
+export function guestsPerCall({ byGuest }: ClusterBackups): number {
+  return Math.max(1, Math.floor(MAX_SERVER_READS / byGuest.length));
+}
+
 export async function readServers(
   call: Call,
   guests: readonly Guest[],
@@ -36,7 +41,7 @@ export async function readServers(
     return { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
   const continued = after?.[0] === SCAN;
   const rest = unscanned(guests, after);
-  const most = Math.max(1, Math.floor(MAX_SERVER_READS / servers.length));
+  const most = guestsPerCall(everywhere);
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const several = continued || rest.length > most;
   const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);

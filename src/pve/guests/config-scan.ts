@@ -1,5 +1,4 @@
 import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { unique } from '../../collections/unique.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { readByGuest } from '../tool/guest-by-guest.ts';
@@ -44,18 +43,4 @@ export async function withTemplatesKnown(
   const known = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
   const why = "on a node that isn't reporting, some of the guests may be templates";
   return withGaps(known, gaps, truncationGaps(configs.length < unreported.length, why));
-}
-
-/** By vmid, the storages of each guest's disks. An image in a CD drive doesn't count. */
-export async function readGuestStorages(
-  call: Call,
-  guests: readonly Guest[],
-  inventory: Inventory,
-): Promise<Reading<ReadonlyMap<number, readonly string[]>>> {
-  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, readableGuests({ ...inventory, guests }));
-  const storagesOf = ({ disks }: GuestConfig) =>
-    unique(disks.flatMap(({ kind, storage }) => (kind === 'cdrom' ? [] : (storage ?? []))));
-  const why = `time ran out, so the storages of guests above ${stoppedAfter} are missing; a filter narrows the list`;
-  const byGuest = new Map(configs.map(({ guest, config }) => [guest.vmid, storagesOf(config)]));
-  return withGaps(byGuest, gaps, truncationGaps(stoppedAfter !== undefined, why));
 }

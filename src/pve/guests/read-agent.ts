@@ -85,17 +85,20 @@ export async function agentPrivilege(call: Call): Promise<{ readonly privilege: 
 /**
  * Checks whether the agent responds. Returns `silent` only if the node reports an agent timeout, because a client-side timeout
  * could be the node's fault.
- *
- * Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit, or VM.Monitor up to 8.4).
  */
 export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | undefined> {
   try {
-    await call.get('/nodes/{node}/qemu/{vmid}/agent/info', placeOf(guest));
+    await pingAgent(call, guest);
     return 'answers';
   } catch (thrown) {
     const why = whyNoAnswer(thrown);
     return why === 'none' ? undefined : why;
   }
+}
+
+/** Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit, or VM.Monitor up to 8.4). */
+export async function pingAgent(call: Call, guest: Guest): Promise<void> {
+  await call.get('/nodes/{node}/qemu/{vmid}/agent/info', placeOf(guest));
 }
 
 /**

@@ -94,7 +94,7 @@ export async function readVmAddresses(
 }
 
 /** True if a VM can't have an address, because it has neither an interface nor a host device (which could be a network card). */
-function isIsolated(config: GuestConfig): boolean {
+export function isIsolated(config: GuestConfig): boolean {
   return config.nics.length === 0 && claimedDevices(config).length === 0;
 }
 

@@ -55,20 +55,26 @@ export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readon
   };
 }
 
+interface ScanOptions {
+  /** Maximum number of guests per page. */
+  readonly most?: number;
+  /** Number of guests to read between deadline checks; use fewer if each needs several requests. */
+  readonly chunk?: number;
+  /** Reads the guests in the order given, instead of by vmid. */
+  readonly keepsOrder?: boolean;
+}
+
 /**
  * Calls `read` for each guest. Every page advances by at least one guest, however slow its node is, so that paging always
  * terminates.
- *
- * @param most maximum number of guests per page; the lowest vmids come first
- * @param chunk number of guests to read between deadline checks; use fewer if each needs several requests
  */
 export async function readByGuest<G extends Guest, T>(
   call: Call,
   guests: readonly G[],
   read: (guest: G) => Promise<T>,
-  { most = guests.length, chunk = 64 }: { readonly most?: number; readonly chunk?: number } = {},
+  { most = guests.length, chunk = 64, keepsOrder = false }: ScanOptions = {},
 ): Promise<GuestScan<G, T>> {
-  const wanted = [...guests].sort((a, b) => a.vmid - b.vmid).slice(0, most);
+  const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, most);
   const results: { guest: G; data: T }[] = [];
   const gaps: Gaps[] = [];
   let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
@@ -83,7 +89,8 @@ export async function readByGuest<G extends Guest, T>(
     const out = await fanOut(counting, part, ({ node, vmid }) => ({ node, vmid }), read);
     const [late] = out.left;
     const last = late === undefined ? part.at(-1) : (part[part.indexOf(late) - 1] ?? before ?? late);
-    const known = (vmid: number | undefined): boolean => (vmid ?? 0) <= (last?.vmid ?? 0);
+    const reached = new Set(part.slice(0, last === undefined ? 0 : part.indexOf(last) + 1).map(({ vmid }) => vmid));
+    const known = (vmid: number | undefined): boolean => vmid === undefined || reached.has(vmid);
     results.push(...out.results.filter(({ item }) => known(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
     const problems = out.gaps.problems.filter((p) => known(p.where.vmid));
     // If time ran out, don't report the remaining guests as missing: they will be read on the next page.

@@ -14,8 +14,8 @@ const COMMON = words(`
   arch cores cpulimit cpuunits description digest hookscript lock memory nameserver netN onboot ostype parent protection
   searchdomain snapstate snaptime startup tags template unusedN`);
 
-const KNOWN: Readonly<Record<GuestConfig['type'], RegExp>> = {
-  qemu: anyOf([
+const KEYS = {
+  qemu: [
     ...COMMON,
     ...words(`
       acpi affinity agent allow-ksm amd-sev args audioN autostart balloon bios boot bootdisk cdrom cicustom cipassword citype
@@ -23,12 +23,21 @@ const KNOWN: Readonly<Record<GuestConfig['type'], RegExp>> = {
       keyboard kvm localtime machine meta migrate_downtime migrate_speed name numa numaN parallelN reboot rngN
       running-nets-host-mtu runningcpu runningmachine sataN scsiN scsihw serialN shares smbiosN smp sockets spice_enhancements
       sshkeys startdate tablet tdf tpmstateN usbN vcpus vga virtioN virtiofsN vmgenid vmstate vmstatestorage watchdog`),
-  ]),
-  lxc: anyOf([
+  ],
+  lxc: [
     ...COMMON,
     ...words('cmode console debug devN entrypoint env features hostname lxc mpN rootfs swap timezone tty unprivileged'),
-  ]),
+  ],
 };
+
+const KNOWN: Readonly<Record<GuestConfig['type'], RegExp>> = { qemu: anyOf(KEYS.qemu), lxc: anyOf(KEYS.lxc) };
+
+/** A numbered key stands here with the number 0. */
+export const SETTING_NAMES: readonly string[] = [...KEYS.qemu, ...KEYS.lxc].map((key) => key.replace('N', '0'));
+
+export function isSetting(type: GuestConfig['type'], key: string): boolean {
+  return KNOWN[type].test(key);
+}
 
 /** Raw `lxc.*` keys that name nothing on the node. `lxc.mount.entry` is judged by its source. */
 const PORTABLE_RAW_KEY =

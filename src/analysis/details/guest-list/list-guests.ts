@@ -1,37 +1,23 @@
 import { z } from 'zod';
-import { inOrder } from '../../answer/page.ts';
-import {
-  bool,
-  bytes,
-  deprecated,
-  duration,
-  extra,
-  int,
-  list,
-  number,
-  percent,
-  type RowOf,
-  type SortKey,
-  table,
-  text,
-} from '../../answer/spec.ts';
-import { counted, formatPercent, shortList } from '../../answer/units.ts';
-import { ApiError } from '../../api/errors.ts';
-import { byText } from '../../api/lenient.ts';
-import { brokenIn } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, NOT_ASKED, visiblePrefix } from '../../api/reading.ts';
-import { derive } from '../../collections/derive.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { nonEmpty } from '../../collections/non-empty.ts';
-import { thresholdOf } from '../../config/health-thresholds.ts';
-import { noSuch } from '../../tool/no-such.ts';
-import { resolveValue } from '../../tool/synonyms.ts';
-import { see, type Words } from '../../words/phrase.ts';
-import type { Call } from '../api/call.ts';
-import { HALTED, runningText, statusOf } from '../inventory/guest-state.ts';
-import { discountSilentMembers } from '../inventory/out-of-cluster.ts';
-import { membershipOutages, stepToAbsentNode } from '../inventory/outage.ts';
-import { isInPool, requirePool } from '../inventory/pools.ts';
+import { inOrder } from '../../../answer/page.ts';
+import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../../../answer/spec.ts';
+import { counted, formatPercent, shortList } from '../../../answer/units.ts';
+import { ApiError } from '../../../api/errors.ts';
+import { byText } from '../../../api/lenient.ts';
+import { brokenIn } from '../../../api/outage.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../../api/reading.ts';
+import { derive } from '../../../collections/derive.ts';
+import { groupBy } from '../../../collections/group-by.ts';
+import { nonEmpty } from '../../../collections/non-empty.ts';
+import { thresholdOf } from '../../../config/health-thresholds.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { memoryShare, showsHostMemory } from '../../../pve/guests/guest-memory.ts';
+import { passthroughAnswer, passthroughTable } from '../../../pve/guests/passthrough.ts';
+import { readGuestFileSystems } from '../../../pve/guests/read-guest-file-systems.ts';
+import { HALTED, runningText, statusOf } from '../../../pve/inventory/guest-state.ts';
+import { discountSilentMembers } from '../../../pve/inventory/out-of-cluster.ts';
+import { membershipOutages, stepToAbsentNode } from '../../../pve/inventory/outage.ts';
+import { isInPool, requirePool } from '../../../pve/inventory/pools.ts';
 import {
   type Guest,
   guestCoverage,
@@ -39,14 +25,17 @@ import {
   offlineGaps,
   readInventory,
   reportGaps,
-} from '../inventory/read-inventory.ts';
-import { namelessNote, requireNode } from '../inventory/resolve.ts';
-import { defineTool } from '../tool/define-tool.ts';
-import { guestType, node, query } from '../tool/params.ts';
-import { readGuestStorages } from './config-scan.ts';
-import { memoryShare, showsHostMemory } from './guest-memory.ts';
-import { passthroughAnswer, passthroughTable } from './passthrough.ts';
-import { readGuestFileSystems } from './read-guest-file-systems.ts';
+} from '../../../pve/inventory/read-inventory.ts';
+import { namelessNote, requireNode } from '../../../pve/inventory/resolve.ts';
+import { defineTool } from '../../../pve/tool/define-tool.ts';
+import { guestType, node, query, storage } from '../../../pve/tool/params.ts';
+import { noSuch } from '../../../tool/no-such.ts';
+import { resolveValue } from '../../../tool/synonyms.ts';
+import { see, type Words } from '../../../words/phrase.ts';
+import { listDisks, listNics, nicTable } from './device-lists.ts';
+import { diskTable, totalsTable } from './disk-rows.ts';
+import { resolveFields } from './fields.ts';
+import { GUEST_FIELDS, guestRows, guestTable } from './guest-table.ts';
 
 /** Accepted values for the `status` filter. A guest can be `locked` in addition to having any other status. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
@@ -60,7 +49,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node, tags and, in fields=, storages. sort=disk shows how full their file systems are.',
+    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node and tags. fields= also takes ip, mac, bridge, vlan, os, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, notes and any Proxmox setting (onboot, startup, machine, bios, ...). sort=disk shows how full their file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -73,36 +62,27 @@ export const listGuests = defineTool({
     query: query.describe('Part of name, vmid or tag').optional(),
     sort: z.enum([...SORTS, 'disk']).optional(),
     passthrough: z.boolean().describe('With host devices or folders').optional(),
+    list: z
+      .enum(['guests', 'disks', 'nics'])
+      .describe(
+        'A row per disk (size, backup, format, cache; totals by storage; sort=disk: largest first) or network card (model, mac, bridge, vlan, firewall)',
+      )
+      .optional(),
+    storage: storage.describe('Only disks on it').optional(),
   },
   paged: true,
   output: {
-    guests: table({
-      vmid: int(),
-      type: text(),
-      name: text(),
-      node: text(),
-      status: text('unknown while the node is offline'),
-      cpu: percent('usage as a share of its CPUs'),
-      cpus: number('CPU count, or the CPU limit'),
-      mem: percent('memory usage'),
-      memory: bytes(),
-      boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
-      uptime: duration(),
-      pool: text(),
-      tags: list(),
-      ha: text(),
-      lock: text(),
-      template: deprecated(text()),
-      mem_from_host: extra(bool('true if mem is what the VM takes on the host, cache included')),
-      storages: extra(list('of its disks; only with fields=, which then reads every configuration')),
-    }),
+    guests: guestTable,
     filesystems: table(
       fileSystemColumns,
       'the fullest of each guest, and others from 80% on; for containers the root file system',
     ),
     passthrough: passthroughTable,
+    disks: diskTable,
+    storages: totalsTable,
+    nics: nicTable,
   },
-  async run({ passthrough, ...given }, call, { after, fields }) {
+  async run({ passthrough, list, storage, ...given }, call, page) {
     const [coverage, members] = await Promise.all([guestCoverage(call), discountSilentMembers(call)]);
     const inventory = await readInventory(call);
     const args = given.status === undefined ? given : { ...given, status: resolveStatus(given.status, inventory) };
@@ -111,31 +91,32 @@ export const listGuests = defineTool({
       derive(inventory, listedGuests)
         .filter(filterOf(args))
         .map(({ guest }) => guest);
-    if (passthrough === true) {
-      if (args.sort !== undefined && args.sort !== 'vmid')
-        throw new ApiError('bad-argument', 'passthrough=true lists guests by vmid.', { hint: 'Omit sort=.' });
-      return passthroughAnswer(call, wanted(), { inventory, coverage, after });
-    }
+    const devices = list === 'nics' || storage === undefined ? (list ?? 'guests') : 'disks';
+    requireOneTable({ passthrough, devices, storage, sort: args.sort });
+    if (passthrough === true) return passthroughAnswer(call, wanted(), { inventory, coverage, after: page.after });
+    if (devices === 'nics') return listNics(call, { guests: wanted(), inventory, coverage }, page);
+    if (devices === 'disks')
+      return listDisks(call, { guests: wanted(), inventory, coverage }, { storage, isLargestFirst: args.sort === 'disk' }, page);
+    if (args.sort === 'disk' && page.fields?.includes('disk_size'))
+      throw new ApiError('bad-argument', 'sort=disk shows how full file systems are, not disk_size.', {
+        hint: 'Omit sort=, or use list=disks sort=disk for the largest disks.',
+      });
     if (args.sort === 'disk') return fullestFirst(call, wanted(), inventory, coverage);
     const sort = args.sort ?? 'vmid';
     const listed = derive(derive(inventory, listedGuests), IN_ORDER[sort]);
     const found = Object.keys(args).every((key) => key === 'sort') ? listed : listed.filter(filterOf(args));
     const all = inventory.guests.length;
     const matching = found.length === all ? '' : `${found.length} of `;
-    const storages = fields?.includes('storages') ? await readGuestStorages(call, wanted(), inventory) : NOT_ASKED;
-    const gaps = mergeGaps(coverage, members, storages, reportGaps(inventory, derive(found, nodesOf)));
+    const fields = resolveFields(GUEST_FIELDS, page.fields);
+    const showsUsage = fields.names.length === 0 || fields.names.some((name) => name === 'mem' || name === 'status');
+    const shown = await guestRows(call, inventory, found, { key: KEYS[sort], fields }, page);
+    const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
     return {
+      ...shown,
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       headline: `${matching}${counted(all, `${visiblePrefix(coverage)}guest`)}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`,
-      sections: {
-        guests: {
-          rows: found.map(({ row }) => (storages.data === undefined ? row : { ...row, storages: storages.data.get(row.vmid) })),
-          key: KEYS[sort],
-          ordered: true,
-        },
-      },
       gaps,
-      notes: [...leftOutNotes(args, listed, inventory), ...derive(found, memoryNotes)],
+      notes: [...leftOutNotes(args, listed, inventory), ...(showsUsage ? derive(found, memoryNotes) : [])],
       next:
         args.status === 'locked' && found.length > 0
           ? [see('check_health', 'check=G01 shows which locks are stale')]
@@ -143,6 +124,25 @@ export const listGuests = defineTool({
     };
   },
 });
+
+interface TableChoice {
+  readonly passthrough: boolean | undefined;
+  readonly devices: 'guests' | 'disks' | 'nics';
+  readonly storage: string | undefined;
+  readonly sort: string | undefined;
+}
+
+/** Refuses arguments that the chosen table would ignore. */
+function requireOneTable({ passthrough, devices, storage, sort = 'vmid' }: TableChoice): void {
+  const refusal = (why: string, hint: string): ApiError => new ApiError('bad-argument', why, { hint });
+  if (storage !== undefined && devices !== 'disks')
+    throw refusal('storage= selects disks, not network cards.', 'Omit list= or storage=.');
+  if (passthrough === true && devices !== 'guests')
+    throw refusal('passthrough=true has its own table.', 'Omit list= and storage=.');
+  if (sort === 'vmid' || (sort === 'disk' && devices === 'disks')) return;
+  if (passthrough === true) throw refusal('passthrough=true lists guests by vmid.', 'Omit sort=.');
+  if (devices !== 'guests') throw refusal(`list=${devices} can't be sorted by ${sort}.`, 'Omit sort=.');
+}
 
 function stepToOddGuest(listed: readonly { readonly row: Pick<Guest, 'vmid' | 'status' | 'lock'> }[]): readonly Words[] {
   const { row: odd } = listed.find(({ row }) => HALTED.has(row.status)) ?? listed.find(({ row }) => row.lock !== undefined) ?? {};

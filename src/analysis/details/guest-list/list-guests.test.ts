@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { cursorOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
-import { stubCall } from '../../../test/support/stub-call.ts';
-import { runTool } from '../../tool/run-tool.ts';
+import { callAs, type Harness, openHarness } from '../../../../test/support/harness.ts';
+import { cursorOf, linesOf, tableOf } from '../../../../test/support/read-answer.ts';
+import { stubCall } from '../../../../test/support/stub-call.ts';
+import { runTool } from '../../../tool/run-tool.ts';
 import { listGuests } from './list-guests.ts';
 
 describe('list_guests', () => {

@@ -1,0 +1,90 @@
+/** Asks many guests what they report about themselves, without letting silent agents occupy a node's workers. */
+
+import pLimit, { type LimitFunction } from 'p-limit';
+import { toApiError } from '../../api/errors.ts';
+import { SLOTS } from '../../api/limiter.ts';
+import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../api/call.ts';
+import { isAgentSilent } from '../api/http-error.ts';
+import { isFrozen, statusOf } from '../inventory/guest-state.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { agentPrivilege, type OsInfo, pingAgent, readAgentHostName, readAgentInterfaces, readOsInfo } from './read-agent.ts';
+import { agentEnabled, type GuestConfig } from './read-guest-config.ts';
+import { type LiveInterfaces, readContainerAddresses } from './read-guest-network.ts';
+
+export interface Inside {
+  /** Undefined if its agent wasn't asked, or the request failed for another reason. */
+  readonly responds?: boolean;
+  readonly live?: LiveInterfaces | undefined;
+  readonly os?: OsInfo;
+  readonly hostName?: string | undefined;
+  /** Why the guest reports nothing. A failed request is a problem instead. */
+  readonly why?: string | undefined;
+}
+
+const COMMANDS = {
+  interfaces: async (call, guest) => ({ live: { source: 'agent', interfaces: await readAgentInterfaces(call, guest) } }),
+  os: async (call, guest) => ({ os: await readOsInfo(call, guest) }),
+  hostName: async (call, guest) => ({ hostName: await readAgentHostName(call, guest) }),
+  ping: (call, guest) => pingAgent(call, guest).then(() => ({})),
+} satisfies Record<string, (call: Call, guest: Guest) => Promise<Inside>>;
+
+export type InsidePart = keyof typeof COMMANDS;
+
+/** Long enough that the next page doesn't wait for the same silent agents again, in milliseconds. */
+const REMEMBER_MS = 30_000;
+
+export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Promise<Reading<Inside>>;
+
+/** A silent agent holds a worker for 3 s. From a node's first one on, its agents are asked one at a time. */
+export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
+  const lanes = new Map<string, LimitFunction>();
+  const remembering = call.remembering(REMEMBER_MS);
+  // Any command shows whether the agent responds.
+  const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
+
+  return async (guest, config) => {
+    if (parts.length === 0) return withGaps({});
+    if (guest.status !== 'running') return withGaps({ why: guest.status === 'unknown' ? 'state unknown' : statusOf(guest) });
+    if (guest.type === 'lxc') {
+      if (!parts.includes('interfaces')) return withGaps({});
+      const { data: live, ...gaps } = await readContainerAddresses(call, guest);
+      return withGaps({ live }, gaps);
+    }
+    if (config === undefined) return withGaps({});
+    if (!agentEnabled(config.values.get('agent'))) return withGaps({ why: 'no agent' });
+    if (isFrozen(guest)) return withGaps({ why: 'frozen' });
+    const { privilege, held } = await agentPrivilege(call);
+    if (held === false) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
+    const lane = lanes.get(guest.node) ?? pLimit(SLOTS);
+    lanes.set(guest.node, lane);
+    return lane(async () => {
+      const reading = await askAgent(remembering, guest, commands);
+      if (reading.data.responds === false) lane.concurrency = 1;
+      return reading;
+    });
+  };
+}
+
+async function askAgent(call: Call, guest: Guest, commands: readonly InsidePart[]): Promise<Reading<Inside>> {
+  let inside: Inside = {};
+  const gaps: Gaps[] = [];
+  for (const command of commands) {
+    try {
+      inside = { ...inside, ...(await COMMANDS[command](call, guest)), responds: true };
+    } catch (thrown) {
+      if (isAgentSilent(thrown)) return withGaps({ ...inside, responds: false, why: 'agent not responding' }, ...gaps);
+      gaps.push(gapFrom(thrown, { node: guest.node, vmid: guest.vmid }));
+      // An agent that refuses one command may still accept the others.
+      if (toApiError(thrown).kind !== 'upstream') break;
+    }
+  }
+  return withGaps(inside, ...gaps);
+}
+
+/** VM.Monitor also gives access to the QEMU monitor, so it isn't named as a privilege to grant. */
+function deniedGaps(privilege: string): Gaps {
+  const unread = { problems: [], coverage: 'partial', hidden: [] } as const;
+  if (privilege !== 'VM.Monitor') return { ...unread, hidden: [{ what: 'what guest agents report', privilege, path: '/vms' }] };
+  return { ...unread, why: ['before 9.0, asking guest agents needs VM.Monitor, which allows far more than reading'] };
+}
