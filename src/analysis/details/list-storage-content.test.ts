@@ -94,7 +94,8 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "0 visible volumes on local-lvm",
+        "0 visible volumes on local-lvm; in 24 guest configurations: 17 disks of 11 guests, 848 GiB configured; 2 guests with snapshots: 101, 117",
+        "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);
   });

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
@@ -23,9 +24,12 @@ import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storag
 import { locateStorage, type StorageLocation, seesStorage } from '../../pve/storage/storage-location.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { node, storage, vmid } from '../../pve/tool/params.ts';
+import type { PageRequest } from '../../tool/define-tool.ts';
 import { onlyWith, phrase, see, type Words } from '../../words/phrase.ts';
 import { backupColumns, backupsByGuest } from '../backups/backups-by-guest.ts';
+import { configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
+import { totalsTable } from './guest-list/disk-rows.ts';
 import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';
 
 const kindColumns = {
@@ -36,6 +40,14 @@ const kindColumns = {
   size: bytes(),
   newest: time(),
   oldest: time(),
+};
+
+const output = {
+  kinds: table(kindColumns, 'amount of each kind, for all storages'),
+  backups: table(backupColumns, 'by guest, for all storages; limit= lists each'),
+  volumes: table(volumeColumns),
+  configured_totals: totalsTable,
+  configured_disks: configuredDiskTable,
 };
 
 export const listStorageContent = defineTool({
@@ -53,49 +65,60 @@ export const listStorageContent = defineTool({
     vmid: vmid.optional(),
   },
   paged: true,
-  output: {
-    kinds: table(kindColumns, 'amount of each kind, for all storages'),
-    backups: table(backupColumns, 'by guest, for all storages; limit= lists each'),
-    volumes: table(volumeColumns),
-  },
+  output,
   nodeOf: (args) => args.node,
   async run(args, call, page) {
-    const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
-    const all = mergeStorages(inventory, definitions.data);
-    if (args.storage === undefined) {
-      const isFirst = page.limit === undefined && page.fields === undefined && page.after === undefined;
-      return listAllContent(call, { ...args, summed: isFirst && args.vmid === undefined }, inventory, withGaps(all, definitions));
-    }
-    checkSegment('storage', args.storage);
-    const candidates = all.filter((s) => s.storage === args.storage);
-    // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
-    const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
-    if (candidates.length > 1 && args.node === undefined && answers)
-      return listAllContent(call, args, inventory, withGaps(candidates, NO_GAPS));
-    const place = locateStorage(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
-    const reading = await readLocation(call, place, args, inventory);
-    const { gaps, orphans, ...volumes } = await volumeTable(
-      call,
-      reading.data,
-      inventory,
-      place.storage.shared ? undefined : place.node,
-    );
-    const isFiltered = args.content !== undefined || args.vmid !== undefined;
-    const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
-    const asked = inventory.nodes.filter(({ node }) => node === place.node);
-    const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
+    const listing = await listVolumes(call, args, page);
+    const disks =
+      page.after === undefined
+        ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
+        : NO_CONFIGURED_DISKS;
     return {
-      headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}${orphansClause(orphans)}${doubt === undefined ? '' : `; ${doubt.text}`}`,
-      sections: { volumes },
-      gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
-      notes: notesFor(place, args),
-      next: [
-        ...(doubt === undefined ? [] : [doubt.next]),
-        ...(args.vmid === undefined ? nextFor(place.storage, reading, inventory) : []),
-      ],
+      headline: `${listing.headline}${disks.clause}`,
+      sections: { ...listing.sections, ...disks.sections },
+      gaps: mergeGaps(listing.gaps, disks.gaps),
+      notes: [...(listing.notes ?? []), ...disks.notes],
+      next: [...(listing.next ?? []), ...disks.next],
     };
   },
 });
+
+async function listVolumes(call: Call, args: Filters, page: PageRequest): Promise<Answer<typeof output>> {
+  const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
+  const all = mergeStorages(inventory, definitions.data);
+  if (args.storage === undefined) {
+    const isFirst = page.limit === undefined && page.fields === undefined && page.after === undefined;
+    return listAllContent(call, { ...args, summed: isFirst && args.vmid === undefined }, inventory, withGaps(all, definitions));
+  }
+  checkSegment('storage', args.storage);
+  const candidates = all.filter((s) => s.storage === args.storage);
+  // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
+  const answers = candidates.some((s) => s.state === 'available' && s.nodes.some((n) => isOnline(inventory.nodes, n)));
+  if (candidates.length > 1 && args.node === undefined && answers)
+    return listAllContent(call, args, inventory, withGaps(candidates, NO_GAPS));
+  const place = locateStorage(inventory, candidates, args.storage, args.node, await seesStorage(call, args.storage));
+  const reading = await readLocation(call, place, args, inventory);
+  const { gaps, orphans, ...volumes } = await volumeTable(
+    call,
+    reading.data,
+    inventory,
+    place.storage.shared ? undefined : place.node,
+  );
+  const isFiltered = args.content !== undefined || args.vmid !== undefined;
+  const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
+  const asked = inventory.nodes.filter(({ node }) => node === place.node);
+  const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
+  return {
+    headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}${orphansClause(orphans)}${doubt === undefined ? '' : `; ${doubt.text}`}`,
+    sections: { volumes },
+    gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
+    notes: notesFor(place, args),
+    next: [
+      ...(doubt === undefined ? [] : [doubt.next]),
+      ...(args.vmid === undefined ? nextFor(place.storage, reading, inventory) : []),
+    ],
+  };
+}
 
 interface Filters {
   readonly storage?: string | undefined;

@@ -1,0 +1,42 @@
+/** Everyday list questions, asked of the recorded office with an auditor's token. */
+import { afterAll, expect, test } from 'vitest';
+import { linesOf, tableOf } from '../support/read-answer.ts';
+import { openOffice } from './office.ts';
+
+const office = await openOffice();
+afterAll(() => office.close());
+
+test('one call gives the settings of all guests', async () => {
+  const { text } = await office.call('list_guests', { fields: ['ip', 'cpu_type', 'agent', 'clone_of', 'startup', 'disk_size'] });
+  const rows = tableOf(text);
+  const having = (column: string, value: string) => rows.filter((row) => row[column] === value).map((row) => Number(row['vmid']));
+  expect(rows).toHaveLength(26);
+  expect(having('cpu_type', 'host')).toEqual([502, 503, 504, 560]);
+  expect(having('agent', 'not set')).toEqual([540, 541]);
+  expect(having('clone_of', '530')).toEqual([531, 532]);
+  expect(having('ip', '10.20.10.40/24 (reported)')).toEqual([520, 564]);
+  expect(rows.find(({ vmid }) => vmid === '503')).toMatchObject({
+    ip: "unknown (this token can't ask agents)",
+    clone_of: "unknown (lvmthin doesn't show it)",
+    startup: 'order=3',
+    disk_size: '120 GiB',
+  });
+});
+
+test('the configurations tell what fills a storage, unless the caller lacks the tools for guests', async () => {
+  const args = { storage: 'tank', node: 'hv02' };
+  const { text } = await office.call('list_storage_content', args);
+  expect(tableOf(text, 'configured_totals')).toMatchObject([{ storage: 'tank', node: 'hv02', disks: '4', size: '322 GiB' }]);
+  expect(tableOf(text, 'configured_disks').map(({ vmid }) => vmid)).toEqual(['552', '562', '553', '551']);
+  expect(linesOf(text, 'Next')).toContainEqual(expect.stringContaining('list_guests storage=tank node=hv02'));
+  const limited = await office.call('list_storage_content', args, { form: 'structured', guestSettings: false });
+  expect(limited.structured).not.toHaveProperty('configured_disks');
+});
+
+test('one call gives the network of all nodes', async () => {
+  const { text } = await office.call('list_node_network', { fields: ['iface', 'addresses'] });
+  expect(tableOf(text).filter(({ iface }) => iface === 'vmbr0')).toEqual([
+    { node: 'hv01', iface: 'vmbr0', addresses: '10.20.0.11/24' },
+    { node: 'hv02', iface: 'vmbr0', addresses: '10.20.0.12/24' },
+  ]);
+});
