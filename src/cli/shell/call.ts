@@ -15,11 +15,17 @@ import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { openSettings } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
 import { hangingColumns, widthOf, wrapWords } from '../terminal.ts';
+import { exportJson, INVENTORY_TOOLS } from './export-json.ts';
 import { exportTable } from './export-table.ts';
 import { progressLine } from './progress.ts';
 import { type CallWords, parametersOf, parseCallArgs, UsageError } from './tool-words.ts';
 
 const printLine = linePrinter('call');
+
+/** More than any list takes. */
+const UNCUT_CHARS = 2 ** 28;
+/** No client is waiting, and totals are whole only if one call reads all guests. */
+const EXPORT_BUDGET_MS = 180_000;
 
 /**
  * `mcp-proxmox call <tool> [--param value ... | --json '{...}']`: calls one tool. The answer, as an MCP client would receive it,
@@ -106,17 +112,21 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
     const restoreSignals = closeOnSignal(runtime.close, ['SIGTERM', 'SIGHUP']);
     const progress = progressLine(process.stderr);
     try {
+      const limit = Number(args['limit']) || undefined;
+      const isWholeList = output !== 'text' && INVENTORY_TOOLS.has(tool.name) && (limit ?? args['cursor']) === undefined;
+      const isWholeJson = isWholeList && output === 'json';
       const ask = (cursor?: string): Promise<ToolOutcome> =>
         dispatch(tool, cursor === undefined ? args : { ...args, cursor }, scopeRuntime(runtime, { name: 'shell' }), {
-          tables: output === 'csv',
+          tables: output === 'csv' || isWholeJson,
           form: settings.output,
-          maxChars: settings.maxAnswerChars,
+          maxChars: isWholeJson ? UNCUT_CHARS : settings.maxAnswerChars,
+          budgetMs: isWholeList ? EXPORT_BUDGET_MS : undefined,
           signal: interrupted.signal,
           progress: progress.report,
           configured: settings.clusters.size,
         });
-      const limit = Number(args['limit']) || undefined;
-      const outcome = output === 'csv' ? await exportTable({ tool: tool.name, table: flags.table, limit, ask }) : await ask();
+      const askAll = isWholeJson ? () => exportJson(ask) : ask;
+      const outcome = await (output === 'csv' ? exportTable({ tool: tool.name, table: flags.table, limit, ask }) : askAll());
       progress.end();
       if ('csv' in outcome) {
         process.stdout.write(outcome.csv);

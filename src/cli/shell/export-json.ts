@@ -1,0 +1,49 @@
+/** `call --output json` for the lists of what a cluster has: joins all pages into one answer. */
+import { rawOf } from '../../api/lenient.ts';
+import type { ToolOutcome } from '../../tool/run-tool.ts';
+
+type Structured = Readonly<Record<string, unknown>>;
+
+/** Lists that end with the cluster's size. Tasks and logs go back as far as anyone pages. */
+export const INVENTORY_TOOLS: ReadonlySet<string> = new Set(['list_guests', 'list_node_network', 'list_storage_content']);
+
+/** Worst first. */
+const COVERAGES = ['partial', 'unknown', 'complete'];
+
+/**
+ * Returns the failed call instead if any page fails, because half a list would pass for the whole.
+ *
+ * @param ask must return tables too, and structured answers that no length limit has cut
+ */
+export async function exportJson(ask: (cursor: string | undefined) => Promise<ToolOutcome>): Promise<ToolOutcome> {
+  const first = await ask(undefined);
+  const paged = first.tables?.tables.find((table) => table.paged)?.name;
+  if (first.structured?.['cursor'] === undefined || paged === undefined) return first;
+  const pages: Structured[] = [first.structured];
+  for (let cursor = first.tables?.cursor; cursor !== undefined; ) {
+    const next = await ask(cursor);
+    if (next.structured === undefined) return next;
+    pages.push(next.structured);
+    cursor = next.tables?.cursor;
+  }
+  const { cursor: _cursor, shown: _shown, ...frame } = first.structured;
+  const all = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
+  // The first note of an unfinished page says only that.
+  const notes = pages.flatMap((page) => [page['notes'] ?? []].flat().slice(rawOf(rawOf(page['shown'])[paged])['so_far'] ? 1 : 0));
+  const structured = {
+    ...frame,
+    summary: first.tables?.headline,
+    [paged]: all(paged),
+    coverage: COVERAGES.find((coverage) => all('coverage').includes(coverage)),
+    coverage_why: distinct(all('coverage_why')).join('; ') || undefined,
+    problems: distinct(all('problems')),
+    hidden: distinct(all('hidden')),
+    redacted: all('redacted').reduce((sum: number, count) => sum + Number(count), 0),
+    notes: distinct(notes),
+  };
+  return { ...first, structured };
+}
+
+function distinct(items: readonly unknown[]): readonly unknown[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
+}
