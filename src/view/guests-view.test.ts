@@ -61,3 +61,16 @@ test('a list that is cut keeps the guests with alarms', () => {
   const list = listOf(guests, [{ what: 'Crashed', severity: 'critical', vmids: ['399'] }]);
   expect([list.length, list[0]]).toEqual([300, ['399 vm', '', 'Crashed']]);
 });
+
+test('addresses and OS are shown on request, and a guest that the answer lacks is marked', () => {
+  const answers = {
+    Guests: { guests: columns({ vmid: 100 }, { vmid: 101 }) },
+    Addresses: { guests: columns({ vmid: 100, ip: ['192.0.2.1/24 (reported)'], os: 'debian (configured)' }) },
+  };
+  const [headings = [], ...lines] = visible(drawnAt('addresses', answers), 'tr').map(({ children }) => children.map(toText));
+  const at = headings.indexOf('Addresses');
+  expect(lines.map((cells) => cells.slice(at, at + 2).map((cell) => cell.trim()))).toEqual([
+    ['192.0.2.1/24 (reported)', 'debian (configured)'],
+    ['not read', 'not read'],
+  ]);
+});

@@ -4,6 +4,7 @@ import { groupBy } from '../collections/group-by.ts';
 import { rankOf } from '../findings/severity.ts';
 import { type Alarms, alarmsOf } from './alarms.ts';
 import {
+  type Answer,
   answerOf,
   emptyMessage,
   number,
@@ -20,7 +21,7 @@ import { backupKind, backupLevel, backupStates } from './backup-map.ts';
 import { severityMark } from './findings.ts';
 import { age, byName, thousands } from './format.ts';
 import { headerOf } from './header.ts';
-import { bar, guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
+import { bar, guestLink, link, links, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
 import { type Column, table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { HEALTH, severityOf } from './troubles.ts';
@@ -37,12 +38,19 @@ export function guestFigures(node?: string): Question {
   return { tool: 'list_guests', args: { fields, node } };
 }
 
-/** The backups are a question of their own, so a storage that hangs doesn't hold up the list. */
-export function guestListQuestions(node: string | undefined): Readonly<Record<string, Question>> {
-  return { Guests: guestFigures(node), Backups: backupStates(node), ...HEALTH };
+export interface GuestList {
+  readonly node: string | undefined;
+  /** Addresses and OS take the place of the usage. Guests are asked for them, so they are shown only on request. */
+  readonly hasAddresses: boolean;
 }
 
-export function drawGuestList(place: ViewContext, replies: Replies, node: string | undefined): readonly Element[] {
+/** Backups and addresses are questions of their own, so a storage or an agent that hangs doesn't hold up the list. */
+export function guestListQuestions({ node, hasAddresses }: GuestList): Readonly<Record<string, Question>> {
+  const addresses = { tool: 'list_guests', args: { fields: ['vmid', 'ip', 'os'], node } };
+  return { Guests: guestFigures(node), Backups: backupStates(node), ...(hasAddresses && { Addresses: addresses }), ...HEALTH };
+}
+
+export function drawGuestList(place: ViewContext, replies: Replies, { node, hasAddresses }: GuestList): readonly Element[] {
   const answer = answerOf(replies['Guests']);
   const header = (title: string): Element => headerOf(place, replies, title, node !== undefined && `${node} · `);
   if (answer === undefined)
@@ -50,13 +58,14 @@ export function drawGuestList(place: ViewContext, replies: Replies, node: string
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return [header(`Guests: ${emptyMessage(answer)}.`)];
   const health = answerOf(replies['Health']);
+  const addresses = answerOf(replies['Addresses']);
   const alarms = alarmsOf(health);
   const findings = findingsByGuest(rows(health, 'details'));
   const isCut = guests.length > MAX_ROWS;
   const isQuiet = (guest: Row): number => Number(alarms('any', guest['vmid']) === undefined);
   const shown = isCut ? [...guests].sort((a, b) => isQuiet(a) - isQuiet(b)).slice(0, MAX_ROWS) : guests;
   const nodes = [...new Set(guests.flatMap((row) => text(row, 'node') ?? []))].sort(byName);
-  const nodeLinks = nodes.map((each) => link(place, route('guests', each), each));
+  const nodeLinks = nodes.map((each) => link(place, route(hasAddresses ? 'addresses' : 'guests', each), each));
   const real = guests.filter((row) => text(row, 'status') !== 'template');
   return [
     header(`${thousands(guests.filter(isRunning).length)} of ${thousands(real.length)} guests are running.`),
@@ -64,7 +73,9 @@ export function drawGuestList(place: ViewContext, replies: Replies, node: string
       'div.gl',
       replies['Backups'] === undefined && waiting('Backups'),
       health === undefined && missing(place, 'Findings', replies['Health']),
-      isCut && h('p.tf', nodeLinks),
+      hasAddresses && addresses === undefined && missing(place, 'Addresses', replies['Addresses']),
+      links(place, hasAddresses ? [route('guests', node), 'Usage'] : [route('addresses', node), 'Addresses and OS']),
+      (isCut || addresses?.['cursor'] !== undefined) && h('p.tf', nodeLinks),
       table(
         [
           ['Guest', (row) => guestLink(place, row), 'gn'],
@@ -73,14 +84,34 @@ export function drawGuestList(place: ViewContext, replies: Replies, node: string
           ['State', (row) => [text(row, 'status'), lockOf(row, alarms)]],
           ['Uptime', (row) => formatted(row, 'uptime_s', age), 'n'],
           ['Last backup', lastBackupCell(replies['Backups'], alarms), 'n'],
-          ['Boot disk', (row) => formatted(row, 'boot_disk_bytes', formatBytes), 'n.xl'],
-          ...loadColumns(alarms).map(([heading, cell, kind]): Column => [heading, cell, `${kind}.xl`]),
+          ...(hasAddresses ? addressColumns(addresses) : usageColumns(alarms)),
           ['Findings', (row) => findingsCell(findings.get(String(row['vmid'])) ?? []), 'any'],
         ],
         shown,
       ),
       isCut && h('p.m', `Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
     ),
+  ];
+}
+
+function usageColumns(alarms: Alarms): readonly Column[] {
+  return [
+    ['Boot disk', (row) => formatted(row, 'boot_disk_bytes', formatBytes), 'n.xl'],
+    ...loadColumns(alarms).map(([heading, cell, kind]): Column => [heading, cell, `${kind}.xl`]),
+  ];
+}
+
+/** On a large cluster, the answer ends before the list does. */
+function addressColumns(answer: Answer | undefined): readonly Column[] {
+  const byVmid = new Map(rows(answer, 'guests').map((row) => [row['vmid'], row]));
+  const cell = (values: (row: Row) => readonly string[]) => (guest: Row) => {
+    const row = byVmid.get(guest['vmid']);
+    if (row === undefined) return answer !== undefined && h('small', 'not read');
+    return values(row).map((value) => h('div', value));
+  };
+  return [
+    ['Addresses', cell((row) => texts(row, 'ip'))],
+    ['OS', cell((row) => [text(row, 'os') ?? ''])],
   ];
 }
 

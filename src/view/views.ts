@@ -30,8 +30,10 @@ export function viewAt(address: string, about: About = 'cluster'): View {
       questions: { Incidents: weekQuestion({ node: first }) },
       draw: (place, replies) => drawIncidents(place, replies, first),
     };
-  if (name === 'guests')
-    return { questions: guestListQuestions(first), draw: (place, replies) => drawGuestList(place, replies, first) };
+  if (name === 'guests' || name === 'addresses') {
+    const list = { node: first, hasAddresses: name === 'addresses' };
+    return { questions: guestListQuestions(list), draw: (place, replies) => drawGuestList(place, replies, list) };
+  }
   if (name === 'backups')
     return { questions: backupQuestions(first), draw: (place, replies) => drawBackups(place, replies, first) };
   if (name === 'metrics' && first !== undefined && second !== undefined) {
