@@ -3,6 +3,7 @@
  * responses. bench.mjs runs this script against a cluster and reads the measurements, which are printed as JSON.
  */
 import { Agent, get } from 'node:https';
+import pLimit from 'p-limit';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
@@ -13,6 +14,8 @@ interface Cluster {
   readonly url: string;
   readonly ca: string;
   readonly auditor: { readonly id: string; readonly secret: string };
+  /** Those on online nodes. */
+  readonly guests: readonly { readonly vmid: number; readonly node: string; readonly type: string }[];
 }
 
 const [, , given = '', runs = '9'] = process.argv;
@@ -26,6 +29,7 @@ const ALL = '/cluster/resources';
 /** The endpoints that list tools read to find out what is hidden from the token. */
 const RIGHTS = ['/access/permissions', '/access/acl'];
 const GUEST = `/nodes/${node}/qemu/${vmid}`;
+const CONFIGS = cluster.guests.map((guest) => `/nodes/${guest.node}/${guest.type}/${guest.vmid}/config`);
 /**
  * The tool calls to time. Each call's baseline is the smallest set of API requests that it needs. The requests in each inner list
  * are sent in parallel.
@@ -33,6 +37,7 @@ const GUEST = `/nodes/${node}/qemu/${vmid}`;
 const QUESTIONS: readonly (readonly [tool: string, args: Record<string, unknown>, floor: Rounds])[] = [
   ['list_nodes', {}, [[ALL, ...RIGHTS]]],
   ['list_guests', {}, [[ALL, ...RIGHTS]]],
+  ['list_guests', { fields: ['vmid', 'onboot', 'bios'] }, [[ALL, ...RIGHTS], CONFIGS]],
   ['search_inventory', { query: String(vmid) }, [[ALL, ...RIGHTS]]],
   ['get_guest_status', { vmid }, [[ALL, `${GUEST}/status/current`, `${GUEST}/pending`]]],
   ['get_guest_config', { vmid }, [[ALL, `${GUEST}/config`, `${GUEST}/pending`, `${GUEST}/cloudinit`]]],
@@ -57,6 +62,15 @@ function bare(path: string): Promise<unknown> {
     // If the server has closed the idle connection in the meantime, the request is sent again.
     question.on('error', (error) => (question.reusedSocket ? resolve(bare(path)) : reject(error)));
   });
+}
+
+const inCluster = pLimit(8);
+const onNodes = new Map(cluster.guests.map((guest) => [guest.node, pLimit(3)]));
+
+/** Sends a request for a configuration within the limits of src/api/limits.ts. One container's is refused. */
+function paced(path: string): Promise<unknown> {
+  const onNode = CONFIGS.includes(path) ? onNodes.get(path.split('/')[2] ?? '') : undefined;
+  return onNode === undefined ? bare(path) : onNode(() => inCluster(() => Promise.allSettled([bare(path)])));
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {
@@ -96,7 +110,7 @@ for (const [name, args, floor] of QUESTIONS) {
       said = { text, requests: Math.min(said.requests, stats.requests) };
     });
     const least = await timed(async () => {
-      for (const round of floor) await Promise.all(round.map(bare));
+      for (const round of floor) await Promise.all(round.map(floor.includes(CONFIGS) ? paced : bare));
     });
     if (run > 0) ratios.push(ours / least);
   }

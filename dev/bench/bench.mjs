@@ -3,6 +3,7 @@
  * our start-up time with that of a minimal SDK server. Read the ratios, not the milliseconds.
  *
  * npm run bench [-- --runs 9] [-- --journal]; --journal measures only the digest of a journal
+ * npm run bench -- --lists measures only the single calls and the exports
  * npm run bench -- --against DIR only compares this build with the one in another checkout
  */
 import { execFile } from 'node:child_process';
@@ -12,6 +13,7 @@ import { join, resolve } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
 import { backupRows } from './backup-rows.mjs';
 import { bundle } from './bundle.mjs';
+import { exportRows } from './export-rows.mjs';
 import { healthRows } from './health-rows.mjs';
 import { journalRows } from './journal-rows.mjs';
 import { placementRows } from './placement-rows.mjs';
@@ -20,7 +22,12 @@ import { startCluster } from './start-cluster.mjs';
 import { startServer } from './start-server.mjs';
 
 const { values } = parseArgs({
-  options: { runs: { type: 'string', default: '9' }, journal: { type: 'boolean' }, against: { type: 'string' } },
+  options: {
+    runs: { type: 'string', default: '9' },
+    journal: { type: 'boolean' },
+    lists: { type: 'boolean' },
+    against: { type: 'string' },
+  },
 });
 const runs = Number(values.runs);
 const root = new URL('../..', import.meta.url).pathname;
@@ -64,7 +71,10 @@ async function printOtherTables() {
     const cluster = await startCluster(folder, { ...size, latencyMs: 20, authDelayMs: 0 });
     clusters.push(cluster);
     const { url, ca, auditor } = cluster;
-    const given = [JSON.stringify({ url, ca, auditor }), String(runs)];
+    // One call reads at most 1,000 guests.
+    const guests = cluster.guests.toSorted((a, b) => a.vmid - b.vmid).slice(0, 1000);
+    const reachable = guests.filter(({ node }) => cluster.online[node]).map(({ vmid, node, type }) => ({ vmid, node, type }));
+    const given = [JSON.stringify({ url, ca, auditor, guests: reachable }), String(runs)];
     const { stdout } = await promisify(execFile)(process.execPath, [join(folder, 'ask.mjs'), ...given]);
     asked.push(JSON.parse(stdout));
   }
@@ -85,6 +95,8 @@ async function printOtherTables() {
   console.log(`| time from launch until the first \`list_guests\` is answered | ${first.answer} | ${second.answer} | | |`);
   console.log(`| memory after \`tools/list\`, MiB | ${first.ours.rss} | ${second.ours.rss} | | |`);
   console.log(`| memory after the first \`list_guests\`, MiB | ${first.ours.rssAfter} | ${second.ours.rssAfter} | | |`);
+  console.log(['', ...(await exportRows(folder, root, clusters[1]))].join('\n'));
+  if (values.lists) return;
   console.log(['', ...(await healthRows(folder, clusters, runs))].join('\n'));
   console.log(['', ...(await backupRows(folder, SIZES, runs))].join('\n'));
   console.log(['', ...(await placementRows(folder, runs))].join('\n'));
@@ -94,7 +106,7 @@ async function printOtherTables() {
 try {
   if (values.against === undefined) {
     if (!values.journal) await printOtherTables();
-    console.log(['', ...(await journalRows(folder, runs))].join('\n'));
+    if (!values.lists) console.log(['', ...(await journalRows(folder, runs))].join('\n'));
   } else console.log((await sideBySideRows(folder, runs, root, resolve(values.against))).join('\n'));
 } finally {
   for (const cluster of clusters) cluster.stop();
