@@ -23,7 +23,7 @@ export class TransportError extends Error {
   readonly words: Words;
   /** A suggested fix, if known. */
   readonly hint: string | undefined;
-  constructor(phase: Phase, words: Words, detail: { readonly hint?: string; readonly cause?: unknown } = {}) {
+  constructor(phase: Phase, words: Words, detail: { readonly hint?: string | undefined; readonly cause?: unknown } = {}) {
     super(String(words), { cause: detail.cause });
     this.phase = phase;
     this.words = words;
@@ -56,14 +56,28 @@ const LOST_CODES = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED']);
 /** Converts a failed request's error into one that explains the cause. */
 export function transportError(thrown: unknown, help: ConnectionHelp): ApiError | TransportError {
   if (thrown instanceof ApiError || thrown instanceof TransportError) return thrown;
-  // Node.js tries each address of a host name; the first error is enough.
-  const cause = thrown instanceof AggregateError && thrown.errors.length > 0 ? thrown.errors[0] : thrown;
+  const cause = firstError(thrown);
   const code = errorCode(cause);
   const unconnected = CONNECT_CODES[code];
-  if (unconnected !== undefined) return new TransportError('connect', unconnected, { cause: thrown });
+  if (unconnected !== undefined)
+    return new TransportError('connect', unconnected, { hint: localNetworkHint(cause), cause: thrown });
   if (LOST_CODES.has(code)) return new TransportError('lost', 'the connection was lost', { cause: thrown });
   if (isTlsCode(code)) return tlsError(code, cause, thrown, help);
   return new TransportError('lost', cause instanceof Error ? cause.message : String(cause), { cause: thrown });
+}
+
+/** macOS reports a denied Local Network permission as a missing route, and often without asking the user. */
+export function localNetworkHint(error: unknown): string | undefined {
+  if (process.platform !== 'darwin' || errorCode(firstError(error)) !== 'EHOSTUNREACH') return undefined;
+  return (
+    'If the host is up, macOS may be blocking this program. Allow the app that starts it, or node, under System Settings > ' +
+    "Privacy & Security > Local Network. If that doesn't help, forward the port with ssh -L in Terminal, and connect to localhost."
+  );
+}
+
+/** Node.js tries each address of a host name; the first error is enough. */
+function firstError(thrown: unknown): unknown {
+  return thrown instanceof AggregateError && thrown.errors.length > 0 ? thrown.errors[0] : thrown;
 }
 
 function errorCode(error: unknown): string {

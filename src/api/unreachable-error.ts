@@ -31,9 +31,10 @@ export function unreachableError(
   const hint = failedIn('tls')?.error.hint;
   if (failedIn('connect') === undefined)
     return new ApiError('tls', `None of the configured ${host}s can be trusted ${each}.`, { hint });
+  const check = `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`;
+  const blocked = failures.find(({ error }) => error.hint !== undefined)?.error.hint;
   return new ApiError('unreachable', `None of the configured ${host}s can be reached ${each}.`, {
     isUnsent: true,
-    hint:
-      hint ?? `Check ${prefix}_URL (https://host:${port}), the network and any firewall between this machine and the ${host}.`,
+    hint: hint ?? (blocked === undefined ? check : `${check} ${blocked}`),
   });
 }

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { connect, type PeerCertificate } from 'node:tls';
 import { certificatesOf } from '../api/tls.ts';
+import { localNetworkHint } from '../api/transport-error.ts';
 import type { TlsSettings } from '../config/settings.ts';
 import { cleanText } from '../redact/plain-text.ts';
 
@@ -60,7 +61,7 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
       socket.destroy();
     }, timeoutMs);
     socket.on('error', (error) => {
-      failed(error.message);
+      failed([error.message, localNetworkHint(error)].filter(Boolean).join('. '));
       socket.destroy();
     });
     // Handles a server that closes the connection without an error. Has no effect if the promise has already been resolved.

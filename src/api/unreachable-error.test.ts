@@ -1,0 +1,26 @@
+import { expect, it, onTestFinished } from 'vitest';
+import { pve } from '../pve/api/product.ts';
+import { TransportError, transportError } from './transport-error.ts';
+import { unreachableError } from './unreachable-error.ts';
+
+function hintOn(platform: string, codes: readonly string[]): string {
+  const real = process.platform;
+  Object.defineProperty(process, 'platform', { value: platform });
+  onTestFinished(() => void Object.defineProperty(process, 'platform', { value: real }));
+  const errors = codes.map((code) => transportError(Object.assign(new Error(code), { code }), pve.help));
+  const failures = errors
+    .filter((error) => error instanceof TransportError)
+    .map((error) => ({ url: new URL('https://pve1.example.com:8006'), error }));
+  return String(unreachableError(pve, failures).hint);
+}
+
+it.each([
+  ['darwin', ['EHOSTUNREACH'], true],
+  ['darwin', ['ENOTFOUND', 'EHOSTUNREACH'], true],
+  ['darwin', ['ECONNREFUSED'], false],
+  ['linux', ['EHOSTUNREACH'], false],
+])('on %s, %j names the Local Network permission: %s', (platform, codes, isNamed) => {
+  const hint = hintOn(platform, codes);
+  expect(hint.includes('Local Network')).toBe(isNamed);
+  expect(hint).toContain('firewall');
+});
