@@ -1,4 +1,5 @@
 // Builds dist/ whenever npm installs or packs this folder: dist/ isn't in git, so without this an install would have no command.
+// `npm run setup` and `npm run demo` start here too, so that they work in a fresh clone.
 import { execSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -26,7 +27,8 @@ function run(command) {
 
 if (isTemporaryClone) undoGlobalLink();
 // npm 10 runs this script despite --ignore-scripts, and every npm runs it twice in its temporary clone.
-const isWanted = env.npm_config_ignore_scripts !== 'true' && !(isTemporaryClone && existsSync('dist/mcp-proxmox.mjs'));
+const isIgnored = env.npm_lifecycle_event === 'prepare' && env.npm_config_ignore_scripts === 'true';
+const isWanted = !isIgnored && !(isTemporaryClone && existsSync('dist/mcp-proxmox.mjs'));
 if (isWanted) {
   if (!existsSync('node_modules/tsdown'))
     run(
