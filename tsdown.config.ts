@@ -1,12 +1,8 @@
 import { defineConfig } from 'tsdown';
+import { folderChunk, isSettingsModule, requireChunks } from './dev/build/chunks.ts';
 import { embedView } from './dev/build/embed-view.ts';
 import { readyTools } from './dev/build/ready-tools.ts';
 import { thirdParty } from './dev/build/third-party.ts';
-
-/** What most commands need before they start. A configuration file's parser is loaded only if there is one. */
-const SETTINGS =
-  /\/src\/(config\/(?!from-file|accepted-file|config-schema|json-file|schema-issues)[\w-]+|redact\/(secret|marker)|answer\/earlier-releases|cli\/(exit-codes|print-line))\.ts$/;
-const FOLDER = /\/src\/(redact|api|answer|tool|logs|findings|pbs\/api|pbs|(?:pve|analysis)\/\w+)\/.*\.ts$/;
 
 export default defineConfig({
   entry: { 'mcp-proxmox': 'src/cli/main.ts', 'mcp-proxmox-check': 'src/cli/main-check.ts' },
@@ -23,7 +19,7 @@ export default defineConfig({
   sourcemap: false,
   // Everything is bundled, so that installing the package installs no dependencies.
   deps: { alwaysBundle: [/.*/], onlyBundle: false },
-  plugins: [embedView(), readyTools(), thirdParty()],
+  plugins: [embedView(), readyTools(), thirdParty(), requireChunks()],
   inputOptions: { preserveEntrySignatures: 'allow-extension' },
   outputOptions: {
     comments: { legal: true, annotation: false, jsdoc: false },
@@ -31,10 +27,10 @@ export default defineConfig({
       // Folders don't import each other in circles, so their chunks don't either.
       includeDependenciesRecursively: false,
       groups: [
-        { name: 'settings', test: SETTINGS, priority: 1 },
+        { name: 'settings', test: isSettingsModule, priority: 1 },
         // Tools are loaded one by one. Left to itself, the bundler would split what they share into hundreds of tiny files, and
         // each file takes time to load. What only the catalogue and one tool import stays with that tool.
-        { name: (id) => FOLDER.exec(id)?.[1]?.replace('/', '-'), minShareCount: 3 },
+        { name: folderChunk, minShareCount: 3 },
       ],
     },
   },

@@ -3,15 +3,24 @@ import { dirname, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
 import { catalog } from '../../src/catalog.ts';
 import { describeTool } from '../../src/server/list-tools.ts';
+import { slashed } from './slashed.ts';
+
+const GENERATED: readonly { readonly file: string; readonly code: (id: string) => string }[] = [
+  { file: 'src/server/ready-tools.ts', code: toolList },
+  { file: 'src/server/tool-index.ts', code: (id) => toolIndex(resolve(dirname(id), '../catalog.ts')) },
+];
+
+const isModule = (id: string, file: string): boolean => slashed(id).endsWith(`/${file}`);
 
 /** Generates two modules from the catalogue, so that the server can list its tools and run one without loading them all. */
 export function readyTools(): Plugin {
   return {
     name: 'ready-tools',
-    load(id) {
-      if (id.endsWith('/src/server/ready-tools.ts')) return toolList();
-      if (id.endsWith('/src/server/tool-index.ts')) return toolIndex(resolve(dirname(id), '../catalog.ts'));
-      return undefined;
+    load: (id) => GENERATED.find(({ file }) => isModule(id, file))?.code(id),
+    generateBundle() {
+      const ids = [...this.getModuleIds()];
+      const missing = GENERATED.find(({ file }) => !ids.some((id) => isModule(id, file)));
+      if (missing !== undefined) throw new Error(`${missing.file} was not generated`);
     },
   };
 }

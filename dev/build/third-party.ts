@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
+import { slashed } from './slashed.ts';
 
 interface Package {
   readonly name: string;
@@ -11,7 +12,7 @@ interface Package {
 
 /**
  * Lists the bundled packages in THIRD-PARTY-LICENSES (human-readable) and sbom.cdx.json (CycloneDX), because scanners can't detect
- * dependencies inside a bundle. A package without a licence fails the build.
+ * dependencies inside a bundle. A package without a licence fails the build, and so does an empty list.
  */
 export function thirdParty(): Plugin {
   return {
@@ -26,6 +27,7 @@ export function thirdParty(): Plugin {
           if (folder !== undefined) for (const each of [folder, ...inlinedIn(id)]) folders.add(each);
         }
       }
+      if (folders.size === 0) throw new Error('no bundled package was found, so the list of licences would be empty');
       const distinct = new Map([...folders].map(readPackage).map((each) => [`${each.name} ${each.version}`, each]));
       const packages = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each);
       this.emitFile({ type: 'asset', fileName: 'THIRD-PARTY-LICENSES', source: licences(packages) });
@@ -65,7 +67,7 @@ function sbom(packages: readonly Package[]): string {
 }
 
 function packageFolder(moduleId: string): string | undefined {
-  const path = moduleId.replace(/^\0/, '').split('?')[0] ?? '';
+  const path = slashed(moduleId).replace(/^\0/, '').split('?')[0] ?? '';
   if (!path.includes('/node_modules/')) return undefined;
   for (let folder = dirname(path); folder.includes('node_modules'); folder = dirname(folder)) {
     const manifest = join(folder, 'package.json');

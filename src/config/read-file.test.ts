@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { permissionWarning, readFileFromDisk, readNamedFile } from './read-file.ts';
 
@@ -25,7 +25,7 @@ describe('files on disk', () => {
     };
     readNamedFile(spy, { text: '~/x/y', base: folder }, 'a file');
     readNamedFile(spy, { text: '~user/x', base: '/base' }, 'a file');
-    expect(seen).toEqual([join(homedir(), 'x/y'), '/base/~user/x']);
+    expect(seen).toEqual([join(homedir(), 'x/y'), resolve('/base/~user/x')]);
   });
 
   test.skipIf(process.platform === 'win32')('a file that others can read causes a warning, even through a symlink', () => {
@@ -56,8 +56,11 @@ describe('files on disk', () => {
     expect(read('dir.d/').fault?.what).toContain('is a directory');
     expect(read('big.txt').fault?.what).toContain('too large');
     if (process.platform === 'linux') expect(read('/dev/zero').fault?.what).toContain('too large');
-    expect(read('a.txt/b').fault?.what).toContain('has a file where there should be a directory');
     expect(read('a\0b').fault?.what).toContain('NUL');
+  });
+
+  test.skipIf(process.platform === 'win32')('POSIX also says what is wrong with a path', () => {
+    expect(read('a.txt/b').fault?.what).toContain('has a file where there should be a directory');
     expect(read(`./${'x'.repeat(290)}`).fault?.what).toContain('too long');
   });
 
@@ -72,7 +75,7 @@ describe('files on disk', () => {
   });
 });
 
-test.each([
+test.skipIf(process.platform === 'win32').each([
   ['/run/credentials/x.service/token', 0o440, false],
   ['/run/user/1000/credentials/token', 0o440, false],
   ['/run/credentials/x.service/token', 0o444, true],

@@ -1,0 +1,27 @@
+import type { Plugin } from 'rolldown';
+import { slashed } from './slashed.ts';
+
+/** What most commands need before they start. A configuration file's parser is loaded only if there is one. */
+const SETTINGS =
+  /\/src\/(config\/(?!from-file|accepted-file|config-schema|json-file|schema-issues)[\w-]+|redact\/(secret|marker)|answer\/earlier-releases|cli\/(exit-codes|print-line))\.ts$/;
+const FOLDER = /\/src\/(redact|api|answer|tool|logs|findings|pbs\/api|pbs|(?:pve|analysis)\/\w+)\/.*\.ts$/;
+
+export function isSettingsModule(moduleId: string): boolean {
+  return SETTINGS.test(slashed(moduleId));
+}
+
+export function folderChunk(moduleId: string): string | undefined {
+  return FOLDER.exec(slashed(moduleId))?.[1]?.replace('/', '-');
+}
+
+/** Fails the build if a rule above matched nothing. The program would still work, but start slowly. */
+export function requireChunks(): Plugin {
+  return {
+    name: 'require-chunks',
+    generateBundle(_options, bundle) {
+      const names = Object.values(bundle).map(({ name }) => name);
+      const missing = ['settings', 'api'].filter((name) => !names.includes(name));
+      if (missing.length > 0) throw new Error(`no module was put into the chunks ${missing.join(' and ')}`);
+    },
+  };
+}
