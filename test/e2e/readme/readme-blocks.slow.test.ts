@@ -1,11 +1,12 @@
 import { execFile } from 'node:child_process';
-import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { delimiter, dirname, join } from 'node:path';
+import { delimiter, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import manifest from '../../../package.json' with { type: 'json' };
 import { CTRL_C, DOWN, ENTER, hasTerminal, openTerminal } from '../../support/terminal-session.ts';
 import { talkTo } from '../packaging/talk.ts';
 
@@ -22,6 +23,8 @@ let home: string;
 let project: string;
 let env: Record<string, string>;
 
+const IN_CLONE = 'node dist/mcp-proxmox.mjs';
+
 /** The shell code blocks in these pages. */
 const blocks = ['README.md', 'docs/clients.md', 'docs/reading-answers.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8'))
@@ -33,17 +36,17 @@ beforeAll(async () => {
   home = await mkdtemp(join(tmpdir(), 'mcp-proxmox-readme-'));
   project = join(home, 'project');
   mkdirSync(project);
-  const prefix = join(home, '.npm-global');
+  symlinkSync(resolve('dist'), join(project, 'dist'));
+  const prefix = join(home, '.local');
   env = {
     PATH: [join(prefix, 'bin'), dirname(process.execPath), process.env['PATH'] ?? ''].join(delimiter),
     HOME: home,
-    npm_config_prefix: prefix,
     npm_config_cache: join(home, '.npm'),
     npm_config_update_notifier: 'false',
     npm_config_offline: full ? 'false' : 'true',
   };
-  // Without scripts, because a rebuild would delete files that other tests are using.
-  await run('npm', ['install', '--global', '--ignore-scripts', '--offline', '--no-audit', '--no-fund', '.'], { env });
+  const install = /^npm install --global .*$/m.exec(readFileSync('SETUP.md', 'utf8'))?.[0];
+  await bash(`${install} --offline --no-audit --no-fund`, process.cwd());
 }, 120_000);
 afterAll(async () => {
   await demo?.close();
@@ -133,7 +136,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     '%s',
     { timeout: full ? 1_800_000 : 120_000 },
     async (_, block) => {
-      if (block.includes('npm ci')) {
+      if (block.includes('npm ci') || block === 'npm run demo') {
         if (full) await bash(block, await checkout());
       } else if (block.includes('inspector')) {
         // The MCP Inspector's UI needs a browser, so use its CLI mode instead.
@@ -141,16 +144,13 @@ describe.runIf(hasTerminal)('every command block', () => {
           expect(await bash(block.replace('inspector ', 'inspector --cli ').concat(' --method tools/list'))).toContain(
             'list_nodes',
           );
-      } else if (block.includes('mcp-proxmox setup')) {
-        await answerSetup(block);
-      } else if (block === 'mcp-proxmox view') {
+      } else if (block === 'npm run setup') {
+        // Without the script's build, which would delete files that other tests are using.
+        await answerSetup(manifest.scripts.setup.split(' && ').at(-1) ?? '');
+      } else if (block === `${IN_CLONE} view`) {
         await openView(block);
-      } else if (block.startsWith('mcp-proxmox accept')) {
+      } else if (block.startsWith(`${IN_CLONE} accept`)) {
         await confirm(block);
-      } else if (block.includes('--if-changed')) {
-        // The demo cluster has critical findings, which the first morning's exit code reports.
-        expect(await bash(`${block} || echo "exit $?"`, home)).toContain('exit 4');
-        expect(await bash(`${block} 2>&1`, home)).toBe('');
       } else {
         expect(await bash(block)).not.toBe('');
       }
@@ -165,7 +165,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     expect(entry?.command).toMatch(/^\/.*node$/);
     expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toContain('3 nodes, 2 online');
     // Nothing else was written.
-    expect(readdirSync(project)).toEqual(['.mcp.json']);
+    expect(readdirSync(project)).toEqual(['.mcp.json', 'dist']);
     expect(readdirSync(join(home, '.config'))).toEqual(['mcp-proxmox.accepted.json', 'mcp-proxmox.env']);
     expect(readFileSync(join(project, '.mcp.json'), 'utf8')).not.toContain(demo.token('auditor').secret);
   });
