@@ -21,13 +21,12 @@ const ORDER_OF_USE = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'cal
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   let code: ExitCode = EXIT.ok;
   const program = new Command('mcp-proxmox')
-    .description(`Read-only MCP server for Proxmox VE and Proxmox Backup Server. Start with: ${ownCommand('setup')}`)
-    .configureHelp({
-      visibleCommands: inOrderOfUse,
-      subcommandTerm: (command) => command.name(),
-      commandUsage: (command) => ownCommand(command.parent === null ? command.usage() : `${command.name()} ${command.usage()}`),
-    })
-    .addHelpText('after', '\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.')
+    .description('Read-only MCP server for Proxmox VE and Proxmox Backup Server.')
+    .configureHelp({ visibleCommands: inOrderOfUse, subcommandTerm: (command) => command.name() })
+    .addHelpText(
+      'after',
+      `\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.\nStart with: ${ownCommand('setup')}`,
+    )
     .version(VERSION)
     .showHelpAfterError('(--help shows the flags)')
     .exitOverride();

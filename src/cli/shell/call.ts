@@ -52,7 +52,7 @@ export async function runCall(words: readonly string[]): Promise<ExitCode> {
   }
 }
 
-const USAGE = `Usage: ${ownCommand('call')} <tool> [--param value ... | --json JSON] [flags]
+const USAGE = `Usage: mcp-proxmox call <tool> [--param value ... | --json JSON] [flags]
 
 ${ownCommand('tools')}               lists the tools
 ${ownCommand('call')} <tool> --help  shows a tool's parameters
@@ -199,7 +199,7 @@ function toolHelp(tool: Tool, width: number): string {
     ];
   });
   const lines = [
-    `Usage: ${ownCommand('call')} ${tool.name} [--param value ... | --json JSON]`,
+    `Usage: mcp-proxmox call ${tool.name} [--param value ... | --json JSON]`,
     '',
     ...wrapWords(tool.description, width),
     '',
