@@ -9,25 +9,26 @@ import type { AddressSources, VlanOfVnet } from '../../pve/sdn/read-address-sour
 /** What an address search looks for. */
 export type AddressQuery =
   | { readonly kind: 'ip'; readonly range: IpRange }
-  /** Hexadecimal digits of a MAC address or MAC prefix. */
+  /** Hexadecimal digits of a MAC address, or of its beginning or end. */
   | { readonly kind: 'mac'; readonly hex: string }
   | { readonly kind: 'vlan'; readonly vlan: number };
 
-export const MAC = /^[0-9a-f]{2}(?:[:-][0-9a-f]{2}){2,5}$/i;
-const VLAN = /^(?:vlan|tag)[\s:=-]*(\d{1,4})$/i;
-/** Matches a partial IPv4 address, such as `10.20.0` or `10.20.`. */
-const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(\.\d{1,3})\.?)$/;
+const VLAN = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
+/** Matches a partial IPv4 address, such as `10.20.0`, `10.20.` or `10.20.0.x`. */
+const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(?:\.[*x]){1,2}|(\.\d{1,3})(?:\.[*x]?)?)$/i;
+const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+)$/i;
 
 /**
- * Parses a search string as an IP address, CIDR, range, IP prefix (`10.20.0`), MAC address, MAC prefix or `vlan 20`. Undefined for
- * anything else.
+ * Parses a search string as an IP address, a network with its prefix length or netmask, a range, an IP prefix (`10.20.0`), a MAC
+ * address or a part of one, or `vlan 20`. Undefined for anything else.
  */
 export function parseAddressQuery(text: string): AddressQuery | undefined {
   const given = text.trim();
   const vlan = VLAN.exec(given)?.[1];
   if (vlan !== undefined) return Number(vlan) >= 1 && Number(vlan) <= 4094 ? { kind: 'vlan', vlan: Number(vlan) } : undefined;
-  if (MAC.test(given)) return { kind: 'mac', hex: hexOf(given) };
-  const range = parseIpRange(given);
+  const hex = macDigitsOf(given);
+  if (hex !== undefined) return { kind: 'mac', hex };
+  const range = parseIpRange(given.replace(WITH_NETMASK, (_, ip: string, mask: string) => `${ip}/${prefixLengthOf(mask)}`));
   if (range !== undefined) return { kind: 'ip', range };
   const prefixMatch = ADDRESS_PREFIX.exec(given);
   if (prefixMatch === null) return undefined;
@@ -36,7 +37,36 @@ export function parseAddressQuery(text: string): AddressQuery | undefined {
   return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
 }
 
-export function hexOf(text: string): string {
+/** Undefined for a mask whose ones aren't in one row. */
+function prefixLengthOf(mask: string): number | undefined {
+  return /^(1*)0*$/.exec(parseIpRange(mask)?.low.toString(2) ?? '?')?.[1]?.length;
+}
+
+/** `x` stands for a hexadecimal digit. */
+const MAC_FORMS: readonly RegExp[] = [
+  // Linux and Windows; three pairs are a vendor's prefix, or the end that people quote.
+  'xx(?:[:-]xx){2,5}',
+  // Cisco, Huawei, HP, and those without separators or with other ones.
+  'xxxx[.:-]xxxx[.:-]xxxx',
+  'xxxxxx[:-]?xxxxxx',
+  'xx(?:[. ]xx){5}',
+].map((form) => new RegExp(`^${form.replaceAll('x', '[0-9a-f]')}$`, 'i'));
+
+/** The digits of a MAC address in any notation. Undefined for anything else. */
+export function macDigitsOf(text: string): string | undefined {
+  if (MAC_FORMS.some((form) => form.test(text))) return hexOf(text);
+  // macOS and BSD leave out leading zeros.
+  if (/^[0-9a-f]{1,2}(?::[0-9a-f]{1,2}){5}$/i.test(text)) return hexOf(text.replace(/\b\w\b/g, '0$&'));
+  // A DHCP server's client ID is the address after 01.
+  return /^01(?:[:.-]?[0-9a-f]{2}){6}$/i.test(text) ? hexOf(text).slice(2) : undefined;
+}
+
+/** @param digits those of a whole address, or of its beginning or end */
+export function isMacOf(mac: string, digits: string): boolean {
+  return hexOf(mac).startsWith(digits) || hexOf(mac).endsWith(digits);
+}
+
+function hexOf(text: string): string {
   return text.toLowerCase().replace(/[^0-9a-f]/g, '');
 }
 
@@ -47,7 +77,7 @@ type AddressOrigin =
 /** An address, together with its owner and the source that reported it. */
 export interface AddressEntry {
   readonly holder: Holder;
-  readonly what: 'ip' | 'mac' | 'vlan' | 'host name';
+  readonly what: 'ip' | 'mac' | 'vlan';
   /** An address such as `192.0.2.10/24` or `BC:24:11:00:00:01`, or VLAN IDs such as `20` or `10;20-30`. */
   readonly value: string;
   /** Interface: `net0`, `eth0`, `vmbr0`. */
@@ -177,7 +207,7 @@ function isMatch(entry: AddressEntry, query: AddressQuery): boolean {
     const range = entry.what === 'ip' ? parseIpRange(bare(entry.value)) : undefined;
     return range !== undefined && relationOf(range, query.range) === 'inside';
   }
-  if (query.kind === 'mac') return entry.what === 'mac' && hexOf(entry.value).startsWith(query.hex);
+  if (query.kind === 'mac') return entry.what === 'mac' && isMacOf(entry.value, query.hex);
   return entry.what === 'vlan' && holdsVlan(entry.value, query.vlan);
 }
 
@@ -200,8 +230,7 @@ export function describeEntries(entries: readonly AddressEntry[]): readonly stri
 }
 
 function shownValue({ what, value }: AddressEntry): string {
-  if (what === 'vlan') return `VLAN ${value}`;
-  return what === 'host name' ? `host name ${value}` : value;
+  return what === 'vlan' ? `VLAN ${value}` : value;
 }
 
 /** Returns a key that is the same for all notations of an address. */

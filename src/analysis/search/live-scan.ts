@@ -1,7 +1,14 @@
 import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { agentPrivilege, canQueryAgent, readAgentHostName, readAgentInterfaces } from '../../pve/guests/read-agent.ts';
+import {
+  agentPrivilege,
+  canQueryAgent,
+  type OsInfo,
+  readAgentHostName,
+  readAgentInterfaces,
+  readOsInfo,
+} from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type LiveInterfaces, parseLxcInterfaces } from '../../pve/guests/read-guest-network.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -11,6 +18,7 @@ import { readByGuest } from '../../pve/tool/guest-by-guest.ts';
 export interface LiveQuery {
   readonly interfaces: boolean;
   readonly hostNames: boolean;
+  readonly os?: boolean;
 }
 
 /** The live data reported by one running guest. */
@@ -21,6 +29,7 @@ export interface LiveAnswer {
   /** Undefined if the search doesn't need interfaces, or if the guest has no agent. */
   readonly live: LiveInterfaces | undefined;
   readonly hostName: string | undefined;
+  readonly os?: OsInfo | undefined;
   /** False if the guest is a VM without an enabled agent. */
   readonly asked: boolean;
 }
@@ -43,13 +52,13 @@ export function queryableGuests(guests: readonly Guest[], query: LiveQuery): rea
 }
 
 /**
- * Queries running guests for their addresses or host names: containers through their node, VMs through their agent if it is
+ * Queries running guests for their addresses, host names or OS: containers through their node, VMs through their agent if it is
  * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
  *
  * @param guests the result of `queryableGuests`, sorted by vmid
  * @param configs configurations already read (undefined if the read failed); others are read on demand
  *
- * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name}
+ * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name,get-osinfo}
  * (VM.GuestAgent.Audit, or VM.Monitor up to 8.4), .../qemu/{vmid}/config.
  */
 export async function scanLive(
@@ -110,6 +119,7 @@ async function ask(
     ...none,
     live: interfaces === undefined ? undefined : { source: 'agent', interfaces },
     hostName,
+    os: query.os === true ? await readOsInfo(call, guest) : undefined,
     asked: true,
   };
 }

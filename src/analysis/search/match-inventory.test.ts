@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { parseInventory } from '../../pve/inventory/read-inventory.ts';
-import { parseSearch, searchConfig, searchInventory } from './match-inventory.ts';
+import { searchConfig, searchInventory } from './match-inventory.ts';
+import { parseSearch } from './parse-search.ts';
 
 const inventory = parseInventory([
   { type: 'qemu', vmid: 100, node: 'pve1', name: 'web-01', status: 'running', pool: 'prod', tags: 'front;web' },

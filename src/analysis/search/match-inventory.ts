@@ -1,12 +1,15 @@
-import { isIP } from 'node:net';
 import { byText } from '../../api/lenient.ts';
+import { guestOs } from '../../pve/guests/guest-os.ts';
+import type { OsInfo } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
-import { hexOf, MAC } from './address-book.ts';
+import { isMacOf } from './address-book.ts';
+import { defaultLines, hasPart, hasValue, isKey, type Setting, type SettingLine, valueNamed } from './match-settings.ts';
+import { type Search, wordsOfOs } from './parse-search.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
 export interface Finding {
@@ -24,29 +27,25 @@ export interface Finding {
   readonly rank: 0 | 1 | 2;
 }
 
-/** The search text, and what kind of value it appears to be. */
-export interface Search {
-  /** The search text in lower case. */
-  readonly text: string;
-  /** True for an IP address, which must match in full so that 10.0.0.1 isn't found in 10.0.0.11. */
-  readonly ip: boolean;
-  /** Hexadecimal digits of a MAC address or MAC prefix, without separators. */
-  readonly mac: string | undefined;
-  /** True if the query looks like an address or a volume name, which can only be found by searching guest configurations. */
-  readonly inConfigs: boolean;
-}
-
 type Candidate = Omit<Finding, 'match' | 'rank'>;
 type Fields = readonly (readonly [what: string, value: string | undefined])[];
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
-const VOLUME = /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-/;
 
-export function parseSearch(query: string): Search {
-  const text = query.trim().toLowerCase();
-  const ip = isIP(text) !== 0;
-  const mac = MAC.test(text) ? hexOf(text) : undefined;
-  return { text, ip, mac, inConfigs: ip || mac !== undefined || VOLUME.test(text) || /^\d+\.\d+\.\d*/.test(text) };
+/** The settings that the inventory has, so that no configuration needs to be read for them. */
+const LISTED = new Map<string, (guest: Guest) => string | readonly string[] | undefined>([
+  ['name', ({ name }) => name],
+  ['vmid', ({ vmid }) => String(vmid)],
+  ['node', ({ node }) => node],
+  ['pool', ({ pool }) => pool],
+  ['tag', ({ tags }) => tags],
+  ['status', ({ status }) => status],
+  ['guest_type', ({ type }) => type],
+  ['lock', ({ lock }) => lock],
+]);
+
+export function isListed({ name }: Setting): boolean {
+  return LISTED.has(name);
 }
 
 /** Builds a guest's row, regardless of how the guest was found. */
@@ -57,9 +56,8 @@ export function foundGuest(guest: Guest): Candidate {
 
 /** Searches the cluster resource list by name, ID, tag and pool. */
 export function searchInventory(inventory: Inventory, search: Search): readonly Finding[] {
-  const { text } = search;
-  const findings: Finding[] = [];
-  const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, text));
+  const findings: Finding[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
+  const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, search));
   for (const g of inventory.guests) {
     add(foundGuest(g), [
       ['name', g.name],
@@ -79,6 +77,15 @@ export function searchInventory(inventory: Inventory, search: Search): readonly 
   return findings;
 }
 
+function guestsListedWith({ guests }: Inventory, setting: Setting): readonly Finding[] {
+  return guests.flatMap((guest): Finding[] => {
+    const values = [LISTED.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
+    return values.length === 0
+      ? []
+      : [{ ...foundGuest(guest), match: values.map((value) => `${setting.name} ${value}`), rank: 1 }];
+  });
+}
+
 /** Finds what the inventory omits: a storage's server, and the disabled storages. */
 export function searchStorageDefinitions(
   definitions: readonly StorageDefinition[],
@@ -93,15 +100,18 @@ export function searchStorageDefinitions(
     const fields = servers
       .filter((host) => matches(host.replace(/^([\d.]+):\d+$/, '$1'), search))
       .map((host) => [`server ${host}`, host] as const);
-    return matchFields(base, enabled ? fields : [['name', id], ...fields], search.text);
+    return matchFields(base, enabled ? fields : [['name', id], ...fields], search);
   });
 }
 
-/** Returns the candidate as a finding if any of its fields contains the text. */
-function matchFields(base: Candidate, fields: Fields, text: string): readonly Finding[] {
-  const hits = fields.filter(([, value]) => value?.toLowerCase().includes(text) === true);
+/** Returns the candidate as a finding if any of its fields contains the text, or the text refers to it by its name or VMID. */
+function matchFields(base: Candidate, fields: Fields, { text, names, setting }: Search): readonly Finding[] {
+  const meant = setting?.name === base.kind ? [...names, setting.value] : names;
+  const isMeant = ([what, value = '']: Fields[number]): boolean =>
+    (what === 'name' || what === 'vmid') && meant.includes(value.toLowerCase());
+  const hits = fields.filter((field) => isMeant(field) || field[1]?.toLowerCase().includes(text) === true);
   if (hits.length === 0) return [];
-  const ranks = hits.map(([, value]) => rankOf(value ?? '', text));
+  const ranks = hits.map((field) => (isMeant(field) ? 0 : rankOf(field[1] ?? '', text)));
   return [{ ...base, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
 }
 
@@ -152,22 +162,75 @@ const MAX_VALUE_CHARS = 120;
  * Returns the matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`. A match in the guest's
  * notes is shown as `notes`, without the text.
  */
-export function searchConfig(config: GuestConfig, search: Search): readonly { readonly key?: string; readonly text: string }[] {
-  const hits: { key?: string; text: string }[] = [];
-  const lines = [...config.values, ...config.rawLines.map(({ key, value }) => [key, value] as const)];
-  for (const [key, value] of lines) {
-    if (!SKIPPED.has(key) && matches(value, search)) hits.push({ key, text: `${key}: ${matchingPart(value, search)}` });
-  }
-  hits.sort((a, b) => byText(a.text, b.text));
-  if (config.notes !== undefined && matches(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
+export function searchConfig(config: GuestConfig, search: Search, reported?: OsInfo): readonly ConfigHit[] {
+  const hits: ConfigHit[] = linesOf(config, search)
+    .filter((line) => matchesLine(line, config, search))
+    .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
+    .sort((a, b) => byText(a.text, b.text));
+  const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
+  if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
+  if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
   return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), { text: `${hits.length - MAX_MATCHES} more` }];
+}
+
+interface ConfigHit {
+  readonly key?: string;
+  readonly text: string;
+}
+
+/** Secrets were redacted when the configuration was read, so no match can rest on one. */
+function linesOf(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
+  const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
+  if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
+  // `onboot=` asks who has that line.
+  return setting.value === '' ? lines : [...lines, ...defaultLines(config)];
+}
+
+/** The values that a guest has for a setting, whatever the query's own value is. */
+export function valuesOf(config: GuestConfig, setting: Setting): readonly string[] {
+  return linesOf(config, { setting }).flatMap((line) => valueNamed(setting.name, line, config) ?? []);
+}
+
+function matchesLine(line: SettingLine, config: GuestConfig, search: Search): boolean {
+  const { setting, text } = search;
+  if (setting === undefined) return isKey(text, line.key) || matches(line.value, search) || matchesPair(line, text);
+  const value = valueNamed(setting.name, line, config);
+  // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.
+  const isInside =
+    (value === undefined || text.includes(',')) && line.value.includes('=') && hasPart(line.value.toLowerCase(), text);
+  return isInside || (value !== undefined && hasValue(value, setting));
+}
+
+/** `cpu:host` and `cpu host` can be a setting as well as a volume or two words. */
+function matchesPair({ key, value }: SettingLine, text: string): boolean {
+  const [, name, wanted] = /^(\w+)[: ](.+)$/.exec(text) ?? [];
+  return name !== undefined && wanted !== undefined && isKey(name, key) && hasValue(value, { name, value: wanted });
+}
+
+function matchesNotes(notes: string, search: Search): boolean {
+  return search.setting?.name === 'description' ? notes.toLowerCase().includes(search.setting.value) : matches(notes, search);
+}
+
+/** The guest's OS, if it is the one that is searched for. */
+export function osMatches(
+  config: GuestConfig | undefined,
+  reported: OsInfo | undefined,
+  { os: wanted }: Search,
+): readonly string[] {
+  const os = guestOs(config, reported);
+  if (wanted === undefined || os === undefined) return [];
+  // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
+  const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
+  const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
+  const isNamed = wanted.every((word) => words.some((own) => (/^\d/.test(word) ? own === word : own.includes(word))));
+  return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
 }
 
 /** Of a long list of options, only the first and those that match are shown. */
 function matchingPart(value: string, search: Search): string {
   if (value.length <= MAX_VALUE_CHARS) return oneLine(value, MAX_VALUE_CHARS);
   const [first = '', ...options] = value.split(/,| (?=-)/);
-  const matching = options.filter((option) => matches(option, search));
+  const matching = options.filter((option) => matches(option, search) || option.startsWith(`${search.setting?.name}=`));
   if (matching.length === 0) return oneLine(value, MAX_VALUE_CHARS);
   return oneLine([oneLine(first, MAX_VALUE_CHARS / 3), '…', ...matching].join(','), MAX_VALUE_CHARS);
 }
@@ -175,12 +238,14 @@ function matchingPart(value: string, search: Search): string {
 function matches(value: string, search: Search): boolean {
   const lower = value.toLowerCase();
   if (search.ip) return asWhole(lower, search.text);
-  if (search.mac !== undefined) {
-    const { mac } = search;
+  const { mac, volume, text } = search;
+  if (mac !== undefined) {
     const found = lower.match(/\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g) ?? [];
-    return found.some((address) => hexOf(address).startsWith(mac));
+    // Digits without colons can also be a serial number or a date.
+    return found.some((address) => isMacOf(address, mac)) || (!text.includes(':') && lower.includes(text));
   }
-  return lower.includes(search.text);
+  const isOnStorage = volume?.storage === undefined || lower.startsWith(`${volume.storage}:`);
+  return lower.includes(text) || (volume !== undefined && isOnStorage && lower.includes(volume.name));
 }
 
 /** Whether `text` contains `address` other than as part of a longer address. A trailing prefix length is allowed. */

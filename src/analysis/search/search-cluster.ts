@@ -37,12 +37,14 @@ import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLi
 import {
   type Finding,
   foundGuest,
-  parseSearch,
-  type Search,
+  isListed,
+  osMatches,
   searchConfig,
   searchInventory,
   searchStorageDefinitions,
 } from './match-inventory.ts';
+import { parseSearch, type Search } from './parse-search.ts';
+import { searchNotes } from './search-notes.ts';
 
 /**
  * The search stage that found a row, which also determines its position in the answer: 0 for sources that need no per-guest
@@ -61,7 +63,7 @@ interface Plan {
   readonly text: string;
   readonly search: Search;
   readonly address: AddressQuery | undefined;
-  /** Whether to read guest configurations. Set for deep searches and for address searches, as the inventory has no addresses. */
+  /** Whether to read guest configurations. Set for deep searches, and for addresses and settings, which the inventory lacks. */
   readonly configs: boolean;
   /** The data to request from running guests; undefined to skip querying them. */
   readonly live: LiveQuery | undefined;
@@ -71,17 +73,18 @@ const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 
 function planOf(text: string, deep: boolean): Plan {
   const search = parseSearch(text);
-  const address = parseAddressQuery(text);
+  const address = parseAddressQuery(search.text);
   const live: LiveQuery = {
     interfaces: address?.kind === 'ip' || address?.kind === 'mac',
     hostNames: address === undefined && !search.inConfigs && HOST_NAME.test(search.text),
+    os: search.os !== undefined,
   };
   return {
     text,
     search,
     address,
-    configs: deep || address !== undefined,
-    live: deep && (live.interfaces || live.hostNames) ? live : undefined,
+    configs: deep || address !== undefined || (search.setting !== undefined && !isListed(search.setting)),
+    live: deep && (live.interfaces || live.hostNames || live.os) ? live : undefined,
   };
 }
 
@@ -95,8 +98,8 @@ export interface SearchResults {
 }
 
 /**
- * Searches the inventory. An address or VLAN search also covers guest configurations, SDN and the nodes. With `deep`,
- * configurations are searched for any text, and running guests are queried for their addresses or host names.
+ * Searches the inventory. A search for a setting also covers guest configurations, and one for an address or VLAN covers those, SDN and
+ * the nodes. With `deep`, configurations are searched for any text, and running guests are queried for their addresses, host names or OS.
  */
 export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
   const plan = planOf(text, deep);
@@ -135,10 +138,14 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   ];
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
   const vnets = sources?.data.vnets ?? [];
-  const second = scannedFindings(plan, scan, asked, match, vnets, named);
+  const scanned = scannedFindings(plan, scan, asked, match, vnets, named);
+  // A guest that the inventory has matched keeps that one row.
+  const isNamed = ({ finding }: Found): boolean => address === undefined && named.has(finding.id);
+  const merged = mergeSame([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
+  const second = scanned.filter((found) => !isNamed(found));
   // Cluster-wide results come first, so skip them if the cursor has already reached the per-guest results.
   const further = page.after !== undefined && page.after[0] !== 0;
-  const rows: Found[] = [...(further ? [] : mergeSame(first).map((finding) => ({ stage: 0 as const, finding }))), ...second];
+  const rows: Found[] = [...(further ? [] : merged.map((finding) => ({ stage: 0 as const, finding }))), ...second];
   const nameless = address === undefined ? namelessNote(inventory) : undefined;
   const unfinished =
     resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
@@ -166,7 +173,8 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
     notes: [
       ...describeDuplicates(duplicatesOf(matched)),
       ...(nameless === undefined ? [] : [nameless]),
-      ...(plan.configs ? externalIpamNotes(address, sources?.data) : plainNotes(search, rows.length)),
+      ...externalIpamNotes(address, sources?.data),
+      ...searchNotes({ ...plan, scan, asked, hasServers: defined?.data !== undefined }, rows.length),
     ],
     next: unfinished === undefined ? nextStep(plan, rows.length, readable, scan) : [],
   };
@@ -257,24 +265,28 @@ function scannedFindings(
   const rows: Found[] = [];
   for (const { guest, config } of scan?.configs ?? []) {
     const own = match(entriesOfConfig(guest.vmid, config, vnets));
-    const texts = searchConfig(config, plan.search).flatMap(({ key, text }) =>
+    if (own.length === 0 && searchConfig(config, plan.search).length === 0) continue;
+    const answer = answers.get(guest.vmid);
+    const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
       own.some((entry) => repeats(key, entry)) ? [] : text,
     );
+    // Its agent can report another OS than its configuration suggests.
     if (own.length === 0 && texts.length === 0) continue;
-    const answer = answers.get(guest.vmid);
     const live = answer === undefined ? [] : match(liveEntries(plan, answer));
     rows.push({ stage: 1, finding: guestFinding(guest, [...describeEntries([...own, ...live]), ...texts], 2) });
     answers.delete(guest.vmid);
   }
   for (const answer of answers.values()) {
     const { guest, config, hostName } = answer;
-    const entries = liveEntries(plan, answer);
     const hits =
       plan.address === undefined
-        ? hostNameHits(guest.vmid, hostName, plan.search, named.has(String(guest.vmid)))
-        : match(entries);
+        ? [
+            ...(named.has(String(guest.vmid)) ? [] : hostNameHits(hostName, plan.search)),
+            ...osMatches(undefined, answer.os, plan.search),
+          ]
+        : describeEntries(match(liveEntries(plan, answer)));
     if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
-    rows.push({ stage: 2, finding: guestFinding(guest, describeEntries(hits), 2) });
+    rows.push({ stage: 2, finding: guestFinding(guest, hits, 2) });
   }
   return rows;
 }
@@ -299,10 +311,9 @@ function liveEntries(plan: Plan, { guest, config, live }: LiveAnswer): readonly 
   return live === undefined || plan.address === undefined ? [] : entriesOfLive(guest.vmid, config, live);
 }
 
-/** Matches the host name reported by the agent, unless the guest has already matched by name. */
-function hostNameHits(vmid: number, hostName: string | undefined, search: Search, known: boolean): readonly AddressEntry[] {
-  if (known || hostName === undefined || !hostName.toLowerCase().includes(search.text)) return [];
-  return [{ holder: { kind: 'guest', vmid }, what: 'host name', value: hostName, at: undefined, origin: 'agent', unique: false }];
+function hostNameHits(hostName: string | undefined, { text, names }: Search): readonly string[] {
+  const lower = hostName?.toLowerCase();
+  return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
 }
 
 function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | undefined, asked: LiveScan | undefined): string {
@@ -339,19 +350,15 @@ function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSo
   return [externalIpamNote(sources.foreignIpams)];
 }
 
-function plainNotes(search: Search, count: number): readonly string[] {
-  if (count > 0 && !search.inConfigs) return [];
-  return ['Only names, vmids, tags and pools were searched; volumes, notes and host names inside guests were not.'];
-}
-
 /** Suggests a deep search, and says how many guests it would query. */
 function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
   const deep = (cost: string): Words => see('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
-  if (plan.live !== undefined || readable.length === 0) return [];
+  if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
   if (scan === undefined) {
-    if (count > 0 && !plan.search.inConfigs) return [];
-    const machines =
-      HOST_NAME.test(plan.search.text) && !plan.search.inConfigs ? ', then queries running VMs for their host names' : '';
+    const { inConfigs, os, text } = plan.search;
+    if (count > 0 && !inConfigs && os === undefined) return [];
+    const asks = os === undefined ? HOST_NAME.test(text) && !inConfigs && 'host names' : 'OS';
+    const machines = asks === false ? '' : `, then queries running VMs for their ${asks}`;
     return [deep(`reads ${readable.length} guest configurations${machines}`)];
   }
   // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the

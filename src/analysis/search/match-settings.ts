@@ -1,0 +1,106 @@
+/** Compares a query such as `cpu=host` or `onboot: no` with a guest's settings. */
+
+import { propertiesOf, sizeOf } from '../../api/lenient.ts';
+import { defaultController, defaultCpuType } from '../../pve/guests/config-defaults.ts';
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+
+/** In lower case. An empty value stands for any. */
+export interface Setting {
+  readonly name: string;
+  readonly value: string;
+}
+
+/** The names that our answers use, with Proxmox's. */
+const NAMES: ReadonlyMap<string, string> = new Map([
+  ['cpu_type', 'cpu'],
+  ['cputype', 'cpu'],
+  ['cpu_limit', 'cpulimit'],
+  ['start_on_boot', 'onboot'],
+  ['balloon_min', 'balloon'],
+  ['dns', 'nameserver'],
+  ['gateway', 'gw'],
+  ['gateway6', 'gw6'],
+  ['notes', 'description'],
+  ['hostname', 'name'],
+  ['tags', 'tag'],
+]);
+
+/** Reads `cpu=host`, `cpu: host` and `--cpu host`. A colon needs a space after it, or it is a volume's. */
+export function parseSetting(text: string): Setting | undefined {
+  const [, name, value = ''] = /^([a-z][\w.-]*)\s*(?:=|:\s|:$)\s*(.*)$/.exec(text) ?? /^--([a-z]\w*)[\s=]+(.+)$/.exec(text) ?? [];
+  if (name === 'type' && /^(?:qemu|lxc)$/.test(value)) return { name: 'guest_type', value };
+  return name === undefined ? undefined : { name: NAMES.get(name) ?? name, value: value.replace(/^(["'])(.*)\1$/, '$2') };
+}
+
+/** One line of a configuration. `isDefault` marks a value that applies because there is no such line. */
+export interface SettingLine {
+  readonly key: string;
+  readonly value: string;
+  readonly isDefault?: true;
+}
+
+/** The lines that a configuration leaves out while they have their usual value. */
+export function defaultLines(config: GuestConfig): readonly SettingLine[] {
+  const ofVm = { agent: '0', bios: 'seabios', machine: 'i440fx', ostype: 'other', cores: '1', sockets: '1', numa: '0', kvm: '1' };
+  const defaults = {
+    ...{ onboot: '0', protection: '0', template: '0', memory: '512' },
+    ...(config.type === 'qemu' ? ofVm : { unprivileged: '0', swap: '512' }),
+    cpu: defaultCpuType(config),
+    scsihw: defaultController(config),
+    cpus: summarizeConfig(config).cpus?.toString(),
+  };
+  return Object.entries(defaults).flatMap(([key, value]) =>
+    value === undefined || config.values.has(key) ? [] : [{ key, value, isDefault: true }],
+  );
+}
+
+/** What a line says under this name: all of it if that is its key, or else one of its options. `net` stands for `net0`, `net1` and so on. */
+export function valueNamed(name: string, { key, value }: SettingLine, config: GuestConfig): string | undefined {
+  if (isKey(name, key)) return value;
+  const nic = config.nics.find((one) => one.key === key);
+  const disk = config.disks.find((one) => one.key === key);
+  const implied = new Map(
+    Object.entries({
+      model: nic?.model,
+      firewall: nic?.firewall,
+      storage: disk?.storage,
+      volume: disk?.volume,
+      backup: disk?.backup,
+    }),
+  );
+  return implied.get(name)?.toString() ?? propertiesOf(value).get(name);
+}
+
+export function isKey(name: string, key: string): boolean {
+  return name === key || name === key.replace(/\d+$/, '');
+}
+
+const IN_MIB: ReadonlySet<string> = new Set(['memory', 'balloon', 'swap']);
+
+/** A value must match in whole parts, so that `bridge=vmbr1` doesn't find vmbr10, nor `agent=1` an option of a disabled agent. */
+export function hasValue(given: string, { name, value: wanted }: Setting): boolean {
+  const value = given.toLowerCase();
+  if (wanted === '' || wanted.endsWith('*')) return value.includes(wanted.replace(/^\*|\*$/g, ''));
+  const options = propertiesOf(value);
+  const main = ['', 'enabled', 'current', 'order'].map((key) => options.get(key)).find((part) => part !== undefined) ?? '';
+  if (/^[\d.]+ ?[kmgt]i?b?$/.test(wanted)) return bytesOf(wanted) === bytesOf(IN_MIB.has(name) ? `${main}m` : main);
+  if (/^\d+$/.test(asNumber(wanted))) return asNumber(main) === asNumber(wanted);
+  // A machine type can carry a version, as in pc-q35-8.1, and `pc` alone is i440fx.
+  if (name === 'machine' && /^(?:q35|i440fx)$/.test(wanted)) return value.replace(/^pc(?:,|$)/, 'i440fx').includes(wanted);
+  return hasPart(value, wanted);
+}
+
+/** Whether the text has this part between separators. */
+export function hasPart(text: string, part: string): boolean {
+  const parted = (words: string): string => ` ${words.replace(/[\s,;:=/.]+/g, ' ').trim()} `;
+  return parted(text).includes(parted(part));
+}
+
+function asNumber(value: string): string {
+  if (/^(?:yes|on|true|enabled)$/.test(value)) return '1';
+  return /^(?:no|off|false|disabled)$/.test(value) ? '0' : value;
+}
+
+function bytesOf(size: string): number | undefined {
+  return sizeOf(size.replace(/ |i?b$/g, '').toUpperCase());
+}

@@ -1,0 +1,105 @@
+/** Works out what a query stands for, as people, their equipment and our own answers write it. */
+
+import { isIP } from 'node:net';
+import { macDigitsOf, parseAddressQuery } from './address-book.ts';
+import { parseSetting, type Setting } from './match-settings.ts';
+
+/** The search text, and what kind of value it appears to be. */
+export interface Search {
+  /** The search text in lower case, without what only surrounds it: quotes, wildcards, an address's label or port. */
+  readonly text: string;
+  /** True for an IP address, which must match in full so that 10.0.0.1 isn't found in 10.0.0.11. */
+  readonly ip: boolean;
+  /** Hexadecimal digits of a MAC address, or of its beginning or end. */
+  readonly mac: string | undefined;
+  /** The names and VMIDs that the text refers to, such as `100` for `tap100i0`. */
+  readonly names: readonly string[];
+  readonly volume: { readonly storage: string | undefined; readonly name: string } | undefined;
+  readonly setting: Setting | undefined;
+  /** The words of an operating system's name. */
+  readonly os: readonly string[] | undefined;
+  /** True if the query looks like an address or a volume name, which can only be found by searching guest configurations. */
+  readonly inConfigs: boolean;
+}
+
+export function parseSearch(query: string): Search {
+  const unquoted = query
+    .trim()
+    .toLowerCase()
+    .replace(/^(["'`])(.+)\1$/, '$2');
+  const address = addressIn(unquoted);
+  const text = address ?? unquoted.replace(/^\*+(?=[^*])|(?<=[^*])\*+$/g, '');
+  const ip = isIP(text) !== 0;
+  const mac = macDigitsOf(text);
+  const setting = address === undefined ? parseSetting(unquoted) : undefined;
+  const isOs = setting?.name === 'os';
+  const volume = setting === undefined ? volumeIn(text) : undefined;
+  return {
+    text,
+    ip,
+    mac,
+    names: REFERENCES.flatMap((pattern) => pattern.exec(text)?.[1] ?? []),
+    volume,
+    setting: isOs ? undefined : setting,
+    os: isOs ? osWordsOf(setting.value) : setting === undefined && namesOs(text) ? osWordsOf(text) : undefined,
+    inConfigs:
+      ip || mac !== undefined || volume !== undefined || /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-|^\d+\.\d+\.\d*/.test(text),
+  };
+}
+
+const ADDRESS_LABEL = /^(?:ip(?:v?[46])?|mac|hwaddr|macaddr|inet6?|ether)(?: address)?\s*[\s:=]\s*/;
+/** An address in a URL, after a user name or before a port. */
+const HOST = /^(?:[a-z]+:\/\/)?(?:[\w.-]+@)?(?:\[([\da-f:.]+)\]|(\d+\.\d+\.\d+\.\d+))(?::\d+)?(?:\/(?!\d).*)?$/;
+
+function addressIn(text: string): string | undefined {
+  const unlabelled = text.replace(ADDRESS_LABEL, '');
+  const [, v6, v4] = HOST.exec(unlabelled) ?? [];
+  const address = v6 ?? v4 ?? unlabelled;
+  return parseAddressQuery(address) === undefined ? undefined : address;
+}
+
+/** The first group of each is the name or VMID that the text refers to. */
+const REFERENCES: readonly RegExp[] = [
+  // A guest's interfaces on its node: tap100i0, fwpr100p0.
+  /^(?:tap|veth|fwbr|fwpr|fwln)(\d{3,9})[ip]\d+$/,
+  // VM 100, ct:101, /vms/100, and backups: pbs:backup/vm/100/…, vzdump-qemu-100-2026_01_31-….
+  /(?:^|[/:-])(?:vms?|vmid|ct|qemu|lxc|guest|container)[\s/:#-]?(\d{3,9})(?:$|[\s/]|-\d{4}_)/,
+  // 100 web, 100 (web), web (100), and the replication job 100-0.
+  /^(\d{3,9})(?:\s+\(?[a-z]\S*|-\d)$/,
+  /\((\d{3,9})\)$/,
+  /(?:^|\/)(\d{3,9})\.(?:conf|fw|scope)$/,
+  /^upid:(?:[^:]*:){5}(\d{3,9}):/,
+  // node pve1, storage:local, storage/pve1/local, /pool/prod.
+  /^\/?(?:nodes?|storage|pool)[\s:/]+(?:\S+\/)?(\S+)$/,
+  // A host with its domain, port or user: https://pve1.example.com:8006, root@pve1.
+  /^(?:https?:\/\/)?([a-z][a-z\d-]*)(?:\.[a-z]|:\d+(?:\/?$|\/#))/,
+  /^[\w.-]+@([a-z][a-z\d-]*)/,
+];
+
+const VOLUME_NAME = /(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit|state-[\w-]+)|\biso\/[^/]+$/g;
+
+/** Finds a volume in its ID, its path, its dataset or snapshot, or its device, whose dashes the device mapper doubles. */
+function volumeIn(text: string): Search['volume'] {
+  // A linked clone's volume follows its template's.
+  const name = text.replaceAll('--', '-').match(VOLUME_NAME)?.at(-1);
+  return name === undefined ? undefined : { storage: /^([a-z][\w.-]*):/.exec(text)?.[1], name };
+}
+
+const OS_NAME =
+  /\b(?:win(?:dows)?|linux|debian|ubuntu|devuan|mint|centos|rocky|alma(?:linux)?|rhel|red ?hat|oracle|fedora|(?:open)?suse|sles|alpine|arch(?:linux)?|gentoo|nixos|(?:free|open|net)?bsd|solaris)(?![a-z])/;
+/** Names that a system doesn't call itself by. */
+const OS_SPELLINGS: Readonly<Record<string, string>> = { rhel: 'red hat', redhat: 'red hat', sles: 'suse', archlinux: 'arch' };
+
+/** Words with dashes, such as `debian-12-base`, are a guest's or a file's name. */
+function namesOs(text: string): boolean {
+  return OS_NAME.test(text) && /^[a-z]+[\d.]*$|\s/.test(text);
+}
+
+function osWordsOf(text: string): readonly string[] {
+  const spelt = text.replace(/\b(?:rhel|redhat|sles|archlinux)/, (name) => OS_SPELLINGS[name] ?? name);
+  return wordsOfOs(spelt).filter((word) => !['microsoft', 'ms', 'gnu'].includes(word));
+}
+
+export function wordsOfOs(name: string): readonly string[] {
+  return name.toLowerCase().match(/[a-z]+|\d+/g) ?? [];
+}
