@@ -23,6 +23,7 @@ import { guestsWithoutJob } from './guests-without-job.ts';
 import { type OrphanGroup, orphansOf, REUSED } from './orphans.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
+import { readServerSideSteps } from './servers/server-side.ts';
 import { COVERAGE_STATES, type CoverageState } from './verdict.ts';
 
 export const checkBackupCoverage = defineTool({
@@ -113,14 +114,15 @@ export const checkBackupCoverage = defineTool({
         truncationGaps(part !== undefined, unread),
       ),
       notes: notesOf({ ...data, templates: chosen.length - judged.length, orphans, maxAge }),
-      next: stepToFailure(shown),
+      next: await stepsToFailure(call, shown),
     };
   },
 });
 
-function stepToFailure(shown: readonly GuestCoverage[]): readonly Words[] {
-  const failed = shown.find(({ lastRun }) => lastRun?.ok === false)?.lastRun;
-  return failed === undefined ? [] : [see('get_task', `upid=${failed.task.upid} shows the log of a failed run.`)];
+async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
+  const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
+  const toLog = failed.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows the log of a failed run.`));
+  return [...(await readServerSideSteps(call, failed)), ...toLog];
 }
 
 interface Filters {

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { duration, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
+import { bytes, duration, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
 import { counted, isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, mergeGaps, NOT_ASKED, type Reading } from '../../api/reading.ts';
@@ -9,6 +9,7 @@ import { grepLines, type Matches } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, shorterTails, withoutLongRuns } from '../../logs/log-excerpt.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
+import { type BackupFigures, backupFigures } from '../../pve/backups/backup-figures.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
@@ -26,6 +27,7 @@ import { defineTool } from '../../pve/tool/define-tool.ts';
 import { upid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { type MissingTools, see, textFor, type Words } from '../../words/phrase.ts';
+import { readServerSideSteps } from '../backups/servers/server-side.ts';
 import { optionalSteps } from '../health/show/facts-step.ts';
 import {
   dependencyColumns,
@@ -82,7 +84,17 @@ export const getTask = defineTool({
       possible_causes: list('what the quoted errors mean'),
     }),
     guests: table(
-      { vmid: int(), name: text(), result: text(), why: text(), errors: list('what the errors that it survived mean') },
+      {
+        vmid: int(),
+        name: text(),
+        result: text(),
+        why: text(),
+        errors: list('what the errors that it survived mean'),
+        took: duration(),
+        transferred: bytes('of a container that goes to a backup server, only what changed'),
+        archive_size: bytes(),
+        read_in_full: list('disks without a usable dirty bitmap'),
+      },
       'outcome of each guest in a backup task',
     ),
     findings: findingsTable,
@@ -128,13 +140,13 @@ export const getTask = defineTool({
       whole?.data && !isLogAsked && searched.length > wanted
         ? { ...whole, data: { ...whole.data, lines: withoutLongRuns(searched) } }
         : whole;
-    const isThinned = !isQuiet && source?.data?.lines.length !== whole?.data?.lines.length;
     const shown = isQuiet ? undefined : await part(call, node, args, wanted, source);
     const search = args.grep === undefined ? undefined : await grepLines(searched, args.grep);
     const matching = search?.lines;
     const lines = matching?.slice(-wanted) ?? shown?.data?.lines.map(cutTo(isLogAsked ? ASKED_CHARS : UNASKED_CHARS)) ?? [];
     const cause = whole?.data && isUnexplained(ending) ? causeIn(whole.data, ending, inventory.guests) : undefined;
     const outcomes = backupOutcomes(searched);
+    const figures = backupFigures(outcomes.length === 0 ? [] : searched);
     const logged = (whole ?? shown)?.data?.lines.map((line) => line.text) ?? [];
     const logText = [status.exitStatus ?? '', ...logged].join('\n');
     const involved = involvedIn(node, vmidsOfTask(parts, outcomes), logText, inventory);
@@ -175,6 +187,7 @@ export const getTask = defineTool({
       guests: nonEmpty(
         outcomes.map((outcome) => ({
           ...outcome,
+          ...figureCells(figures.get(outcome.vmid)),
           name: inventory.guests.find(({ vmid }) => vmid === outcome.vmid)?.name,
           errors: nonEmpty([...new Set(survived.filter(({ vmid }) => vmid === outcome.vmid).map(({ means }) => means))]),
         })),
@@ -206,7 +219,7 @@ export const getTask = defineTool({
         ...(change === undefined ? [] : [`Earlier: ${change}.`]),
         ...notesFor(search, log, whole, shown),
         ...(matching === undefined && log.length < lines.length ? [`Only the last ${log.length} lines fit.`] : []),
-        ...(isThinned ? ['Lines that differ only in their numbers are left out; log=tail shows them.'] : []),
+        ...(isLogAsked ? [] : cutNotes(log)),
         ...(isQuiet ? ['log=tail shows the end of the log.'] : []),
       ],
     });
@@ -217,6 +230,7 @@ export const getTask = defineTool({
       // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.
       next: [
         ...outcomeSteps(outcome.data),
+        ...(seeksCause ? await readServerSideSteps(call, [{ ...task, state: status.state, end: undefined }]) : []),
         ...(isOpen ? [...around, ...ofSubject] : [...ofSubject, ...around]),
         ...(IGNORES_RESULTS.has(parts.type)
           ? [see('list_recent_tasks', `node=${node} since=${isoTime(start)} state=problem shows any guest that failed.`)]
@@ -248,6 +262,21 @@ function timelineAround(node: string, start: number, nowMs: number): Words {
   const end = start + DAY / 2;
   const until = end < nowMs / 1000 ? ` until=${isoTime(end)}` : '';
   return see('get_incident_timeline', `node=${node} since=${isoTime(start - HOUR)}${until} shows what else happened then.`);
+}
+
+function figureCells(figures: BackupFigures | undefined) {
+  return figures && { ...figures, archive_size: figures.archiveSize, read_in_full: nonEmpty(figures.bitmaps) };
+}
+
+/** What the part of a log that is shown unasked leaves out. */
+function cutNotes(log: readonly LogLine[]): readonly string[] {
+  const [first] = log;
+  if (first === undefined) return [];
+  const isThinned = log.some(({ n }, at) => n !== first.n + at);
+  return [
+    ...(first.n > 1 ? [`The log is shown from line ${first.n}; log=head shows its beginning, and grep= searches it.`] : []),
+    ...(isThinned ? ['Gaps in the numbering are lines that differ only in their numbers; lines= includes them.'] : []),
+  ];
 }
 
 function cutTo(chars: number): (line: LogLine) => LogLine {

@@ -42,6 +42,7 @@ import { node, since, until, vmid } from '../../pve/tool/params.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { noSuch } from '../../tool/no-such.ts';
 import { type MissingTools, phrase, see, textFor } from '../../words/phrase.ts';
+import { readServerSideSteps } from '../backups/servers/server-side.ts';
 import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../health/subject/show-findings.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
@@ -202,6 +203,10 @@ export const listRecentTasks = defineTool({
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
       ],
       next: [
+        ...(await readServerSideSteps(
+          call,
+          shown.filter(({ recovery }) => recovery === undefined),
+        )),
         ...(toOpen === undefined ? [] : [see('get_task', `upid=${toOpen.upid} shows its log and what it needed.`)]),
         ...(newest === undefined ? [] : [see('get_task', `upid=${newest.upid} shows the newest log.`)]),
         ...stepToFacts(examined.data && urgentFault(examined.data), 'list_recent_tasks'),

@@ -137,7 +137,7 @@ describe('search_inventory for addresses', () => {
     const inside = await ask('nextcl', { deep: true });
     expect(inside.rows.filter((r) => r.startsWith('guest 120'))).toEqual(['guest 120: name']);
     const web = await ask('web-01.demo', { deep: true });
-    expect(web.rows).toContain('guest 100: host name web-01.demo.example: agent');
+    expect(web.rows).toContain('guest 100: name, host name web-01.demo.example: agent');
   });
 
   test('without privileges, guests are reported as hidden', async () => {

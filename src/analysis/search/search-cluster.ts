@@ -138,7 +138,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   ];
   const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
   const vnets = sources?.data.vnets ?? [];
-  const scanned = scannedFindings(plan, scan, asked, match, vnets, named);
+  const scanned = scannedFindings(plan, scan, asked, match, vnets);
   // A guest that the inventory has matched keeps that one row.
   const isNamed = ({ finding }: Found): boolean => address === undefined && named.has(finding.id);
   const merged = mergeSame([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
@@ -259,7 +259,6 @@ function scannedFindings(
   asked: LiveScan | undefined,
   match: (entries: readonly AddressEntry[]) => readonly AddressEntry[],
   vnets: AddressSources['vnets'],
-  named: ReadonlySet<string>,
 ): readonly Found[] {
   const answers = new Map(asked?.answers.map((answer) => [answer.guest.vmid, answer]));
   const rows: Found[] = [];
@@ -280,10 +279,7 @@ function scannedFindings(
     const { guest, config, hostName } = answer;
     const hits =
       plan.address === undefined
-        ? [
-            ...(named.has(String(guest.vmid)) ? [] : hostNameHits(hostName, plan.search)),
-            ...osMatches(undefined, answer.os, plan.search),
-          ]
+        ? [...hostNameHits(guest, hostName, plan.search), ...osMatches(undefined, answer.os, plan.search)]
         : describeEntries(match(liveEntries(plan, answer)));
     if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
     rows.push({ stage: 2, finding: guestFinding(guest, hits, 2) });
@@ -311,7 +307,9 @@ function liveEntries(plan: Plan, { guest, config, live }: LiveAnswer): readonly 
   return live === undefined || plan.address === undefined ? [] : entriesOfLive(guest.vmid, config, live);
 }
 
-function hostNameHits(hostName: string | undefined, { text, names }: Search): readonly string[] {
+/** Matches the host name reported by the agent, unless the guest's own name has the text. */
+function hostNameHits({ name }: Guest, hostName: string | undefined, { text, names }: Search): readonly string[] {
+  if (name?.toLowerCase().includes(text)) return [];
   const lower = hostName?.toLowerCase();
   return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
 }

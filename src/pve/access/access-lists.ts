@@ -1,4 +1,4 @@
-import { bool, int, list, type OutputSpec, type Paged, table, text, time } from '../../answer/spec.ts';
+import { bool, int, list, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
 import { counted, isoTime } from '../../answer/units.ts';
 import type { Activity } from './last-activity.ts';
 import type { AccessData, AccessToken, AccessUser } from './read-access.ts';
@@ -33,7 +33,7 @@ export const ACCESS_TABLES = {
     ...ACTIVITY_COLUMNS,
   }),
   groups: table({ group: text(), members: list(), permissions: list('role on path') }),
-  roles: table({ role: text(), built_in: bool(), privileges: list() }),
+  roles: table({ role: text(), built_in: bool(), privileges: whole(list()) }),
   acl: table({
     path: text(),
     kind: text('user, group or token'),

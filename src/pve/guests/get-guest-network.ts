@@ -42,7 +42,11 @@ export const getGuestNetwork = defineTool({
       next: isMultiGuest
         ? []
         : [
-            see('get_guest', `vmid=${target.vmid} adds the state of its bridges, its DNS and its firewall`),
+            see(
+              'get_guest',
+              `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
+            ),
+            see('get_guest', `vmid=${target.vmid} checks it for faults`),
             ...sdnSteps(inventory, target.node, network.nics),
           ],
     };

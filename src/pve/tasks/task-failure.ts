@@ -60,7 +60,7 @@ const FROM_OUTSIDE =
   /time[d ]*out|signal|killed|interrupt|input\/output|i\/o error|broken pipe|connect|not (?:running|online)|memory|read-only|quorum|\block\b/i;
 
 /** Whether the log shows only the effect of something else, or no reason at all. */
-export function leavesCauseOpen({ reason }: FailureReading, outcomes: readonly GuestOutcome[]): boolean {
+export function leavesCauseOpen({ reason }: Pick<FailureReading, 'reason'>, outcomes: readonly GuestOutcome[]): boolean {
   const reasons = reason === undefined ? outcomes.flatMap(({ why }) => why ?? []) : [reason];
   return reasons.length === 0 || reasons.some((text) => needsLog(text) || FROM_OUTSIDE.test(wordsOf(text)));
 }

@@ -14,6 +14,9 @@ import type { Storage } from '../../../pve/storage/read-storage.ts';
 import type { Task } from '../../../pve/tasks/read-tasks.ts';
 import { describeFailedGuests, type GuestOutcome, isVague } from '../../../pve/tasks/task-failure.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
+import { isJoined } from '../../backups/read-locations.ts';
+import type { ServerListing } from '../../backups/servers/listing.ts';
+import { serverSideStep } from '../../backups/servers/server-side.ts';
 import { causedByFull, causedByJob, isBackingUp } from './backup-causes.ts';
 import { defineCheck } from './define-check.ts';
 import { coverageByVmid, haveRecentBackups, onJob, overdueJobs, TO_JUDGE } from './judged-backups.ts';
@@ -35,6 +38,7 @@ interface JobFacts {
   readonly nodes: readonly Node[];
   readonly running: readonly Task[] | undefined;
   readonly jobs: readonly BackupJob[] | undefined;
+  readonly listing: ServerListing | undefined;
 }
 
 export const failingJobCheck = defineCheck({
@@ -59,7 +63,8 @@ export const failingJobCheck = defineCheck({
   },
   judge: (facts, by) => {
     const { failedRuns, guests: known = [], storages = [], nodes = [] } = facts;
-    const around = { coverage: coverageByVmid(facts, by), known, storages, nodes, running: facts.running, jobs: facts.jobs };
+    const { running, jobs, backups } = facts;
+    const around = { coverage: coverageByVmid(facts, by), known, storages, nodes, running, jobs, listing: backups?.listing };
     return failedRuns.flatMap((runs) => faultsOf(runs).map(([fault, guests]) => findingOf({ ...runs, guests }, fault, around)));
   },
 });
@@ -109,6 +114,7 @@ function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
     evidence: worded(describeFailedGuests(guests, isWhole, known) ?? (isVague(last) ? undefined : last.status)),
     figures: worded(shortList(guests.map(({ vmid }) => labelled(vmid, known)))),
     command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
+    next: isJoined(around.listing, targetOf(job, last.node)) ? serverSideStep(last, guests) : undefined,
   };
 }
 

@@ -1,0 +1,55 @@
+/** How long each guest of a backup task took, and how much data that was, going by the task's log. */
+
+import { sizeOf } from '../../api/lenient.ts';
+import { HOUR, MINUTE } from '../../time/durations.ts';
+import type { LogLine } from '../tasks/read-task-log.ts';
+import { backupStepOf } from '../tasks/task-failure.ts';
+
+/** A figure is absent if the log doesn't give it. */
+export interface BackupFigures {
+  /** In seconds. */
+  took?: number | undefined;
+  /** In bytes: what was read of a VM's disks, packed of a container, or found changed in one for a backup server. */
+  transferred?: number | undefined;
+  archiveSize?: number | undefined;
+  /** The disks that had to be read whole although they go to a backup server, each with the state of its dirty bitmap. */
+  bitmaps: string[];
+}
+
+const TRANSFERRED = /^INFO: (?:transferred |Total bytes written: |\S+: had to backup )(\d[\d.]*(?: [KMGTP]?i?B)?)/;
+const ARCHIVE_SIZE = /^INFO: archive file size: (\S+)/;
+/** Not that of `tpmstate0-backup`, which is new in every run. */
+const UNUSED_BITMAP = /^INFO: (\w+): dirty-bitmap status: (?!OK)(.+)/;
+const CLOCK = /^INFO: (Backup started|Failed) at (\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d)$/;
+
+export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Readonly<BackupFigures>> {
+  const byGuest = new Map<number, BackupFigures>();
+  let figures: BackupFigures = { bitmaps: [] };
+  let started: number | undefined;
+  for (const { text } of lines) {
+    const mark = backupStepOf(text);
+    // A guest that can't be found fails without having started.
+    if (mark !== undefined && !byGuest.has(mark.vmid)) {
+      figures = { bitmaps: [] };
+      started = undefined;
+      byGuest.set(mark.vmid, figures);
+    }
+    if (mark?.step === 'finished') figures.took = secondsIn(text);
+    // Only the node's clock tells how long a failed backup took.
+    const [, event, day, time] = CLOCK.exec(text) ?? [];
+    if (event === 'Backup started') started = Date.parse(`${day}T${time}Z`);
+    if (event === 'Failed' && started !== undefined) figures.took = Math.max(0, Date.parse(`${day}T${time}Z`) - started) / 1000;
+    const amount = sizeOf(TRANSFERRED.exec(text)?.[1]?.replace(' ', ''));
+    // A container has a line for each of its archives.
+    if (amount !== undefined) figures.transferred = (figures.transferred ?? 0) + amount;
+    figures.archiveSize ??= sizeOf(ARCHIVE_SIZE.exec(text)?.[1]);
+    const [, disk, state] = UNUSED_BITMAP.exec(text) ?? [];
+    if (disk !== undefined) figures.bitmaps.push(`${disk} bitmap ${state?.replace(/^existing bitmap /, '')}`);
+  }
+  return byGuest;
+}
+
+function secondsIn(line: string): number | undefined {
+  const [, hours, minutes, seconds] = /\((\d+):(\d\d):(\d\d)\)/.exec(line) ?? [];
+  return hours === undefined ? undefined : Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);
+}
