@@ -75,3 +75,27 @@ test("a storage is found by its server's whole address", async () => {
   expect(await storagesAt('10.20.0.20')).not.toEqual([]);
   expect(await storagesAt('10.20.0.2')).toEqual([]);
 });
+
+test("the call that get_guest_network offers has the bridges' ports and the firewall, also of a guest without faults", async () => {
+  for (const vmid of [101, 200]) {
+    const [offered = ['', {}]] = callsIn(await auditor.call('get_guest_network', { vmid }));
+    const { text } = await auditor.call(...offered);
+    expect(recordOf(text, 'firewall')).toHaveProperty('state');
+    expect(tableOf(text, 'nics')[0]).toHaveProperty('bridge_ports');
+  }
+});
+
+test('a role is shown with all of its privileges', async () => {
+  const roles = tableOf((await auditor.call('review_access', { list: 'roles' })).text);
+  expect(roles.find(({ role }) => role === 'Administrator')?.['privileges']).toMatch(
+    /^Datastore\.Allocate, .*, VM\.Snapshot\.Rollback$/,
+  );
+});
+
+test('a long log says from which line it is shown, and a backup job how long each guest took', async () => {
+  const job = tasks.find(({ type, status, id }) => type === 'vzdump' && status === 'OK' && !id);
+  const { text } = await auditor.call('get_task', { upid: job?.upid });
+  const first = /^(\d+): /m.exec(text)?.[1];
+  expect(linesOf(text, 'Note').join()).toContain(`from line ${first};`);
+  expect(tableOf(text, 'guests').map(({ took }) => took)).not.toContain(undefined);
+});

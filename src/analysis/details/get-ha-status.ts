@@ -145,7 +145,7 @@ export const getHaStatus = defineTool({
     ];
     const toGuest = ailing
       .slice(0, 1)
-      .map(({ vmid }) => see('get_guest', `vmid=${vmid} shows its last tasks, and why they failed.`));
+      .map(({ vmid }) => see('get_guest', `vmid=${vmid} shows any failed tasks, and why they failed.`));
     const toObstacles = unmoved
       .filter(({ byRule }) => byRule === undefined)
       .slice(0, 1)

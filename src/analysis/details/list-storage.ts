@@ -210,7 +210,7 @@ function examinedSections(examined: Examined, lost: readonly Dependency[]) {
 /** The disks under the pools weren't read. */
 function disksStep(storages: readonly Storage[]): readonly Words[] {
   const isOnPool = storages.some(({ plugin }) => ['zfspool', 'lvm', 'lvmthin', 'rbd', 'cephfs'].includes(plugin ?? ''));
-  return isOnPool ? [see('check_health', 'adds the disks under them.')] : [];
+  return isOnPool ? [see('check_health', 'checks the disks under them.')] : [];
 }
 
 /** A task that has failed on a storage often says why it is away. */

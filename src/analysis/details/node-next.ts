@@ -30,7 +30,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
     ...(hasBooted ? [] : journalStep(node, state)),
     ...stepToAdvice(found),
   ];
-  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} adds disks, updates and firewall.`)];
+  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} checks disks, updates and firewall.`)];
   return [...[...steps, ...ofSkipped].slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
 }
 

@@ -46,7 +46,7 @@ export const getGuestNetwork = defineTool({
               'get_guest',
               `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
             ),
-            see('get_guest', `vmid=${target.vmid} checks it for faults`),
+            see('get_guest', `vmid=${target.vmid} runs the health checks on it`),
             ...sdnSteps(inventory, target.node, network.nics),
           ],
     };

@@ -210,7 +210,9 @@ function toSmart(parts: readonly NodeDisks[], asked: string | undefined): readon
 function toTimeline(ailing: string | undefined, examined: string | undefined): readonly Words[] {
   const node = ailing ?? examined;
   const shows =
-    ailing === undefined ? "shows the I/O errors and resets that SMART doesn't count" : 'since=7d looks for when the fault began';
+    ailing === undefined
+      ? "since=7d shows any I/O errors and resets, which SMART doesn't count"
+      : 'since=7d looks for when the fault began';
   return node === undefined ? [] : [withJournal(node, see('get_incident_timeline', `node=${node} ${shows}.`))];
 }
 

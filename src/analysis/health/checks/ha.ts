@@ -47,7 +47,7 @@ export const haChecks: readonly Check[] = [
     remark:
       'fix what made it fail, then set the resource to disabled, which clears the error but stops the guest if it still runs, and start it again',
     command: 'ha-manager status',
-    next: see('get_guest', 'vmid=<vmid> shows its last tasks, and why they failed'),
+    next: see('get_guest', 'vmid=<vmid> shows any failed tasks, and why they failed'),
     needs: ['ha'],
     judge: ({ ha: { status } }) => inStates(status, ['error']).map((r) => ({ ...stateOf(r), change: clearError(r) })),
   }),

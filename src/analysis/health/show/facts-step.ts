@@ -33,7 +33,7 @@ const STEPS: Partial<Record<Area, (on: FindingTarget) => Words | undefined>> = {
   backups: ({ vmid }) =>
     vmid === undefined
       ? see('list_backup_jobs', 'shows how the jobs are set up.')
-      : see('check_backup_coverage', `vmid=${vmid} shows its backups and its last run.`),
+      : see('check_backup_coverage', `vmid=${vmid} shows its newest backup, and any failed run.`),
   // Without a storage, it is about a thin pool.
   storage: (on) => (on.storage === undefined ? diskStep(on) : see('list_storage', 'shows what is under each storage.')),
   disks: diskStep,
@@ -47,7 +47,7 @@ function nodeStep({ node }: FindingTarget): Words | undefined {
 }
 
 function guestStep({ vmid }: FindingTarget): Words | undefined {
-  return vmid === undefined ? undefined : see('get_guest', `vmid=${vmid} shows its settings and tasks.`);
+  return vmid === undefined ? undefined : see('get_guest', `vmid=${vmid} shows its settings, and any failed tasks.`);
 }
 
 function historyStep({ storage, node }: FindingTarget): Words {
