@@ -77,7 +77,7 @@ test("a storage is found by its server's whole address", async () => {
 });
 
 test("the call that get_guest_network offers has the bridges' ports and the firewall, also of a guest without faults", async () => {
-  for (const vmid of [101, 200]) {
+  for (const vmid of [101, 120]) {
     const [offered = ['', {}]] = callsIn(await auditor.call('get_guest_network', { vmid }));
     const { text } = await auditor.call(...offered);
     expect(recordOf(text, 'firewall')).toHaveProperty('state');

@@ -59,7 +59,7 @@ const Found = z.object({
   notes: z.array(z.string()).default([]),
 });
 
-async function search(query: string, deep = false) {
+async function search(query: string, deep = false, guestSettings = true) {
   const paths: string[] = [];
   const { session } = stubCall((path, { vmid }) => {
     paths.push(path);
@@ -71,6 +71,7 @@ async function search(query: string, deep = false) {
   const outcome = await runTool(toolNamed('search_inventory'), { query, deep }, session, {
     form: 'structured',
     maxChars: 100_000,
+    guestSettings,
   });
   expect(outcome.isError).toBe(false);
   const { found, notes } = Found.parse(outcome.structured);
@@ -179,3 +180,10 @@ test.each(['%', 'cipassword=%', 'cipassword: %*', 'password=%', 'args=%*', 'note
     }
   },
 );
+
+test.each([
+  ...each('', 'cpu=host', 'hostpci', 'aes', 'ubuntu', 'Bob', 'vm-101-disk-0', '10.0.0.1'),
+  ...each('101', '10.0.0.11', 'pool=prod', 'web'),
+])(`a caller who can't see settings searches for %s and finds "%s"`, async (query, ids) => {
+  expect((await search(query, true, false)).ids).toBe(ids);
+});

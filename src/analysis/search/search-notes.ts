@@ -19,33 +19,37 @@ interface Searched {
   readonly asked: LiveScan | undefined;
   /** Whether the storages' servers were compared. */
   readonly hasServers: boolean;
+  readonly seesSettings: boolean;
 }
 
 const ADDRESS_KINDS = { ip: 'an IP address or network', mac: 'a MAC address', vlan: 'a VLAN' };
+const NO_SETTINGS = "Searching guests' settings needs the guests toolset.";
 const MAX_VALUES = 6;
 const VALUE_CHARS = 40;
 
 export function searchNotes(searched: Searched, count: number): readonly string[] {
   const { search, scan } = searched;
   const { setting, os, inConfigs } = search;
+  if (!searched.seesSettings && (count === 0 || os !== undefined)) return [comparedNote(searched), NO_SETTINGS];
   if (setting !== undefined) return count === 0 ? [settingNote(setting, scan)] : [];
   const isShallow = scan === undefined && (inConfigs || os !== undefined);
   return [...(count === 0 || isShallow ? [comparedNote(searched)] : []), ...(os === undefined ? [] : osNotes(searched))];
 }
 
-function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
+function comparedNote({ search, address, live, scan, asked, hasServers, seesSettings }: Searched): string {
+  const hasSettings = seesSettings && scan !== undefined;
   const kind = address === undefined ? (search.os === undefined ? 'text' : 'text and as an OS') : ADDRESS_KINDS[address.kind];
   const answered = asked?.answers.filter((one) => one.asked).length ?? 0;
   const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
   const compared = [
     'names, VMIDs, tags and pools',
     hasServers && "storages' servers",
-    address !== undefined && 'the networks of nodes and SDN',
-    scan !== undefined && "guests' settings and notes",
+    address !== undefined && 'the configured networks of guests, nodes and SDN',
+    hasSettings && "guests' settings and notes",
     answered > 0 && `the ${reported.join(' and ')} that ${counted(answered, 'running guest')} reported`,
   ];
   const left = [
-    scan === undefined ? "guests' settings, volumes, OS and notes" : 'hidden values',
+    hasSettings ? 'hidden values' : "guests' settings, volumes, OS and notes",
     ...(answered === 0 ? ['what guests report'] : []),
     'snapshots',
     'files on storages',

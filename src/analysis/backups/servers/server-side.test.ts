@@ -24,12 +24,19 @@ test.each([
   ['get_task', { upid: failed?.upid }],
   ['list_recent_tasks', { state: 'problem', type: 'backup' }],
   ['check_backup_coverage', { vmid: 116 }],
-  ['check_health', { check: ['B14'] }],
 ])('%s leads there, if a server is configured', async (tool, args) => {
   const [[name = '', offered = {}] = []] = await stepsToServer(withServer, tool, args);
   expect(Date.parse(String(offered['since'])) / 1000).toBeLessThan(failed?.starttime ?? 0);
   expect((await withServer.call(name, offered)).isError).toBe(false);
   expect(await stepsToServer(alone, tool, args)).toEqual([]);
+});
+
+test('so does the finding about its job', async () => {
+  const leads = async (h: Harness) =>
+    (await h.call('check_health', { check: ['B14'] }, { budgetMs: 600_000 })).text.includes(
+      'list_backup_server_tasks state=failed',
+    );
+  expect([await leads(withServer), await leads(alone)]).toEqual([true, false]);
 });
 
 test.each([
