@@ -1,6 +1,6 @@
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
-import { does, isBackupJob, setsLock } from './task-types.ts';
+import { does, isBackupJob, locksOf } from './task-types.ts';
 
 /** Locks that mark a state rather than a running task: a hibernated guest stays locked until it is started. */
 const STATES: ReadonlySet<string> = new Set(['suspended']);
@@ -29,6 +29,6 @@ export function explainsLock(task: Task, guest: Guest): boolean {
 
 /** Whether a task is of a kind that sets the guest's lock, and was at work on that guest. */
 export function canHaveLeftLock(task: Task, guest: Guest): boolean {
-  const setsIt = does(task, 'backup') ? isBackupLock(guest) : setsLock(task, guest.lock);
+  const setsIt = does(task, 'backup') ? isBackupLock(guest) : locksOf(task).includes(guest.lock ?? '');
   return setsIt && explainsLock(task, guest);
 }

@@ -90,8 +90,8 @@ export function movesData({ type }: Typed): boolean {
   return BY_TYPE.get(type)?.movesData === true;
 }
 
-export function setsLock({ type }: Typed, lock: string | undefined): boolean {
-  return BY_TYPE.get(type)?.locks?.some((own) => own === lock) === true;
+export function locksOf({ type }: Typed): readonly string[] {
+  return BY_TYPE.get(type)?.locks ?? [];
 }
 
 export function isHaRequest(task: Typed): boolean {

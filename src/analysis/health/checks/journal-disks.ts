@@ -81,7 +81,8 @@ export function diskFindings(
       return { ...adding('no time was left to see whether it is in use'), severity: 'info' };
     if (logged.disks === undefined) return adding("can't tell whether it is in use");
     if (disk === undefined) {
-      if (isNoStick) return adding('the node no longer lists the disk');
+      const pools = others.filter((other) => beganTogether(other, errors)).flatMap((other) => poolsThatLost(node, other));
+      if (isNoStick) return { ...adding('the node no longer lists the disk'), causedBy: [...causedBy, ...pools] };
       return { ...adding('the node lists no such disk, so it may have been unplugged'), severity: 'info' };
     }
     const load = map && loadOnDisk(map, node, disk);
@@ -121,6 +122,13 @@ export function diskFindings(
 
   const ofOthers = others.flatMap((errors) => ofOther(errors).map((finding) => ({ errors, finding })));
   return [...disks, ...ofOthers].map(({ errors, finding }) => underState(finding, stateOf(errors, states)));
+}
+
+/** A pool can't point to a disk that is no longer listed. What ties them is that the pool, or a volume, failed with the disk. */
+function poolsThatLost(node: string, { device = '' }: DeviceErrors): readonly Cause[] {
+  if (device.startsWith('dm-')) return related<Cause>({ check: 'PVE-D13', node });
+  const { name } = onPart(node, device);
+  return related<Cause>({ check: 'PVE-D03', name }, { check: 'PVE-D10', name }, { check: 'PVE-D09', name });
 }
 
 /** A disk is blamed only if a line names it, and not merely a file system that is called after it. */

@@ -3,6 +3,7 @@ import { digestOfRows, type Row } from '../../../../test/support/digest.ts';
 import { factsOf, guest, HOUR, NOW, task } from '../../../../test/support/health-facts.ts';
 import { linksAmong } from '../../../findings/causes.ts';
 import { checkContext } from '../../../findings/check.ts';
+import { onPart } from '../../../findings/finding.ts';
 import type { Fault } from '../../../logs/digest.ts';
 import { parseDisks } from '../../../pve/nodes/read-disks.ts';
 import { healthChecks } from './catalog.ts';
@@ -139,6 +140,18 @@ test.each<Logged>([
   const found = findingsOf([earlier, ['file-system', 'dm-8']]).map((finding) => ({ check, finding, severity: check.severity }));
   const later = found.find(({ finding }) => finding.on.object === 'dm-8') ?? expect.unreachable();
   expect(linksAmong(found)(later)).toEqual(found.filter((one) => one !== later));
+});
+
+test.each<[string, Logged, string, string, number]>([
+  ['a ZFS pool that failed with it', ['disk', 'tank'], 'PVE-D03', 'tank', 1],
+  ['a ZFS pool that is still online', ['disk', 'tank'], 'PVE-D10', 'tank', 1],
+  ['a volume group, if a volume failed with it', ['file-system', 'dm-9'], 'PVE-D13', 'vg', 1],
+  ['another pool', ['disk', 'tank'], 'PVE-D03', 'rpool', 0],
+  ['a pool that failed hours later', ['disk', 'tank', 1], 'PVE-D03', 'tank', 0],
+])('a disk that is no longer listed, and %s', (_, logged, id, name, links) => {
+  const [finding = expect.unreachable()] = findingsOf([['failed-write', 'sde'], ['disk', 'ata2'], logged]);
+  const pool = { check: healthChecks.find((each) => each.id === id), finding: { on: onPart('n1', name) } };
+  expect(linksAmong([pool])({ check, finding, severity: 'warning' })).toHaveLength(links);
 });
 
 test('another kill is another finding, and further errors of a disk are not', () => {

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { finds, verdictOn } from '../../../../test/support/findings.ts';
 import { findingsOf, gradesOf } from '../../../../test/support/findings-of.ts';
 import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '../../../../test/support/health-facts.ts';
 import { lastRunWith } from '../../../../test/support/last-runs.ts';
+import { troublesIn } from '../../../findings/causes.ts';
 import { survivedErrors } from '../../../pve/tasks/survived-errors.ts';
 
 const failed = (type: string, id = '100', status = 'timeout') =>
@@ -169,4 +171,21 @@ test('a report waits for the retry of a replication only after one failure, and 
 test.each(['R01', 'R04'])('%s names an offline node as its cause', (id) => {
   const [found] = findingsOf(id, { ...copying({ failCount: 1 }), nodes: [node('n1'), node('n2', { status: 'offline' })] });
   expect(found?.causedBy).toContainEqual({ check: 'PVE-Q02', node: 'n2' });
+});
+
+test.each([
+  ['a snapshot that died', task('qmsnapshot', { id: '100', state: 'unknown' }), 'snapshot', 1],
+  ["a snapshot's removal that failed", failed('qmdelsnapshot'), 'snapshot-delete', 1],
+  ['a migration that died', task('qmigrate', { id: '100', state: 'unknown' }), 'migrate', 1],
+  ['a backup of several guests that died', task('vzdump', { state: 'unknown' }), 'backup', 1],
+  ["another guest's snapshot", task('qmsnapshot', { id: '101', state: 'unknown' }), 'snapshot', 2],
+  ['a task that sets another lock', task('qmigrate', { id: '100', state: 'unknown' }), 'snapshot', 2],
+])('the number of problems that a stale lock makes with %s', (_, ended, lock, problems) => {
+  const facts = { ended: [ended], guestStates: [guest(100, { lock })], running: [] };
+  const checks = [
+    finds('G01', 'guests', 'critical', ...findingsOf('G01', facts)),
+    ...['T01', 'T04'].map((id) => finds(id, 'tasks', 'warning', ...findingsOf(id, facts))),
+  ];
+  const { findings } = verdictOn(checks);
+  expect([findings.length, troublesIn(findings).length]).toEqual([2, problems]);
 });

@@ -8,7 +8,7 @@ import { backupJobTitle } from '../../../pve/backups/read-jobs.ts';
 import { newestTaskFirst, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../../pve/tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../../../pve/tasks/task-failure.ts';
-import { actionName, does, isBackupJob, movesData } from '../../../pve/tasks/task-types.ts';
+import { actionName, does, isBackupJob, locksOf, movesData } from '../../../pve/tasks/task-types.ts';
 import { HOUR } from '../../../time/durations.ts';
 import { capitalise } from '../../../words/capitalise.ts';
 import { see } from '../../../words/phrase.ts';
@@ -115,7 +115,8 @@ export const taskChecks: readonly Check[] = [
         // A later backup of a guest may have gone to another storage.
         ({ last, recovery }) => movesData(last) && (recovery === undefined || does(last, 'backup')),
       );
-      return findingsOf(died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes)));
+      const faults = died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes));
+      return findingsOf(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
     },
   }),
   backupErrorsCheck,
@@ -178,7 +179,17 @@ function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[
   if (does(last, 'start'))
     return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
   if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
-  return does(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason) ? [{ check: 'PVE-U07', node }] : [];
+  if (does(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason)) return [{ check: 'PVE-U07', node }];
+  return locksLeftBy(last);
+}
+
+/** A task and the lock that it left are one problem. The lock leads, because it lasts, and it says what to do. */
+function locksLeftBy(task: Task): readonly Cause[] {
+  const vmid = taskVmid(task);
+  if (vmid !== undefined) return related(...locksOf(task).map((fault): Cause => ({ check: 'PVE-G01', vmid, fault })));
+  // A backup of several guests unlocks each of them, unless it dies.
+  const isDeadJob = isBackupJob(task) && task.state === 'unknown';
+  return isDeadJob ? related<Cause>({ check: 'PVE-G01', node: task.node, fault: 'backup' }) : [];
 }
 
 /** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
