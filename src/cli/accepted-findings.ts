@@ -48,8 +48,10 @@ export function withTodaysIds(entry: Acceptance): Acceptance {
 }
 
 function configuredName(cluster: string | undefined, hosts: HealthSettings['hosts'] = new Map()): string | undefined {
-  if (cluster === undefined || hosts.has(cluster)) return cluster;
-  return [...hosts].find(([, own]) => own.includes(cluster))?.[0] ?? cluster;
+  if (cluster === undefined) return undefined;
+  // Configured names and hosts are in lower case.
+  const name = cluster.toLowerCase();
+  return hosts.has(name) ? name : ([...hosts].find(([, own]) => own.includes(name))?.[0] ?? cluster);
 }
 
 async function uselessEntries(ignore: readonly Acceptance[], { clusters }: Settings): Promise<readonly string[]> {

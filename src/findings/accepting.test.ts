@@ -28,6 +28,10 @@ test.each([
   [{ on: '100' }, ['100']],
   [{ on: 'web-01' }, ['100']],
   [{ on: '100 web-01' }, ['100']],
+  [{ on: 'PVE1' }, ['100', '101']],
+  [{ on: 'Web-01' }, ['100']],
+  [{ on: '100 WEB-01' }, ['100']],
+  [{ on: 'NAS' }, 'unmatched'],
   [{ tag: 'lab' }, ['100']],
   [{ on: '100', until: '2026-12-26' }, ['100']],
   [{ on: '100', severity: 'warning', identity: WEB }, ['100']],
@@ -49,6 +53,13 @@ test("an exact entry for a node leaves the findings on the node's parts open", (
   const findings = [found(onNode('pve1')), found(onPart('pve1', '/dev/sdb'))];
   expect(outcome({ on: 'pve1', exact: true }, findings)).toEqual(['pve1']);
   expect(outcome({ on: 'pve1' }, findings)).toEqual(['pve1', 'pve1 /dev/sdb']);
+});
+
+test('case matters only between names that differ in nothing else', () => {
+  const twins = { ...around, places: new Set(['pve1', 'nas', 'NAS']) };
+  const findings = [found({ name: 'nas', storage: 'nas' }), found(onPart('pve1', '/dev/sdb'))];
+  const acceptedBy = (on: string) => applyEntries(findings, [{ id: 'PVE-B13', on, reason: 'r' }], twins, NOW).accepted.length;
+  expect(['nas', 'NAS', 'Nas', 'PVE1 /dev/sdb'].map(acceptedBy)).toEqual([1, 0, 0, 1]);
 });
 
 test("an entry that names a cluster doesn't apply to another", async () => {

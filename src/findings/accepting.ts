@@ -120,9 +120,20 @@ function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entr
     if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
     const hasFault = (found: Found): boolean =>
       fault === undefined || [...faultsOf(found), faultOfAnyGuest(found)].includes(fault);
-    return namedBy({ on }, byCheck.get(id) ?? [], around).filter(hasFault);
+    const own = byCheck.get(id) ?? [];
+    const asWritten = namedBy({ on }, own, around);
+    return (asWritten.length > 0 ? asWritten : namedBy({ on: on && respelt(on, around) }, own, around)).filter(hasFault);
   };
   return (entry) => named(entry).filter(({ finding }) => isWithin(entry, finding.on, around));
+}
+
+/** Gives the nodes, storages and guests in a name their own case. A word stays if something is called that, or two are alike. */
+function respelt(name: string, { places, guests }: ClusterObjects): string {
+  const known = new Set([...places, ...[...guests.values()].flatMap((guest) => guest.name ?? [])]);
+  return name.replace(/[\w.-]+/g, (word) => {
+    const [alike = word, another] = [...known].filter((each) => each.toLowerCase() === word.toLowerCase());
+    return another === undefined ? alike : word;
+  });
 }
 
 function faultsOf(found: Found): readonly string[] {
@@ -161,7 +172,7 @@ export function isWithin(
   on: FindingTarget,
   { guests }: ClusterObjects,
 ): boolean {
-  if (server !== undefined && server !== on.server) return false;
+  if (server !== undefined && server.toLowerCase() !== on.server) return false;
   if (tag === undefined) return true;
   const vmids = vmidsOf(on);
   const hasTag = (vmid: number): boolean =>
