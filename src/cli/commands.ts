@@ -11,7 +11,7 @@ import { UnusableFile } from './replace-file.ts';
 import type { ServeFlags } from './serve.ts';
 import { serveCommand, strayHttpFlag } from './serve-command.ts';
 import { addShellCommands } from './shell-commands.ts';
-import { addViewCommands } from './view-commands.ts';
+import { addViewCommands, withoutSendCommand } from './view-commands.ts';
 
 const ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 'logs'];
 
@@ -28,6 +28,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
       `\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.\nStart with: ${ownCommand('setup')}`,
     )
     .version(VERSION)
+    .configureOutput({ outputError: (error, write) => write(withoutSendCommand(error, argv)) })
     .showHelpAfterError('(--help shows the flags)')
     .exitOverride();
 

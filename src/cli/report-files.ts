@@ -6,18 +6,29 @@ import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
 import { codeOf, readFileFromDisk, whyUnreadable } from '../config/read-file.ts';
 import type { SavedRun } from '../findings/news.ts';
 import { parseSavedFindings } from '../view/saved-findings.ts';
+import { type Outbox, outboxIn, withOutbox } from './outbox.ts';
 import { replaceFile, UnusableFile } from './replace-file.ts';
 
 /** Many times the report of the largest cluster, and small enough for a small heap. */
 const MAX_REPORT_MIB = 32;
 
+interface EarlierReport {
+  readonly run: SavedRun;
+  readonly outbox: Outbox;
+}
+
 /** Reads the previous report. A missing file isn't an error, because a scheduled job passes `--previous` even on its first run. */
-export function readPrevious(path: string, notify: (line: string) => void): SavedRun | undefined {
+export function readPrevious(path: string, notify: (line: string) => void): EarlierReport | undefined {
   const html = existsSync(path) ? readReport(path) : undefined;
-  const known = html === undefined ? undefined : parseSavedFindings(html);
-  if (known === undefined)
-    notify(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
-  return known;
+  const run = html === undefined ? undefined : parseSavedFindings(html);
+  if (html !== undefined && run !== undefined) return { run, outbox: outboxIn(html) };
+  notify(`${path} ${html === undefined ? 'does not exist yet' : 'is not a report'}: skipping the comparison`);
+  return undefined;
+}
+
+/** For a run that writes no page of its own. A pipe can't be read twice. */
+export async function updateOutbox(path: string, outbox: Outbox): Promise<void> {
+  if (isWritableFile(path)) await writePage(path, withOutbox(readReport(path), outbox));
 }
 
 function readReport(path: string): string {

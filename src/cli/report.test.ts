@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { failRestore } from '../../test/support/mornings.ts';
 import { runCliInProcess } from '../../test/support/run-cli.ts';
 import { skipPauses } from '../../test/support/skip-pauses.ts';
 import { runReport } from './report.ts';
@@ -55,12 +56,8 @@ beforeEach(() => {
 
 test('--if-changed is silent until a task fails, and then begins with that', async () => {
   expect(await morning()).toEqual(SILENCE);
-  const tasks = demo.world.tasks.get('pve1') ?? [];
-  const start = Math.floor(demo.now() / 1000) - 60;
-  const upid = `UPID:pve1:00000001:00000001:${start.toString(16).toUpperCase()}:qmrestore:900:root@pam:`;
-  const task = { upid, node: 'pve1', pid: 1, pstart: 1, type: 'qmrestore', id: '900', user: 'root@pam', log: () => [] };
-  tasks.unshift({ ...task, starttime: start, endtime: start + 1, status: 'no such archive' });
-  const { code, stdout } = await morning('--fail-on', 'new').finally(() => tasks.shift());
+  const ageOut = failRestore(demo);
+  const { code, stdout } = await morning('--fail-on', 'new').finally(ageOut);
   expect([code, stdout.split('\n')[0]]).toEqual([4, 'demo: Restore failed (pve1)']);
 });
 

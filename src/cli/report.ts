@@ -1,101 +1,184 @@
-import { ConfigError, ConfigErrors } from '../config/config-error.ts';
+import { ConfigErrors } from '../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../config/settings.ts';
 import { mayPass } from '../findings/compare-findings.ts';
-import { hasAlarm } from '../findings/news.ts';
+import { hasAlarm, hasPassed } from '../findings/news.ts';
 import { closeOnSignal } from '../server/close-on-signal.ts';
 import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { subjectOf } from '../server/serve-view.ts';
 import { VERSION } from '../server/version.ts';
-import { secondsIn } from '../time/typed-times.ts';
 import type { Failure } from '../view/answers.ts';
-import { toDo } from '../view/mail-alarms.ts';
 import { makeReport, type Report, type ReportOptions } from '../view/report.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
+import { withUsualFile } from './open-settings.ts';
+import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
 import { linePrinter } from './print-line.ts';
-import { failedSince, forgetFailure, noteFailure, readPrevious, writePage } from './report-files.ts';
+import { failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './report-files.ts';
+import { planOf, type ReportFlags, type ReportPlan } from './report-flags.ts';
+import {
+  delayedSummaryOf,
+  droppedMessage,
+  failedRunMessage,
+  SILENCES,
+  summaryOf,
+  testMessage,
+  unreadableMessage,
+} from './report-messages.ts';
 import { lookUntilSettled } from './second-look.ts';
+import { type Send, type SendFailure, senderFor } from './send-command.ts';
 import { exitCodeFor } from './shell/call.ts';
-import { type ClusterFlags, openOneCluster } from './view.ts';
-
-export interface ReportFlags extends ClusterFlags {
-  readonly out?: string | undefined;
-  readonly previous?: string | undefined;
-  readonly deep?: boolean | undefined;
-  readonly json?: boolean | undefined;
-  readonly ifChanged?: boolean | undefined;
-  readonly remind?: string | undefined;
-  readonly failOn?: 'critical' | 'warning' | 'new' | 'never' | undefined;
-}
+import { type OneCluster, openOneCluster } from './view.ts';
 
 /** Time limit for a deep report, in milliseconds. A page has no cursor, so one call must read every guest. */
 const DEEP_BUDGET_MS = 30 * 60_000;
 /** Any report must also reach every group on a slow backup server. */
 const BUDGET_MS = 5 * 60_000;
 
-/** The failures of a cluster that may only be rebooting. */
-const SILENCES: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'node-unreachable', 'timeout']);
-
 const printLine = linePrinter('report');
+
+type Notify = (line: string) => void;
+
+interface Run {
+  readonly plan: ReportPlan;
+  /** Undefined if messages are printed. */
+  readonly send: Send | undefined;
+  readonly notify: Notify;
+}
 
 interface Outcome {
   readonly code: ExitCode;
-  /** For standard output. Undefined on a quiet morning. */
-  readonly output: string | undefined;
+  /** For standard output. Undefined on a quiet morning, and if all messages were delivered. */
+  readonly output?: string | undefined;
 }
 
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
 export async function runReport(flags: ReportFlags): Promise<ExitCode> {
-  requirePrevious(flags);
+  const plan = planOf(flags);
+  if (plan.send !== undefined && plan.test === true) return sendTest(plan, plan.send);
   // Cron mails standard error too, and a push shows its first line. So these come last, and only if there is something to say.
   const notices: string[] = [];
-  const { code, output } = await outcomeOf(flags, (line) => void notices.push(line)).catch((thrown: unknown) => {
+  const notify: Notify = (line) => void notices.push(line);
+  let send = plan.send === undefined ? undefined : senderFor(plan.send, undefined);
+  try {
+    const opened = await open(plan, notify);
+    if (plan.send !== undefined) send = senderFor(plan.send, opened.secrets);
+    const { code, output } = await outcomeOf(opened, { plan, send, notify }).finally(opened.close);
+    if (output === undefined) return code;
+    process.stdout.write(output);
+    notices.forEach(printLine);
+    return code;
+  } catch (thrown) {
+    // Nobody reads what a scheduled job prints, and silence means that all is well.
+    const failure = await send?.(failedRunMessage(thrown, plan));
+    if (failure !== undefined) notify(notDelivered(failure));
     notices.forEach(printLine);
     throw thrown;
-  });
-  if (output === undefined) return code;
-  process.stdout.write(output);
-  notices.forEach(printLine);
-  return code;
-}
-
-async function outcomeOf(flags: ReportFlags, notify: (line: string) => void): Promise<Outcome> {
-  const remindAfter = flags.remind === undefined ? undefined : periodIn(flags.remind);
-  const previous = flags.previous === undefined ? undefined : readPrevious(flags.previous, notify);
-  // A run that writes no page leaves no other trace either.
-  const series = flags.out === undefined ? undefined : flags.previous;
-  const { settings, others, close } = await openOneCluster(flags, notify);
-  const { name } = subjectOf(settings);
-  const since = series === undefined ? undefined : failedSince(series);
-  const options = { name, version: VERSION, previous, others, remindAfter, failedSince: since };
-  const report = await settledReport(settings, options, flags).finally(close);
-  if ('error' in report) {
-    const unnoted = series === undefined ? undefined : await noteFailure(series);
-    if (unnoted !== undefined) notify(unnoted);
-    return { code: exitCodeFor(report.kind), output: failureOutput(name || previous?.cluster, report, flags) };
   }
-  if (flags.out !== undefined) await writePage(flags.out, report.html);
-  if (series !== undefined && since !== undefined) await forgetFailure(series, notify);
-  if (flags.ifChanged === true && !report.isNews) return { code: exitCodeOf(report, flags.failOn ?? 'never'), output: undefined };
-  return { code: exitCodeOf(report, flags.failOn ?? 'critical'), output: outputOf(report, flags) };
 }
 
-function requirePrevious({ previous, ifChanged, remind, failOn }: ReportFlags): void {
-  const given = { '--if-changed': ifChanged === true, '--remind': remind !== undefined, '--fail-on new': failOn === 'new' };
-  const [flag] = Object.entries(given).find(([, isGiven]) => isGiven) ?? [];
-  if (previous !== undefined || flag === undefined) return;
-  throw new ConfigErrors([
-    new ConfigError(flag, { what: 'needs a report to compare with', accepts: 'it with --out FILE --previous FILE' }),
-  ]);
+/** Where the settings were found is worth saying to a person at a terminal, or if they are wrong, but not in every alarm. */
+async function open(plan: ReportPlan, notify: Notify): Promise<OneCluster> {
+  if (plan.demo === true || !plan.isOnlyNews) return openOneCluster(plan, notify);
+  const origin: string[] = [];
+  const { envFile, config } = await withUsualFile({ envFile: plan.settings, config: plan.config }, (line) => origin.push(line));
+  return openOneCluster({ ...plan, settings: envFile, config }, notify).catch((thrown: unknown) => {
+    origin.forEach(notify);
+    throw thrown;
+  });
 }
 
-function periodIn(text: string): number {
-  const seconds = secondsIn(text);
-  if (seconds !== undefined) return seconds;
-  throw new ConfigErrors([new ConfigError('--remind', { what: 'is not a length of time', accepts: '36h, 7d or 2w' })]);
+/** The settings are read only to learn what the command mustn't inherit, so a command can be tested before there are any. */
+async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
+  const opened = await open(plan, printLine).catch((thrown: unknown) => {
+    if (!(thrown instanceof ConfigErrors)) throw thrown;
+    printLine(`warning: a real report would fail. ${thrown.message}`);
+  });
+  await opened?.close();
+  const failure = await senderFor(command, opened?.secrets)(testMessage(plan));
+  if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
+  else printLine(notDelivered(failure));
+  return failure === undefined ? EXIT.ok : EXIT.failed;
 }
 
-function settledReport(settings: Settings, options: ReportOptions, flags: ReportFlags): Promise<Report | Failure> {
+async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Outcome> {
+  const { plan, notify } = run;
+  const { series, remindAfter, heartbeatAfter } = plan;
+  const earlier = plan.previous === undefined ? undefined : readPrevious(plan.previous, notify);
+  const previous = earlier?.run;
+  const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
+  const silence = outbox.unsent.length > 0 && run.send !== undefined ? 0 : now() - (outbox.silentSince ?? now());
+  const { name } = subjectOf(settings);
+  const options = {
+    name,
+    version: VERSION,
+    previous,
+    others,
+    remindAfter,
+    failedSince: series === undefined ? undefined : failedSince(series),
+    // A clock that was set back mustn't put off the sign of life.
+    isHeartbeatDue: heartbeatAfter !== undefined && hasPassed(heartbeatAfter, Math.abs(silence)),
+  };
+  const report = await settledReport(settings, options, plan);
+  return 'error' in report ? passOnFailure(name || previous?.cluster, report, outbox, run) : passOnReport(report, outbox, run);
+}
+
+/** The failure itself is never kept for later: every run repeats it while it lasts, and the first report after it names it. */
+async function passOnFailure(name: string | undefined, failure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
+  const { plan, send, notify } = run;
+  const unnoted = plan.series === undefined ? undefined : await noteFailure(plan.series);
+  if (unnoted !== undefined) notify(unnoted);
+  const code = exitCodeFor(failure.kind);
+  const message = unreadableMessage(name, failure, plan);
+  if (send === undefined) {
+    // Someone who reads only standard output, through a pipe, must not take a failure for a quiet morning.
+    if (plan.isOnlyNews || plan.json === true) return { code, output: message };
+    printLine(failure.error);
+    return { code, output: '' };
+  }
+  const delivery = await deliver([...outbox.unsent, message], send);
+  const unsent = outbox.unsent.filter((_, position) => delivery.failed.has(position));
+  if (plan.series !== undefined && unsent.length < outbox.unsent.length) await updateOutbox(plan.series, { ...outbox, unsent });
+  return afterDelivery(code, delivery, notify);
+}
+
+async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify }: Run): Promise<Outcome> {
+  const { out, series, failOn } = plan;
+  const message = !plan.isOnlyNews || report.isNews || report.isSignOfLife ? summaryOf(report, plan) : undefined;
+  const silentSince = message === undefined ? (outbox.silentSince ?? now()) : now();
+  const isToSend = send !== undefined && message !== undefined;
+  const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
+  const unsent = withinLimit(waiting, droppedMessage(report.news.saved.cluster, plan));
+  // The message is saved before it is sent, so a run that is killed in between repeats it rather than loses it.
+  if (out !== undefined)
+    await writePage(out, series === undefined ? report.html : withOutbox(report.html, { unsent, silentSince }));
+  if (series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
+  const isPrinted = send === undefined && message !== undefined;
+  const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
+  if (send === undefined) return { code, output: message };
+  const delivery = await deliver(isToSend ? unsent.with(-1, message) : unsent, send);
+  const left = unsent.filter((_, position) => delivery.failed.has(position));
+  if (out !== undefined && series !== undefined && left.length < unsent.length)
+    await writePage(out, withOutbox(report.html, { unsent: left, silentSince: now() }));
+  return afterDelivery(code, delivery, notify);
+}
+
+/** What wasn't delivered is printed, because the scheduler may mail or log it. */
+function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: Notify): Outcome {
+  if (failure === undefined) return { code };
+  notify(notDelivered(failure));
+  notify('the next run tries again');
+  return { code: EXIT.failed, output: [...failed.values()].join('\n') };
+}
+
+function notDelivered({ what }: SendFailure): string {
+  return `not delivered: the command of --send ${what}. Its output may hold a key and isn't shown; to see it, run the command yourself`;
+}
+
+function now(): number {
+  return Math.floor(Date.now() / 1000);
+}
+
+function settledReport(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
   const { deep = false, demo = false } = flags;
   const runtime = createRuntime({
     ...settings,
@@ -119,26 +202,6 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
 
 function unhurried<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {
   return new Map([...connections].map(([name, connection]) => [name, { ...connection, isUnhurried: true }]));
-}
-
-/** Whoever reads only standard output, through a pipe, must not take a failure for a quiet morning. */
-function failureOutput(name: string | undefined, { error, kind }: Failure, { json, ifChanged }: ReportFlags): string {
-  if (json === true) return jsonText({ cluster: name ?? null, error, kind });
-  // The error's own advice is for a new installation, but one that is run every morning has worked before.
-  const advice = SILENCES.has(kind) ? `${toDo('check that it is switched on and connected, and look at its console')}\n` : '';
-  if (ifChanged === true) return `${name ?? 'Proxmox VE'} can't be read, so there is no report.\n${advice}${error}\n`;
-  printLine(error);
-  return '';
-}
-
-function outputOf(report: Report, { json, out, ifChanged }: ReportFlags): string {
-  if (json === true) return jsonText(report.json());
-  if (out !== undefined) return `${report.text}\n\n${out}\n`;
-  return ifChanged === true ? `${report.text}\n` : report.html;
-}
-
-function jsonText(data: object): string {
-  return `${JSON.stringify(data, undefined, 2)}\n`;
 }
 
 function exitCodeOf({ worst, isBadNews, news }: Report, failOn: NonNullable<ReportFlags['failOn']>): ExitCode {

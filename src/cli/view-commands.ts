@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { ExitCode } from './exit-codes.ts';
-import type { ReportFlags } from './report.ts';
+import type { ReportFlags } from './report-flags.ts';
 import type { ViewFlags } from './view.ts';
 
 export function withClusterOptions(command: Command): Command {
@@ -10,6 +10,17 @@ export function withClusterOptions(command: Command): Command {
     .option('--settings <path>', 'read the settings from this file')
     .option('--config <path>', 'JSON file with one or more clusters')
     .option('--cluster <name>', 'the cluster to show, if several are configured');
+}
+
+/**
+ * Commander's errors quote what was typed, and the command of `--send` may hold a key. If its quotation marks are missing, any
+ * later word can be a part of it.
+ */
+export function withoutSendCommand(error: string, argv: readonly string[]): string {
+  const at = argv.findIndex((word) => /^--send\b/.test(word));
+  const later = at < 0 ? [] : argv.slice(at).filter((word) => !/^--[a-z-]+$/.test(word));
+  if (!later.some((word) => error.includes(`'${word}'`))) return error.replace(/(unknown option '--[\w-]+)=.*'/s, "$1'");
+  return "error: an argument from --send on is wrong; it isn't shown, because it may hold a key. Put the whole command in quotation marks\n";
 }
 
 /** Adds the `view` and `report` commands. Their code is only loaded when they run. */
@@ -25,12 +36,15 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     });
 
   withClusterOptions(program.command('report'))
-    .summary('Write a report and say what changed, for cron and mail.')
+    .summary('Write a report and say what changed, by mail or on a phone.')
     .description('Write the state of the cluster or backup server as one HTML page, for cron and mail.')
     .option('--out <file>', 'write the page to this file, and a summary to standard output')
     .option('--previous <file>', 'compare with an earlier report: what is new, worse or resolved')
     .option('--if-changed', 'with --previous: print nothing and exit with 0 unless something has changed')
     .option('--remind <age>', 'with --previous: announce critical findings again if they stay open this long, e.g. 7d')
+    .option('--send <command>', 'give the news to this command on standard input; if it fails, the next run sends it again')
+    .option('--test', 'with --send: send a test message, and change nothing')
+    .option('--heartbeat <age>', 'with --previous: give a sign of life after this long without a message, e.g. 7d')
     .option('--json', 'print the summary and its changes as JSON')
     .addOption(
       new Option('--fail-on <what>', 'what gives exit code 4; critical by default').choices([
@@ -43,7 +57,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--deep', 'check every guest in detail, even if there are more than 60')
     .addHelpText(
       'after',
-      '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed; 2 invalid settings; 3 no answer.',
+      '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',
     )
     .action(async (flags: ReportFlags) => {
       const { runReport } = await import('./report.ts');

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
+import { configuredSecrets } from '../config/secrets.ts';
+import type { Secret } from '../redact/secret.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { serveView } from '../server/serve-view.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -18,6 +20,8 @@ export interface ClusterFlags {
 export interface OneCluster extends OpenedSettings {
   /** The names of the clusters that were left out. */
   readonly others: readonly string[];
+  /** Includes those of the clusters that were left out. Undefined for the demo, which doesn't read the real ones. */
+  readonly secrets: readonly Secret[] | undefined;
 }
 
 /**
@@ -34,12 +38,13 @@ export async function openOneCluster(flags: ClusterFlags, printLine: (line: stri
   );
   const { clusters } = opened.settings;
   const names = [...clusters.keys()];
-  if (names.length === 0 && flags.cluster === undefined) return { ...opened, others: [] };
+  const secrets = flags.demo === true ? undefined : configuredSecrets(opened.settings);
+  if (names.length === 0 && flags.cluster === undefined) return { ...opened, others: [], secrets };
   const name = flags.cluster ?? (names.length === 1 ? names[0] : undefined);
   const cluster = name === undefined ? undefined : clusters.get(name);
   const others = names.filter((other) => other !== name);
   if (cluster !== undefined)
-    return { ...opened, others, settings: { ...opened.settings, clusters: new Map([[cluster.name, cluster]]) } };
+    return { ...opened, others, secrets, settings: { ...opened.settings, clusters: new Map([[cluster.name, cluster]]) } };
   await opened.close();
   const what = name === undefined ? 'is missing, and several are configured' : 'is not a configured cluster';
   throw new ConfigErrors([

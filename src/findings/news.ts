@@ -50,7 +50,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
   const outageAge = before && stillUnanswered.length > 0 ? (before.unansweredUntoldFor ?? 0) + run.asOf - before.asOf : undefined;
   const ages = [...unannounced.values(), outageAge].filter((age) => age !== undefined);
-  const isDue = remindAfter !== undefined && ages.some((age) => age >= remindAfter - leewayFor(remindAfter));
+  const isDue = remindAfter !== undefined && ages.some((age) => hasPassed(remindAfter, age));
   const entries = entriesToKeep(run, before);
   const announced = new Set(before?.told);
   const { notices = [] } = run;
@@ -80,8 +80,8 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
 }
 
 /** A job that runs every morning doesn't end at the same second, and a reminder shouldn't slip by a day for that. */
-function leewayFor(period: number): number {
-  return Math.min(period / 20, 30 * MINUTE);
+export function hasPassed(period: number, age: number): boolean {
+  return age >= period - Math.min(period / 20, 30 * MINUTE);
 }
 
 /** The entries of a file that is broken today aren't new when it has been mended. */

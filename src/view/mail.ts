@@ -25,12 +25,18 @@ const FEW_LINES = 5;
 const TO_SEE_AGAIN = "see in the report what couldn't be read, and test the connection and the token with mcp-proxmox check";
 
 /** @param configured the cluster's name in the settings */
-export function mailOf(cluster: string, replies: Replies, news: News, configured: string | undefined): string {
+export function mailOf(
+  cluster: string,
+  replies: Replies,
+  news: News,
+  configured: string | undefined,
+  isSignOfLife = false,
+): string {
   const { comparison } = news;
   const open = openAlarms(news);
   const told = comparison === undefined ? open : alarmsToTell(news);
   const briefs = noticeTexts(comparison === undefined ? [] : news.notices, configured).map(({ brief }) => brief);
-  const happened = worstNews(news, told, briefs);
+  const happened = isSignOfLife ? 'Sign of life, nothing new to report' : worstNews(news, told, briefs);
   const headline = happened ?? worstAlarm(open, true) ?? verdict(replies);
   // Without news, the mail tells what is open.
   const alarms = happened === undefined ? [...open, ...told.filter(isInfo)] : told;

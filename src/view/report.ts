@@ -77,6 +77,10 @@ export interface Report {
   /** True for a first report, one with something to tell, and one that could check nothing. */
   readonly isNews: boolean;
   readonly isBadNews: boolean;
+  /** True if there is no news, and the summary says so because a heartbeat is due. */
+  readonly isSignOfLife: boolean;
+  /** Its time, as the summary writes times. */
+  readonly madeAt: string;
   readonly news: News;
 }
 
@@ -85,11 +89,12 @@ export interface ReportOptions extends NewsOptions {
   readonly name: string;
   /** The version of the program. */
   readonly version: string;
+  readonly isHeartbeatDue?: boolean | undefined;
 }
 
 export function makeReport(
   { replies: read, checked, permissions, zone = UTC }: ReportData,
-  { name, version, ...newsOptions }: ReportOptions,
+  { name, version, isHeartbeatDue = false, ...newsOptions }: ReportOptions,
 ): Report {
   const cluster = name || clusterIn(read) || newsOptions.previous?.cluster || 'Proxmox VE';
   const nodes = rows(answerOf(read['Capacity']), 'nodes').flatMap((row) => text(row, 'node') ?? []);
@@ -111,6 +116,8 @@ export function makeReport(
   const entries = noticesPart(place, noticeTexts(run.notices ?? [], configured));
   const days = hasCluster(replies) && [h('h2.day', 'Backups by day'), backupsBody(place, replies)];
   const open = news.saved.findings.filter(({ accepted }) => accepted !== true);
+  const isNews = hasNews(news) || run.judged.length === 0;
+  const isSignOfLife = isHeartbeatDue && !isNews;
   return {
     html: page({
       title: `${cluster}: ${verdict(replies)}`,
@@ -118,10 +125,12 @@ export function makeReport(
       head: [savedFindingsTag(news.saved)],
       body: [inLocalTime(h('main', header, changesPart(place, news), doFirst, entries, overview, days))],
     }),
-    text: inZone(mailOf(cluster, replies, news, configured), zone),
+    text: inZone(mailOf(cluster, replies, news, configured, isSignOfLife), zone),
+    madeAt: inZone(isoTime(run.asOf), zone),
     json: () => jsonOf(cluster, replies, news),
     worst: SEVERITIES.find((level) => open.some(({ severity }) => severity === level)),
-    isNews: hasNews(news) || run.judged.length === 0,
+    isNews,
+    isSignOfLife,
     isBadNews: hasBadNews(news),
     news,
   };

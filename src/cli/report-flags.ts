@@ -1,0 +1,60 @@
+/** The flags of `report`, and which of them go together. */
+
+import { ConfigError, ConfigErrors } from '../config/config-error.ts';
+import { secondsIn } from '../time/typed-times.ts';
+import type { ClusterFlags } from './view.ts';
+
+export interface ReportFlags extends ClusterFlags {
+  readonly out?: string | undefined;
+  readonly previous?: string | undefined;
+  readonly deep?: boolean | undefined;
+  readonly json?: boolean | undefined;
+  readonly ifChanged?: boolean | undefined;
+  readonly remind?: string | undefined;
+  readonly failOn?: 'critical' | 'warning' | 'new' | 'never' | undefined;
+  readonly send?: string | undefined;
+  readonly test?: boolean | undefined;
+  readonly heartbeat?: string | undefined;
+}
+
+export interface ReportPlan extends ReportFlags {
+  /** True if only news is passed on, to a mail or a phone. */
+  readonly isOnlyNews: boolean;
+  /** The earlier report, if this run continues it. A run that writes no page leaves no other trace either. */
+  readonly series: string | undefined;
+  /** In seconds. */
+  readonly remindAfter: number | undefined;
+  readonly heartbeatAfter: number | undefined;
+}
+
+/** @throws ConfigErrors */
+export function planOf(flags: ReportFlags): ReportPlan {
+  const { out, previous, ifChanged, remind, failOn, send, test, heartbeat } = flags;
+  const isOnlyNews = ifChanged === true || send !== undefined;
+  const series = out === undefined ? undefined : previous;
+  const comparing = { '--if-changed': ifChanged === true, '--remind': remind !== undefined, '--fail-on new': failOn === 'new' };
+  const [needsPrevious] = Object.entries(comparing).find(([, isGiven]) => isGiven) ?? [];
+  if (previous === undefined && needsPrevious !== undefined)
+    refuse(needsPrevious, 'needs a report to compare with', 'it with --out FILE --previous FILE');
+  // A shell runs an empty command with success, so every alarm would count as delivered.
+  if (send?.trim() === '') refuse('--send', 'is empty', 'a command that reads the message from standard input');
+  if (test === true && send === undefined) refuse('--test', 'needs a command to test', 'it with --send COMMAND');
+  if (heartbeat !== undefined && (series === undefined || !isOnlyNews))
+    refuse('--heartbeat', 'needs a report that can be silent', 'it with --out FILE --previous FILE, and --send or --if-changed');
+  return {
+    ...flags,
+    isOnlyNews,
+    series,
+    remindAfter: periodIn('--remind', remind),
+    heartbeatAfter: periodIn('--heartbeat', heartbeat),
+  };
+}
+
+function periodIn(flag: string, text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  return secondsIn(text) ?? refuse(flag, 'is not a length of time', '36h, 7d or 2w');
+}
+
+function refuse(flag: string, what: string, accepts: string): never {
+  throw new ConfigErrors([new ConfigError(flag, { what, accepts })]);
+}

@@ -1,0 +1,53 @@
+import { once } from 'node:events';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { senderFor } from './send-command.ts';
+
+function nodeRunning(script: string): string {
+  const file = join(mkdtempSync(join(tmpdir(), 'send-')), 'command.cjs');
+  writeFileSync(file, script);
+  return `"${process.execPath}" "${file}"`;
+}
+
+test.each([
+  [0, undefined],
+  [3, { what: 'exited with code 3', hasHung: false }],
+])('a command that leaves a long message unread is judged by its exit code, %i', async (code, failure) => {
+  expect(await senderFor(`exit ${code}`, [])('x'.repeat(2_000_000))).toEqual(failure);
+});
+
+test('the message is only ever input, and has no line that a mail program would run', async () => {
+  const expected = ' ~!id\n$(exit 9) "ü" %PATH%\n';
+  const command = nodeRunning(`process.exit(require('fs').readFileSync(0, 'utf8') === ${JSON.stringify(expected)} ? 0 : 1)`);
+  expect(await senderFor(command, [])(expected.trimStart())).toBeUndefined();
+});
+
+test.skipIf(process.platform === 'win32')('a command can open its input as a file', async () => {
+  expect(await senderFor('test "$(cat /dev/stdin)" = alarm', [])('alarm\n')).toBeUndefined();
+});
+
+test("a command that can't be started is not repeated", async () => {
+  expect(await senderFor('tk_s3cr3t\0', [])('alarm')).toEqual({
+    what: "couldn't be started (ERR_INVALID_ARG_VALUE)",
+    hasHung: false,
+  });
+});
+
+test('a command that hangs is ended after 60 s, with its children', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const child = `process.on('SIGTERM', () => {}); require('net').connect(${server.address().port}, '127.0.0.1')`;
+  const command = nodeRunning(`require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(child)}])`);
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const sending = senderFor(command, [])('alarm');
+  const [socket] = await once(server, 'connection');
+  const childEnded = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
+  vi.advanceTimersByTime(60_000);
+  expect(await sending).toMatchObject({ hasHung: true });
+  await childEnded;
+});

@@ -1,0 +1,106 @@
+/**
+ * Runs the owner's command for `report --send`. The command may hold a key and may repeat it in its output, so neither is ever
+ * shown or saved. The message goes only to its standard input.
+ */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { codeOf } from '../config/read-file.ts';
+import type { Environment } from '../config/variables.ts';
+import type { Secret } from '../redact/secret.ts';
+import { closeOnSignal } from '../server/close-on-signal.ts';
+
+const LIMIT_SECONDS = 60;
+
+export interface SendFailure {
+  /** Follows "the command". */
+  readonly what: string;
+  readonly hasHung: boolean;
+}
+
+/** Resolves to undefined if the message was delivered. */
+export type Send = (message: string) => Promise<SendFailure | undefined>;
+
+/** What the shell's own exit codes mean. */
+const SHELL_CODES: Readonly<Record<number, string>> = {
+  126: ": a program in it can't be run",
+  127: ': a program in it was not found, so give its full path',
+};
+
+/** @param secrets those of all configured servers, or undefined if they aren't known */
+export function senderFor(command: string, secrets: readonly Secret[] | undefined): Send {
+  return async (message) => {
+    try {
+      return await feed(start(command, withoutTokens(process.env, secrets)), withoutEscapes(message));
+    } catch (thrown) {
+      // Node's own error quotes the command.
+      return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
+    }
+  };
+}
+
+/** Some `mail` programs run a line that begins with `~!`, and a line can begin with a name that the cluster gave. */
+function withoutEscapes(message: string): string {
+  return message.replace(/^~/gm, ' ~');
+}
+
+function start(command: string, env: Environment): ChildProcess {
+  if (process.platform === 'win32')
+    return spawn(command, { env, stdio: ['pipe', 'ignore', 'ignore'], shell: true, windowsHide: true });
+  // Node's pipe is a socket, which a command can't open as /dev/stdin. `cat` puts a real pipe in between.
+  const words = ['-c', 'command -p cat | /bin/sh -c "$1"', 'sh', command];
+  // In a process group of its own, it can be stopped with all its children.
+  return spawn('/bin/sh', words, { env, stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+}
+
+async function feed(child: ChildProcess, message: string): Promise<SendFailure | undefined> {
+  // The pipe breaks if the command leaves its input unread. Its exit code alone says whether it has done its job.
+  child.stdin?.on('error', () => undefined).end(message);
+  const limit = new AbortController();
+  const timer = setTimeout(() => limit.abort(), LIMIT_SECONDS * 1000);
+  const restoreSignals = closeOnSignal(async () => stop(child));
+  try {
+    await once(child, 'exit', { signal: limit.signal });
+  } catch (thrown) {
+    if (!limit.signal.aborted) throw thrown;
+    stop(child);
+    return { what: `took over ${LIMIT_SECONDS} s`, hasHung: true };
+  } finally {
+    clearTimeout(timer);
+    restoreSignals();
+  }
+  const { exitCode, signalCode } = child;
+  if (exitCode === 0) return undefined;
+  const what = exitCode === null ? `was ended by ${signalCode}` : `exited with code ${exitCode}${SHELL_CODES[exitCode] ?? ''}`;
+  return { what, hasHung: false };
+}
+
+/** Ends the command and its children. The report doesn't wait for one that it can't end, such as a command run with sudo. */
+function stop(child: ChildProcess): void {
+  child.stdin?.destroy();
+  child.unref();
+  if (child.pid === undefined) return;
+  if (process.platform === 'win32') {
+    spawn('taskkill', ['/pid', String(child.pid), '/t', '/f'], { stdio: 'ignore', windowsHide: true }).once('error', () =>
+      child.kill(),
+    );
+    return;
+  }
+  try {
+    process.kill(-child.pid, 'SIGKILL');
+  } catch (thrown) {
+    if (codeOf(thrown) !== 'ESRCH' && codeOf(thrown) !== 'EPERM') throw thrown;
+  }
+}
+
+/** Our variables, other Proxmox clients', and the folder in which systemd hands over the settings. */
+const OURS = /^(?:(?:PROXMOX|PBS|PVE)_|CREDENTIALS_DIRECTORY$)/i;
+/** A token secret, or a line of headers for a reverse proxy. */
+const LIKE_A_SECRET = /^\s*(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\s*$|[\w-]{2,}:(?![\d/]))/im;
+
+/** A configuration file can name any variable, so those are found by their values. The rest stays: the command's key may be there. */
+export function withoutTokens(env: Environment, secrets: readonly Secret[] | undefined): Environment {
+  const holdsSecret = (value: string): boolean =>
+    secrets === undefined ? LIKE_A_SECRET.test(value) : secrets.some((secret) => value.includes(secret.reveal()));
+  return Object.fromEntries(Object.entries(env).filter(([name, value = '']) => !OURS.test(name) && !holdsSecret(value)));
+}
