@@ -57,10 +57,14 @@ export function invocationOf(installation: Installation, argv: readonly string[]
   };
 }
 
+export function isImage({ isContainer, script }: Installation): boolean {
+  return isContainer && script === SCRIPT_IN_IMAGE;
+}
+
 function programOf(installation: Installation): string {
-  const { platform, node, script, isContainer, runs } = installation;
+  const { platform, node, script, runs } = installation;
   // A container can't see the options that it was started with.
-  if (isContainer && script === SCRIPT_IN_IMAGE) return 'docker run -it --rm OPTIONS mcp-proxmox';
+  if (isImage(installation)) return 'docker run -it --rm OPTIONS mcp-proxmox';
   // PowerShell blocks npm's launchers by default, and takes a quoted path at the start of a line for a string.
   if (platform === 'win32') return `node ${pathWord(installation, script)}`;
   if (runs(ANYWHERE.program, script)) return ANYWHERE.program;
@@ -104,7 +108,7 @@ export function lastingNodePath(running: string, path: string): string {
   return linksOnPath(basename(running), path).find((link) => isSameFile(link, running)) ?? running;
 }
 
-function linksOnPath(name: string, path: string): readonly string[] {
+export function linksOnPath(name: string, path: string): readonly string[] {
   const links = path.split(delimiter).map((folder) => join(folder, name));
   return links.filter((link) => isAbsolute(link) && !SHORT_LIVED.test(link) && existsSync(link));
 }

@@ -7,6 +7,7 @@ import { configureClients } from './configure-clients.ts';
 import { connect } from './connect.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerBackupServer } from './offer-backup-server.ts';
+import { showSchedule } from './schedule.ts';
 import { readSettingsFile } from './settings-file.ts';
 import { CLUSTER } from './subjects.ts';
 import { askAndWriteSettings } from './write-settings.ts';
@@ -64,6 +65,7 @@ async function runWizard(ui: Dialog): Promise<ExitCode> {
     ...(left ?? [`No client is configured yet. Add one with: ${ownCommand(`client-config CLIENT --write${flag}`)}`]),
   ];
   ui.show('Left to do:', steps);
+  showSchedule(ui, resolvePath(file, process.cwd()));
   ui.outro(`Then ask your assistant: ${subject === CLUSTER ? 'how is my cluster doing?' : 'how are my backups doing?'}`);
   return EXIT.ok;
 }

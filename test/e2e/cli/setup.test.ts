@@ -126,6 +126,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('PROXMOX_HEALTH_SKIP=smart,storage-content');
     await t.expect('Left to do:');
     await t.expect('Restart Gemini CLI');
+    await t.expect(`report --settings ${join(home, ENV_FILE)} --out ${join(home, 'mcp-proxmox.html')}`);
     expect(await t.ended).toBe(0);
 
     const { id, secret } = demo.token('auditor');
