@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -133,16 +133,6 @@ test("the command inherits no cluster's token, under whatever name, but keeps th
     const [{ env: inherited }] = arrived();
     expect(Object.keys(env).filter((name) => name in inherited)).toEqual(['HOME', 'NTFY_TOKEN']);
   }
-});
-
-test('a piped alarm ends with its last sentence, and not with a file', async () => {
-  const { HOME, ...variables } = home.env;
-  mkdirSync(inHome('.config'));
-  const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);
-  writeFileSync(inHome('.config/mcp-proxmox.env'), lines.join(''), { mode: 0o600 });
-  onTestFinished(failRestore(demo));
-  const piped = await runCliInProcess(['report', ...series(), '--if-changed'], { HOME });
-  expect(piped).toMatchObject({ stdout: expect.stringMatching(/\nCompared with [^\n]*\n$/), stderr: '' });
 });
 
 test.each([

@@ -47,8 +47,8 @@ interface Run {
 
 interface Outcome {
   readonly code: ExitCode;
-  /** For standard output. Undefined on a quiet morning, and if all messages were delivered. */
-  readonly output?: string | undefined;
+  /** For standard output. Undefined on a quiet morning. */
+  readonly output: string | undefined;
 }
 
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
@@ -106,7 +106,9 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
   const earlier = plan.previous === undefined ? undefined : readPrevious(plan.previous, notify);
   const previous = earlier?.run;
   const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
-  const silence = outbox.unsent.length > 0 && run.send !== undefined ? 0 : now() - (outbox.silentSince ?? now());
+  const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
+  // A clock that was set back mustn't put off the sign of life.
+  const silence = Math.abs(now() - (outbox.silentSince ?? now()));
   const { name } = subjectOf(settings);
   const options = {
     name,
@@ -115,8 +117,7 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
     others,
     remindAfter,
     failedSince: series === undefined ? undefined : failedSince(series),
-    // A clock that was set back mustn't put off the sign of life.
-    isHeartbeatDue: heartbeatAfter !== undefined && hasPassed(heartbeatAfter, Math.abs(silence)),
+    isHeartbeatDue: heartbeatAfter !== undefined && !hasWaitingMessage && hasPassed(heartbeatAfter, silence),
   };
   const report = await settledReport(settings, options, plan);
   return 'error' in report ? passOnFailure(name || previous?.cluster, report, outbox, run) : passOnReport(report, outbox, run);
@@ -154,7 +155,7 @@ async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify
   if (series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
   const isPrinted = send === undefined && message !== undefined;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
-  if (send === undefined) return { code, output: message };
+  if (send === undefined || unsent.length === 0) return { code, output: message };
   const delivery = await deliver(isToSend ? unsent.with(-1, message) : unsent, send);
   const left = unsent.filter((_, position) => delivery.failed.has(position));
   if (out !== undefined && series !== undefined && left.length < unsent.length)
@@ -164,7 +165,7 @@ async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify
 
 /** What wasn't delivered is printed, because the scheduler may mail or log it. */
 function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: Notify): Outcome {
-  if (failure === undefined) return { code };
+  if (failure === undefined) return { code, output: '' };
   notify(notDelivered(failure));
   notify('the next run tries again');
   return { code: EXIT.failed, output: [...failed.values()].join('\n') };

@@ -8,6 +8,7 @@ import type { Comparison } from '../findings/compare-findings.ts';
 import { hasLostVisibility } from '../findings/compare-visibility.ts';
 import type { News } from '../findings/news.ts';
 import { oneLine } from '../redact/plain-text.ts';
+import { clusterCommand } from '../words/own-command.ts';
 import { answerOf, type Replies } from './answers.ts';
 import { type ChangeLine, objectsText, remarksOf, sectionsOf, UNCERTAIN } from './changes.ts';
 import { noticeTexts } from './entry-notices.ts';
@@ -22,7 +23,7 @@ const MAX_LINES = 20;
 /** For lists that can be long without anything having happened. */
 const FEW_LINES = 5;
 
-const TO_SEE_AGAIN = "see in the report what couldn't be read, and test the connection and the token with mcp-proxmox check";
+const TO_SEE_AGAIN = "see in the report what couldn't be read, and test the connection and the token with";
 
 /** @param configured the cluster's name in the settings */
 export function mailOf(
@@ -49,7 +50,7 @@ export function mailOf(
       (heading) => (comparison === undefined ? 'Open' : heading),
     ),
     ...remarksOf(news).map(([heading, words]) => `${heading}: ${words}`),
-    ...(comparison !== undefined && hasLostVisibility(comparison) && alarms.every(isInfo) ? [toDo(TO_SEE_AGAIN)] : []),
+    ...(comparison !== undefined && hasLostVisibility(comparison) && alarms.every(isInfo) ? [toDo(`${TO_SEE_AGAIN} ${clusterCommand('check')}`)] : []),
     ...(comparison === undefined ? [] : otherChanges(comparison)),
     ...alarmLines(alarms.filter(isInfo), () => 'Also new'),
     ...noticeLines(news, configured),

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -39,3 +39,16 @@ test.runIf(hasCurl)(
     expect([await morning(), requests.length]).toEqual([{ code: 0, stdout: '', stderr: '' }, 2]);
   },
 );
+
+test('an alarm for a pipe ends with its last sentence, and not with the name of a file', async () => {
+  const demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  onTestFinished(() => demo.close());
+  const { folder, page, env } = homeFor(demo);
+  mkdirSync(join(folder, '.config'));
+  const lines = Object.entries(env).map(([name, value]) => `${name}=${value}\n`);
+  writeFileSync(join(folder, '.config/mcp-proxmox.env'), lines.join(''), { mode: 0o600 });
+  const morning = () => runCli(['report', '--out', page, '--previous', page, '--if-changed'], { HOME: folder, USERPROFILE: folder });
+  await morning();
+  failRestore(demo);
+  expect(await morning()).toMatchObject({ stdout: expect.stringMatching(/\nCompared with [^\n]*\n$/), stderr: '' });
+});
