@@ -50,7 +50,9 @@ export function mailOf(
       (heading) => (comparison === undefined ? 'Open' : heading),
     ),
     ...remarksOf(news).map(([heading, words]) => `${heading}: ${words}`),
-    ...(comparison !== undefined && hasLostVisibility(comparison) && alarms.every(isInfo) ? [toDo(`${TO_SEE_AGAIN} ${clusterCommand('check')}`)] : []),
+    ...(comparison !== undefined && hasLostVisibility(comparison) && alarms.every(isInfo)
+      ? [toDo(`${TO_SEE_AGAIN} ${clusterCommand('check')}`)]
+      : []),
     ...(comparison === undefined ? [] : otherChanges(comparison)),
     ...alarmLines(alarms.filter(isInfo), () => 'Also new'),
     ...noticeLines(news, configured),

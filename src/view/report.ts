@@ -126,7 +126,7 @@ export function makeReport(
       body: [inLocalTime(h('main', header, changesPart(place, news), doFirst, entries, overview, days))],
     }),
     text: inZone(mailOf(cluster, replies, news, configured, isSignOfLife), zone),
-    madeAt: inZone(isoTime(run.asOf), zone),
+    madeAt: inZone(isoTime(run.asOf) ?? 'an earlier run', zone),
     json: () => jsonOf(cluster, replies, news),
     worst: SEVERITIES.find((level) => open.some(({ severity }) => severity === level)),
     isNews,

@@ -47,7 +47,8 @@ test('an alarm for a pipe ends with its last sentence, and not with the name of 
   mkdirSync(join(folder, '.config'));
   const lines = Object.entries(env).map(([name, value]) => `${name}=${value}\n`);
   writeFileSync(join(folder, '.config/mcp-proxmox.env'), lines.join(''), { mode: 0o600 });
-  const morning = () => runCli(['report', '--out', page, '--previous', page, '--if-changed'], { HOME: folder, USERPROFILE: folder });
+  const morning = () =>
+    runCli(['report', '--out', page, '--previous', page, '--if-changed'], { HOME: folder, USERPROFILE: folder });
   await morning();
   failRestore(demo);
   expect(await morning()).toMatchObject({ stdout: expect.stringMatching(/\nCompared with [^\n]*\n$/), stderr: '' });
