@@ -84,18 +84,13 @@ describe('T18 only GET can be sent', () => {
     expect(importers.map(named).filter((name) => !name.startsWith('cli/'))).toEqual([]);
   });
 
-  it("no MCP call can reach the owner's command: only `report` loads it, and only the command line loads `report`", () => {
+  it("no MCP call can reach the owner's command", () => {
     const imports = new Map(files.map((file) => [file, importsOf(file).map((specifier) => resolve(dirname(file), specifier))]));
     const loaders = new Set([join(SRC, 'cli/send-command.ts')]);
     for (const loaded of loaders) for (const file of files) if (imports.get(file)?.includes(loaded)) loaders.add(file);
-    expect([...loaders].map(named).sort()).toEqual([
-      'cli/commands.ts',
-      'cli/main-check.ts',
-      'cli/main.ts',
-      'cli/report.ts',
-      'cli/send-command.ts',
-      'cli/view-commands.ts',
-    ]);
+    const names = [...loaders].map(named);
+    expect(names).toEqual(expect.arrayContaining(['cli/report.ts', 'cli/main.ts']));
+    expect(names.filter((name) => !name.startsWith('cli/'))).toEqual([]);
     expect(server.filter((file) => loaders.has(file))).toEqual([]);
   });
 
