@@ -99,7 +99,7 @@ const OURS = /^(?:(?:PROXMOX|PBS|PVE)_|CREDENTIALS_DIRECTORY$)/i;
 const LIKE_A_SECRET = /^\s*(?:[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\s*$|[\w-]{2,}:(?![\d/]))/im;
 
 /** A configuration file can name any variable, so those are found by their values. The rest stays: the command's key may be there. */
-export function withoutTokens(env: Environment, secrets: readonly Secret[] | undefined): Environment {
+function withoutTokens(env: Environment, secrets: readonly Secret[] | undefined): Environment {
   const holdsSecret = (value: string): boolean =>
     secrets === undefined ? LIKE_A_SECRET.test(value) : secrets.some((secret) => value.includes(secret.reveal()));
   return Object.fromEntries(Object.entries(env).filter(([name, value = '']) => !OURS.test(name) && !holdsSecret(value)));
