@@ -6,7 +6,7 @@ import { openSettings } from './open-settings.ts';
 test.each([
   [{}, join(homedir(), '.local/state/mcp-proxmox')],
   [{ STATE_DIRECTORY: '/var/lib/mcp-proxmox' }, '/var/lib/mcp-proxmox'],
-  [{ HOME: '' }, '/nonexistent/.local/state/mcp-proxmox'],
+  ...(process.platform === 'win32' ? [] : [[{ HOME: '' }, '/nonexistent/.local/state/mcp-proxmox']]),
 ])('with %j, clusters and backup servers keep their pending requests in %s', async (env, folder) => {
   onTestFinished(() => void vi.unstubAllEnvs());
   for (const [name, value] of Object.entries({ STATE_DIRECTORY: '', ...env })) vi.stubEnv(name, value);

@@ -82,7 +82,7 @@ describe('the server can never reach the write probe', () => {
     expect(reachable(join(here, '../server/create-server.ts'), IMPORT)).not.toContain(probe);
     // Confirm that the scan follows dynamic imports: the probe is reachable, but only through the check command.
     expect(reachable(join(here, 'main.ts'), IMPORT)).toContain(probe);
-    expect(reachable(join(here, 'main.ts'), IMPORT, (file) => file.endsWith('/check-cluster.ts'))).not.toContain(probe);
+    expect(reachable(join(here, 'main.ts'), IMPORT, (file) => file.endsWith('check-cluster.ts'))).not.toContain(probe);
   });
 
   it('in the build: the probe chunk is not reachable from the server chunks', () => {

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve, win32 } from 'node:path';
@@ -30,7 +30,9 @@ it("a package's licence is found if its path has backslashes", async () => {
   );
 });
 
-it('a checkout with core.autocrlf=true has the same bytes', () => {
+const hasGit = spawnSync('git', ['--version']).status === 0;
+
+it.runIf(hasGit)('a checkout with core.autocrlf=true has the same bytes', () => {
   const folder = mkdtempSync(join(tmpdir(), 'autocrlf-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   const git = (...args: string[]) => execFileSync('git', ['-c', 'core.autocrlf=true', ...args], { cwd: folder, stdio: 'pipe' });

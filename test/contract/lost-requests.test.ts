@@ -31,7 +31,8 @@ function openState() {
   return { folder, env: { ...serverEnv(demo, 'auditor'), STATE_DIRECTORY: folder } };
 }
 
-test.each([
+// On Windows, `kill` ends a process at once.
+test.skipIf(process.platform === 'win32').each([
   ['the server', 'SIGTERM', []],
   ['call', 'SIGHUP', ['call', 'check_health', 'check=D03']],
   ['report', 'SIGINT', ['report', '--out', 'report.html']],

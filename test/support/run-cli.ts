@@ -20,8 +20,9 @@ export function runCli(
   input?: string,
 ): Promise<CliResult> {
   return new Promise((resolve, reject) => {
+    const home = env['HOME'] ?? process.env['HOME'] ?? '/';
     const child = spawn(process.execPath, [DIST + script, ...args], {
-      env: { PATH: process.env['PATH'] ?? '', HOME: process.env['HOME'] ?? '/', ...env },
+      env: { PATH: process.env['PATH'] ?? '', HOME: home, USERPROFILE: home, ...env },
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     child.stdin.end(input);
