@@ -24,7 +24,7 @@ export function delayedSummaryOf(report: Report, plan: ReportPlan): string {
   const summary = summaryOf(report, plan);
   if (plan.json === true) return summary;
   const [subject, ...rest] = summary.split('\n');
-  return [subject, '', `Delayed: this message from ${report.madeAt} couldn't be delivered then.`, ...rest].join('\n');
+  return [subject, '', report.delayNote, ...rest].join('\n');
 }
 
 export function unreadableMessage(name: string | undefined, { error, kind }: Failure, { json }: ReportPlan): string {

@@ -71,7 +71,9 @@ test('an event that has aged out meanwhile still arrives, marked as delayed, and
   await failedMorning().finally(ageOut);
   await report(series());
   await morning();
-  expect(arrived().map(({ text }) => text.split('\n').slice(0, 3))).toEqual([[ALARM, '', expect.stringMatching(/^Delayed: /)]]);
+  expect(arrived().map(({ text }) => text.split('\n').slice(0, 3))).toEqual([
+    [ALARM, '', expect.stringMatching(/^Delayed: .* 20\d\d, \d\d:\d\d /)],
+  ]);
 });
 
 test("an outage is sent, after what was waiting, and one that couldn't be sent is named when it is over", async () => {

@@ -79,8 +79,8 @@ export interface Report {
   readonly isBadNews: boolean;
   /** True if there is no news, and the summary says so because a heartbeat is due. */
   readonly isSignOfLife: boolean;
-  /** Its time, as the summary writes times. */
-  readonly madeAt: string;
+  /** The line to add if a later run sends the summary. */
+  readonly delayNote: string;
   readonly news: News;
 }
 
@@ -126,7 +126,7 @@ export function makeReport(
       body: [inLocalTime(h('main', header, changesPart(place, news), doFirst, entries, overview, days))],
     }),
     text: inZone(mailOf(cluster, replies, news, configured, isSignOfLife), zone),
-    madeAt: inZone(isoTime(run.asOf) ?? 'an earlier run', zone),
+    delayNote: inZone(`Delayed: this message from ${isoTime(run.asOf) ?? 'an earlier run'} couldn't be delivered then.`, zone),
     json: () => jsonOf(cluster, replies, news),
     worst: SEVERITIES.find((level) => open.some(({ severity }) => severity === level)),
     isNews,
