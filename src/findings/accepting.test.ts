@@ -55,6 +55,10 @@ test("an exact entry for a node leaves the findings on the node's parts open", (
   expect(outcome({ on: 'pve1' }, findings)).toEqual(['pve1', 'pve1 /dev/sdb']);
 });
 
+test("a backup server's name can be written in any case", () => {
+  expect(outcome({ server: 'PBS' }, [found({ name: 'pbs main', server: 'pbs' })])).toEqual(['pbs main']);
+});
+
 test('case matters only between names that differ in nothing else', () => {
   const twins = { ...around, places: new Set(['pve1', 'nas', 'NAS']) };
   const findings = [found({ name: 'nas', storage: 'nas' }), found(onPart('pve1', '/dev/sdb'))];

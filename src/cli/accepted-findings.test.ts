@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest';
+import { inTodaysNames } from './accepted-findings.ts';
+
+test.each([
+  ['PROD', 'prod'],
+  ['PVE1.example.com', 'prod'],
+  ['Lab', 'Lab'],
+])('an entry for the cluster %s is one for %s', (cluster, name) => {
+  const hosts = new Map([['prod', ['pve1.example.com']]]);
+  expect(inTodaysNames({ id: 'PVE-B13', cluster, reason: 'r' }, hosts).cluster).toBe(name);
+});
