@@ -10,6 +10,8 @@ export interface Subject {
   readonly name?: string | undefined;
   readonly node?: string | undefined;
   readonly status?: string | undefined;
+  /** What its status doesn't show. */
+  readonly condition?: 'not responding' | 'went down' | undefined;
 }
 
 /** A tool's result, before it is rendered as text or structured data. */

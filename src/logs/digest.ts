@@ -95,6 +95,15 @@ export interface Boot {
   readonly kernels?: { readonly before: string; readonly after: string } | undefined;
 }
 
+/** A guest's process ended, for whatever reason. */
+export interface GuestEnd {
+  readonly vmid: number;
+  readonly time: number;
+  /** When this run began, and the next one, if the lines that were read show it. */
+  readonly began: number | undefined;
+  readonly beganAgain: number | undefined;
+}
+
 export interface Digest extends LoggedStates {
   /** What stands out, most telling first: a first cause stands ahead of its effects. Show as many as there is room for. */
   readonly news: readonly LineGroup[];
@@ -104,6 +113,8 @@ export interface Digest extends LoggedStates {
   linesAbout(isAbout: (group: LineGroup) => boolean): Pick<Digest, 'news' | 'chronic'>;
   /** When each guest last stopped in the period, for whatever reason. */
   readonly guestStops: ReadonlyMap<number, number>;
+  /** Those of the period, each guest's oldest first. */
+  readonly guestEnds: readonly GuestEnd[];
   /** When each container was started in the period, oldest first. Within a minute, the times are estimated. */
   readonly containerStarts: ReadonlyMap<number | undefined, readonly number[]>;
   /** The port at which each USB device was last found, by `vendor:product`. */

@@ -1,6 +1,7 @@
 /** Finds the guest that a line concerns. QEMU's own lines and the kernel's report of a kill name only a process. */
 
 import { groupBy } from '../collections/group-by.ts';
+import type { GuestEnd } from './digest.ts';
 import { guestNamedIn } from './line-shape.ts';
 import type { ProgramFamily } from './quoted-programs.ts';
 import type { Bucket } from './tally.ts';
@@ -32,6 +33,27 @@ export function containerStartsIn(buckets: readonly Bucket[]): ReadonlyMap<numbe
   return new Map(byGuest.map(([vmid, own]) => [vmid, own.flatMap(timesOf)]));
 }
 
+function startsVm({ family, text }: Template): boolean {
+  return family === 'systemd' && BEGINS.test(text);
+}
+
+/** Only systemd's lines count, because qmeventd can clean up after a VM when its next run has begun. */
+export function guestEndsIn(buckets: readonly Bucket[]): readonly GuestEnd[] {
+  const changes = buckets
+    .filter(({ template }) => template.family === 'systemd')
+    .filter((bucket) => endsGuest(bucket) || startsVm(bucket.template) || startsContainer(bucket.template))
+    .flatMap((bucket) => timesOf(bucket).map((time) => ({ time, bucket, isEnd: endsGuest(bucket) })))
+    .sort((a, b) => a.time - b.time || a.bucket.place - b.bucket.place);
+  return [...groupBy(changes, ({ bucket }) => bucket.template.vmid)].flatMap(([vmid, own]) =>
+    own.flatMap(({ time, isEnd }, at) => {
+      const before = own[at - 1];
+      if (vmid === undefined || !isEnd || before?.isEnd === true) return [];
+      const next = own.slice(at).find((change) => !change.isEnd);
+      return [{ vmid, time, began: before?.time, beganAgain: next?.time }];
+    }),
+  );
+}
+
 function timesOf({ first, last, count }: Bucket): readonly number[] {
   const step = (last - first) / Math.max(count - 1, 1);
   return Array.from({ length: count }, (_, at) => first + at * step);
@@ -47,9 +69,7 @@ export function guestFinder(buckets: readonly Bucket[]): (bucket: Bucket) => num
     if (group !== undefined) guests.set(keyOf(bucket.boot, bucket.process), guestNamedIn(group));
   }
 
-  const changes = buckets.filter(
-    (bucket) => endsGuest(bucket) || (bucket.template.family === 'systemd' && BEGINS.test(bucket.template.text)),
-  );
+  const changes = buckets.filter((bucket) => endsGuest(bucket) || startsVm(bucket.template));
   const changesAt = groupBy(changes, ({ first }) => Math.floor(first));
   for (const bucket of buckets.filter(canBeGuestsProcess)) {
     const key = keyOf(bucket.boot, bucket.process);

@@ -16,6 +16,8 @@ export interface Symptom extends Period {
   /** True for the outcome of a task, and for what a task logs. */
   readonly isOfTask: boolean;
   readonly isOfClusterLog?: boolean;
+  /** True for a guest that went down or stopped responding. */
+  readonly isOutage?: boolean;
 }
 
 /** Most telling first. */
@@ -25,6 +27,7 @@ export type Symptoms<T> = readonly [T, ...T[]];
 const KINDS = [
   'fault', // from the table of faults
   'line', // any other quoted line of the journal
+  'outage', // a guest that went down or hangs
   'event', // a failed task, a silent HA manager, a peak
   'effect', // a line that says what became of something, and not why
   'vague', // a warning only by its priority or its numbers, and not by its words
@@ -33,7 +36,7 @@ const KINDS = [
 ] as const;
 
 /** Trouble that begins within this time of other trouble is taken for the same incident. */
-const AT_ONCE = 2 * MINUTE;
+export const AT_ONCE = 2 * MINUTE;
 /** So is trouble within this time, if the earlier trouble goes on or the same daemon reports both. */
 const SLOWLY = 15 * MINUTE;
 const LINKS_TRIED = 10;
@@ -90,6 +93,7 @@ function rankOf(symptom: Symptom): number {
 
 function kindOf(symptom: Symptom): (typeof KINDS)[number] {
   const { lines } = symptom;
+  if (symptom.isOutage === true) return 'outage';
   if (lines === undefined) return symptom.isOfClusterLog === true ? 'hearsay' : 'event';
   if (lines.example === undefined) return 'hearsay';
   if (isChronic(lines)) return 'chronic';
@@ -142,6 +146,8 @@ function canReach(earlier: Symptom, later: Symptom): boolean {
   // If the journal doesn't say whose fault it was, any line after it can be its effect.
   if (isGuestFault(earlier.lines)) return later.lines?.fault === undefined && earlier.vmid === undefined;
   if (earlier.lines?.fault !== undefined || later.lines?.fault !== undefined) return true;
+  // A line that goes on and on would take in whatever happens to any guest meanwhile.
+  if (later.isOutage === true || (later.vmid !== undefined && later.from - earlier.from > AT_ONCE)) return false;
   return earlier.vmid === undefined && (!earlier.isOfTask || later.isOfTask);
 }
 

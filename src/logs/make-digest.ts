@@ -10,7 +10,7 @@ import { clusterLogIn } from './cluster-log.ts';
 import type { Digest, Fault, LineGroup } from './digest.ts';
 import { isOfFileSystem } from './faults.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
-import { containerStartsIn, endsGuest, guestFinder } from './guests-of-lines.ts';
+import { containerStartsIn, endsGuest, guestEndsIn, guestFinder } from './guests-of-lines.ts';
 import { linesIn } from './line-group.ts';
 import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
@@ -73,6 +73,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     cluster: clusterLogIn(buckets, sessions),
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
+    guestEnds: guestEndsIn(buckets).filter(({ time }) => period.from <= time && time <= period.to),
     containerStarts: containerStartsIn(ofPeriod),
     usbPorts: usbPortsIn(buckets),
     linesRead: linesIn(ofPeriod),

@@ -69,3 +69,8 @@ test('a fault that a restarted daemon repeats stands once', () => {
   const { news } = digest([2_000, `pvestatd[7]: ${BAD_VALUE}`], ...restart, [889, `pvestatd[8]: ${BAD_VALUE}`]);
   expect(news).toMatchObject([{ level: 'error', first: NOW - 2_000 }]);
 });
+
+test("what Ceph's manager logs when it is asked about an OSD is no problem", () => {
+  const line = 'ceph-mgr[7]: 7f2a -1 mgr.server reply reply (16) Device or resource busy unsafe to stop osd(s) at this time';
+  expect(troubleIn(digest([900, line, 3]).news)).toEqual([]);
+});

@@ -41,6 +41,8 @@ export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[
 
 function canBeProvoked(template: Template, ofStatus: ReadonlySet<string>): boolean {
   const { program, tone, text } = template;
+  // Ceph's manager logs each "no" to the question whether an OSD is safe to stop or to destroy.
+  if (program === 'ceph-mgr') return text.includes('mgr.server reply reply');
   if (!ANSWERS_REQUESTS.test(program)) return tone === 'routine' && ONLY_OF_REQUEST.test(text);
   return WHILE_ANSWERING.some((pattern) => pattern.test(text)) || ofStatus.has(wordingOf(template));
 }

@@ -60,6 +60,7 @@ const HARMLESS = anyOf(
   /CPU bug present|SMP vm created|^bridge: filtering via|Optimal transfer size|interface naming scheme|^ethtool: autoneg/,
   /: Failed to reset devices\.list/,
   /\[WD +\] (?:resource \w+ missing a recovery key|Watchdog not enabled|no resources configured)/,
+  /^client \(PID \d+\) has disconnected cleanly/,
 );
 
 /** Proxmox VE ends a VM with the same signal, but from a task or from qmeventd. */

@@ -5,7 +5,7 @@ import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { guest } from '../../pve/tool/params.ts';
 import { migrationNotes, readMigration } from '../placement/migration-answer.ts';
-import { guestHeadline } from './guest-headline.ts';
+import { conditionOf, guestHeadline } from './guest-headline.ts';
 import { guestNext } from './guest-next.ts';
 import { guestNotes, LEFT_OUT_OF_SEVERAL } from './guest-notes.ts';
 import { guestOutput } from './guest-output.ts';
@@ -53,7 +53,14 @@ export const getGuest = defineTool({
     const shown = guestSections(call, review, migration, more);
     return {
       headline: line.headline,
-      subject: { kind: 'guest', id: String(target.vmid), name: target.name, node: target.node, status: target.status },
+      subject: {
+        kind: 'guest',
+        id: String(target.vmid),
+        name: target.name,
+        node: target.node,
+        status: target.status,
+        condition: conditionOf(review),
+      },
       sections: shown,
       inText: shortenedForText(shown, review, line.said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),

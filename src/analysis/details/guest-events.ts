@@ -2,6 +2,7 @@
 
 import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import type { LineGroup } from '../../logs/digest.ts';
+import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../pve/tasks/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, nameOfTask, ranSince } from '../../pve/tasks/read-tasks.ts';
 import { timesText } from '../../pve/tasks/repeats.ts';
@@ -10,7 +11,6 @@ import { DAY } from '../../time/durations.ts';
 import { startsByItself } from '../health/checks/guest-intent.ts';
 import { isNotable } from '../health/subject/show-findings.ts';
 import { littleDiskTraffic } from './guest-figures.ts';
-import { describeLastChange, wentDownUnasked, wentDownWithNode } from './guest-last-change.ts';
 import { moveEvents } from './guest-moves-text.ts';
 import { loadText } from './node-load.ts';
 import type { GuestReview } from './read-guest-review.ts';

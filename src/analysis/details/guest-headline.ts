@@ -1,5 +1,6 @@
 /** The first line of get_guest's answer. */
 
+import type { Subject } from '../../answer/answer.ts';
 import { counted, formatAge, formatDuration } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
@@ -16,6 +17,7 @@ import { isFailing } from '../../pve/ha/replication-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { observationText } from '../../pve/metrics/observation-text.ts';
 import { isSymptom } from '../../pve/related-lines/guest-journal.ts';
+import { wentDownUnasked } from '../../pve/tasks/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
@@ -23,13 +25,13 @@ import { DAY } from '../../time/durations.ts';
 import { shorten } from '../../words/cut.ts';
 import { describeBackups } from '../backups/guest-backups-answer.ts';
 import { NOTHING_LEFT_OUT } from '../backups/left-out.ts';
+import { deadVmChecks } from '../health/checks/dead-vms.ts';
 import { findingClauses, isNotable } from '../health/subject/show-findings.ts';
 import { isFault, isOwn, isPressing } from '../health/subject/subject.ts';
 import { describeMigration, type Migration } from '../placement/migration.ts';
 import { describeStartObstacles, startObstacles } from '../placement/start-obstacles.ts';
 import { type Clauses, type FirstLine, firstLine, firstLineOfList, only } from './first-line.ts';
 import { endOfLastRun, lastChangeText, loopText } from './guest-events.ts';
-import { wentDownUnasked } from './guest-last-change.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-trouble.ts';
@@ -44,6 +46,13 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   const opening = `${title}: ${stateText(review)}`;
   if (sections !== undefined) return firstLineOfList(opening, sectionSummaries(review, migration), gaps);
   return firstLine(opening, inOrderOfImportance(review), gaps);
+}
+
+export function conditionOf({ guest, examination, lastChange }: GuestReview): Subject['condition'] {
+  if (guest.status === 'stopped') return wentDownUnasked(lastChange) ? 'went down' : undefined;
+  const saysItHangs = ({ check, finding }: Judged): boolean =>
+    finding.on.vmid === guest.vmid && deadVmChecks.some(({ id }) => id === check.id);
+  return examination?.findings.some(saysItHangs) === true ? 'not responding' : undefined;
 }
 
 /** Stopped writes and its own trouble come first, then faults in what it rests on, and only then what protects it. */

@@ -7,13 +7,13 @@ import type { Call } from '../../pve/api/call.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
 import { hasSecureBootKeys } from '../../pve/guests/secure-boot.ts';
 import { historyLine, historyText } from '../../pve/metrics/observation-text.ts';
+import { actorText } from '../../pve/tasks/last-change.ts';
 import { LATEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { backupRows, backupSafety } from '../backups/guest-backups-answer.ts';
 import { findingSections } from '../health/subject/show-findings.ts';
 import type { Migration } from '../placement/migration.ts';
 import { migrationSections } from '../placement/migration-answer.ts';
 import { lastChangeSummary } from './guest-events.ts';
-import { actorText } from './guest-last-change.ts';
 import {
   diskCells,
   featuresRow,

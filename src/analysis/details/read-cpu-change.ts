@@ -2,8 +2,8 @@ import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../.
 import type { Call } from '../../pve/api/call.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';
+import type { LastChange } from '../../pve/tasks/last-change.ts';
 import { DAY } from '../../time/durations.ts';
-import type { LastChange } from './guest-last-change.ts';
 import type { GuestQuestion } from './read-guest-details.ts';
 
 /**

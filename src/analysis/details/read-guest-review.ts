@@ -15,6 +15,7 @@ import { needsOfGuest } from '../../pve/needs/needs.ts';
 import { readDependencies } from '../../pve/needs/read-dependencies.ts';
 import { type GuestJournal, isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { readGuestLines } from '../../pve/related-lines/read-guest-lines.ts';
+import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from '../../pve/tasks/last-change.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { type Task, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { type StartLoop, startLoopIn } from '../../pve/tasks/repeats.ts';
@@ -25,7 +26,6 @@ import { examineSubject, NOT_READ, type SubjectExamination } from '../health/sub
 import { uncheckedGaps } from '../health/subject/show-findings.ts';
 import { factsOfGuest } from './guest-facts.ts';
 import { type Figure, notableFigures } from './guest-figures.ts';
-import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from './guest-last-change.ts';
 import type { Load } from './node-load.ts';
 import { readCpuChange } from './read-cpu-change.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';

@@ -44,7 +44,7 @@ export function jobBackupEvents(backups: readonly JobBackup[], span: Period): re
     const { result, task, vmid, why } = backup;
     if (result === 'ok') return [];
     if (result === 'failed' || FAILURES.includes(task.state))
-      return [event(backup, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`)];
+      return [{ ...event(backup, 'error', `a backup job missed ${vmid}: ${why ?? 'not finished'}`), reason: why }];
     return task.state === 'running' ? [event(backup, 'info', `a job is still backing up ${vmid}`)] : [];
   });
   const made = backups.filter(({ result }) => result === 'ok');

@@ -95,8 +95,8 @@ function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident
 /** An incident's first row also says when it came back, and stands for those of its events that have no row. */
 function rowOf(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
   if (incident === undefined) return event;
-  const { lead, events, starts, grade } = incident;
-  const what = incidentText(incident);
+  const { lead, events, episodes, grade } = incident;
+  const what = withGuestName(incidentText(incident), event);
   const leftOut = events.filter((one) => one !== lead && !shown.has(one));
   const guests = guestsIn(leftOut).filter((vmid) => vmid !== event.vmid);
   const kinds = unique(leftOut.flatMap((one) => kindOf(one) ?? [])).filter((kind) => kind !== kindOf(lead));
@@ -105,7 +105,7 @@ function rowOf(event: TimelineEvent, incident: Incident | undefined, shown: Read
   );
   const about = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
   // A task's own words say when it last ran.
-  const returns = lead.lines === undefined ? [] : starts.slice(1);
+  const returns = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
   const often = returns.length > 1 ? `${returns.length} times, last ` : '';
   const remarks = [
     ...returns.slice(-1).map((last) => `came back ${often}at ${minuteOf(last)}`),
@@ -113,6 +113,10 @@ function rowOf(event: TimelineEvent, incident: Incident | undefined, shown: Read
   ];
   const whole = remarks.length === 0 ? what : `${what} [${remarks.join('; ')}]`;
   return { ...event, what: whole, grade: leftOut.length === 0 ? event.grade : grade };
+}
+
+function withGuestName(what: string, { guestName }: TimelineEvent): string {
+  return guestName === undefined || what.includes(guestName) ? what : `${guestName}: ${what}`;
 }
 
 function leftOutNote(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly string[] {

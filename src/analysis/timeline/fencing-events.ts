@@ -3,6 +3,7 @@
 import { FENCING_SPAN, type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
 import { minuteOf } from '../../pve/metrics/observation-text.ts';
 import { MINUTE } from '../../time/durations.ts';
+import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 /** The nodes notice a lost link within this many seconds of each other. */
@@ -20,6 +21,6 @@ export function isTraceOf({ node, from, time: fencedAt, recoveries }: Fencing, e
   if (time < from - NOTICED_WITHIN || time > fencedAt + FENCING_SPAN) return false;
   if (vmid !== undefined) return recoveries.some((recovery) => recovery.vmid === vmid);
   if (source === 'ha') return event.node === node;
-  const isOfCluster = lines?.family === 'cluster' || ['pmxcfs', 'pve-ha-crm', 'pve-ha-lrm'].includes(lines?.program ?? '');
+  const isOfCluster = lines?.family === 'cluster' || isOfCorosync(lines) || lines?.program.startsWith('pve-ha-') === true;
   return isOfCluster && time <= fencedAt + MINUTE;
 }

@@ -65,7 +65,8 @@ describe('get_incident_timeline', () => {
     // remaining source, the log of a task that warned, the cluster's release and the nodes' zone.
     // On two nodes, the journal, the privilege for it and the node's release take one each. So do the two running tasks.
     // With a node lost, the two others' whole task lists and the first line of one start show what HA did.
-    expect(stats.requests).toBeLessThanOrEqual(31);
+    // Each of the 15 running VMs is asked whether it hangs, and the checks read about the three that are halted.
+    expect(stats.requests).toBeLessThanOrEqual(56);
   });
 
   test('without Sys.Syslog, the log is reported as hidden and the other events are shown', async () => {
@@ -189,7 +190,7 @@ test('a week on several nodes has a row for each incident, and the data has ever
   const { structured } = await logs.call('get_incident_timeline', week, { form: 'structured', maxChars: 200_000 });
   const total = Number(/(\d+) (?:visible )?events from/.exec(text)?.[1]);
   expect(structured?.['incidents']).toHaveLength(tableOf(text).length);
-  expect(text.length).toBeLessThan(5_000);
+  expect(text.length).toBeLessThan(5_200);
   expect(tableOf(text)).toContainEqual(expect.objectContaining({ source: 'kernel', vmid: '124' }));
   const folded = text.match(/\(also on /g)?.length ?? 0;
   expect(text).toContain(`leaves out ${total - tableOf(text).length - folded} events`);

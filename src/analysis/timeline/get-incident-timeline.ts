@@ -27,8 +27,10 @@ import { historyEvents, peakToCompare } from './history-events.ts';
 import { type Incident, incidentsIn, leadOf } from './incidents.ts';
 import { chronicLines, type FocusedDigest, journalEvents } from './journal-events.ts';
 import { logEvents } from './log-events.ts';
+import { deathEvents, hangEvent } from './outage-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
 import { searchAnswer } from './search-answer.ts';
+import { withNames } from './shared-parts.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
 import { GRADES, mergeEvents, type TimelineEvent } from './timeline.ts';
 import { type OtherTrouble, timelineHeadline } from './timeline-headline.ts';
@@ -83,7 +85,7 @@ export const getIncidentTimeline = defineTool({
     const incidents = incidentsIn(all);
     const hasJournal = data.digests.length > 0;
     const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
-    const tables = tablesOf(all, incidents, args.severity ?? 'info');
+    const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherTrouble ?? []),
       ...leadStep(leadOf(incidents), data, query),
@@ -91,15 +93,18 @@ export const getIncidentTimeline = defineTool({
       ...wholeLinesStep(shown, data),
       ...peakStep(data, query),
     ];
+    const notes = notesOf(data, query);
     const first: Timeline = {
       headline: timelineHeadline(all, query, { incidents, gaps, hasJournal, lacksHistory, otherTrouble, restarts, ofEnds }),
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
-      notes: [...ofPeriod, ...notesOf(data, query)],
+      notes: [...ofPeriod, ...notes],
       next: nextFor(all),
     };
     const answer =
-      after === undefined ? { ...first, inView: whatWasRead(data, inventory, query, gaps) } : { ...first, sections: tables };
+      after === undefined
+        ? { ...first, inView: whatWasRead(data, inventory, query, gaps, notes) }
+        : { ...first, sections: tables };
     if (args.severity !== undefined || limit !== undefined) return answer;
     // Every page is shortened as the first one is, so that they show the same events.
     const { shown, ...brief } = briefOf(first, all, incidents, asked * 1000);
@@ -125,6 +130,8 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
       ...tasks,
       ...data.origins.migrations,
     ]),
+    ...deathEvents(data.deaths),
+    ...data.hangs.map((hang) => hangEvent(hang, query, inventory)),
     ...replicationEvents(data.replication ?? [], query),
     ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
   ];
@@ -136,8 +143,10 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
     nodeBoots,
     data.fencings.map(fencingEvent),
     logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
-    ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged })),
-  ).filter(({ node }) => query.node === undefined || node === query.node);
+    ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged, deaths: data.deaths })),
+  )
+    .filter(({ node }) => query.node === undefined || node === query.node)
+    .map((event) => withNames(event, inventory));
 }
 
 /** HA can have recovered a guest by the time that its node boots. */

@@ -7,7 +7,9 @@ import { type Observation, observe } from '../../pve/metrics/observe.ts';
 import type { Histories } from '../../pve/metrics/read-longer-history.ts';
 import type { MetricsTarget, Point } from '../../pve/metrics/read-metrics.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { MINUTE } from '../../time/durations.ts';
 import { during, type Period } from '../../time/period.ts';
+import type { Death } from './read-deaths.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
 export interface History extends Histories {
@@ -21,6 +23,7 @@ interface Around {
   readonly tasks: readonly Task[];
   readonly nodeBoots: readonly TimelineEvent[];
   readonly logged: readonly TimelineEvent[];
+  readonly deaths?: readonly Death[];
 }
 
 /** What began before the period stands at its start. */
@@ -40,6 +43,10 @@ export function historyEvents(
     const task = leadingTask({ observation, target, tasks: met });
     const wasOrdered = task !== undefined && (!isChange || (observation.kind === 'dip' && stops(task, target)));
     const wasBooting = !isChange && boots.some(({ time }) => endsWith(observation, time));
+    // The guest's own event reports that it went down.
+    const beginsWith = (death: Death): boolean =>
+      death.guest.vmid === vmid && Math.abs(death.time - observation.from) <= observation.interval + MINUTE;
+    const wasDown = !isChange && around.deaths?.some(beginsWith) === true;
     const beside = task === undefined ? '' : `; ${tasksThenText(observation, [task])}`;
     const host = isChange || observation.isFirst ? undefined : hostAt(ofNode, observation);
     const from = startOf(observation, span);
@@ -50,7 +57,7 @@ export function historyEvents(
     return {
       time: Math.max(began, span.from),
       source: 'metrics',
-      grade: wasOrdered || wasBooting ? 'info' : gradeOf(observation, target),
+      grade: wasOrdered || wasBooting || wasDown ? 'info' : gradeOf(observation, target),
       node: target.node,
       vmid,
       what: `${isChange ? '' : 'metrics of '}${subject}: ${circumstancesText({ observation, target, host, tasks: undefined })}${earlier}${beside}`,

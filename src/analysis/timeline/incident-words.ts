@@ -36,9 +36,49 @@ export function causeName({ lead, events }: Incident): string {
 export function incidentText({ boot, lead }: Incident): string {
   if (boot === undefined) return lead.what;
   if (lead.lines === undefined) return boot.what;
-  const cause = shortenError(groupText(lead.lines), CAUSE_CHARS);
   const [booted, ...rest] = boot.what.split('; ');
-  return [booted, `it had logged ${cause}`, ...rest].join('; ');
+  return [booted, ...loggedBefore(lead), ...rest].join('; ');
+}
+
+/** What it is about, and what happened to that. A line that is no known fault has no name, but what came of it may have one. */
+export function incidentTitle(incident: Incident): string {
+  const { lead, boot, events } = incident;
+  const fencing = events.find((event) => event.fencing !== undefined);
+  if (fencing !== undefined || boot !== undefined) {
+    const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
+    const after = fencing !== undefined || cause === undefined ? '' : `, after ${cause}`;
+    return `Node ${(fencing ?? boot)?.node}: ${incidentName(incident)}${after}`;
+  }
+  const hasFault = events.some(({ lines }) => lines?.fault !== undefined);
+  if (hasFault || lead.lines === undefined) return `${subjectOf(lead)}: ${causeName(incident)}`;
+  const outcome = events.find((event) => event.name !== undefined && isAboutSame(event, lead));
+  return outcome === undefined ? subjectOf(lead) : `${subjectOf(lead)}: ${outcome.name}`;
+}
+
+function isAboutSame(event: TimelineEvent, { vmid, storages: [first] = [] }: TimelineEvent): boolean {
+  if (vmid !== undefined) return event.vmid === vmid;
+  return event.storages?.some(({ storage }) => storage === first?.storage) === true;
+}
+
+function subjectOf(lead: TimelineEvent): string {
+  const { vmid, guestName, node, lines, storages: [storage] = [] } = lead;
+  if (vmid !== undefined) return guestName === undefined ? `Guest ${vmid}` : `${guestName} (${vmid})`;
+  if (storage !== undefined) return `Storage ${storage.storage}`;
+  if (lines === undefined || lines.fault !== undefined) return node ?? 'Cluster';
+  const unit = lines.family === 'systemd' ? UNIT.exec(lines.example ?? '')?.[0] : undefined;
+  return `${unit ?? lines.program} on ${node}`;
+}
+
+/** Why it happened, without what its title says. */
+export function incidentReason(incident: Incident): string {
+  const { lead, boot, events } = incident;
+  const fencing = events.find((event) => event.fencing !== undefined);
+  if (fencing !== undefined) return [fencing.what, ...loggedBefore(lead)].join('; ');
+  return (boot === undefined ? lead.reason : undefined) ?? incidentText(incident);
+}
+
+function loggedBefore({ lines }: TimelineEvent): readonly string[] {
+  return lines === undefined ? [] : [`it had logged ${shortenError(groupText(lines), CAUSE_CHARS)}`];
 }
 
 /** Tells an incident's events apart in a few words: by their fault, their program, or what their task did. */

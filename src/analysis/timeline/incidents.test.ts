@@ -2,12 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { digestOfRows, NOW, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
-import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { nodeBootEvents } from './boot-events.ts';
 import { briefOf } from './brief.ts';
 import { incidentsIn, leadOf } from './incidents.ts';
 import { journalEvents } from './journal-events.ts';
+import { withNames } from './shared-parts.ts';
 import { replicationEvents } from './task-events.ts';
 import { type Grade, mergeEvents, type TimelineEvent } from './timeline.ts';
 import { timelineHeadline } from './timeline-headline.ts';
@@ -110,6 +111,76 @@ describe('what belongs together', () => {
     const infos = [event(950, 'task', 'info'), event(940, 'task', 'info', { isRoutine: true }), event(9_000, 'task', 'info')];
     const { events } = tableOf(mergeEvents(SPAN, logged([20_000, KILL], [900, DISK]), infos));
     expect(events).toMatchObject({ rows: [1, undefined, 2, undefined, 2].map((incident) => ({ incident })) });
+  });
+});
+
+describe('one cause on several nodes', () => {
+  const clusterWith = (shared: boolean) =>
+    ({
+      guests: [{ vmid: 140, name: 'web' }],
+      storages: ['n1', 'n2'].flatMap((node) => ['nas', 'usb'].map((storage) => ({ node, storage, shared }))),
+    }) as unknown as Inventory;
+  const rowsOf = (events: TimelineEvent[], shared = true) =>
+    tableOf(mergeEvents(SPAN, events).map((one) => withNames(one, clusterWith(shared)))).incidents;
+  const on = (node: string, ...rows: Row[]) => logged(...rows).map((one) => ({ ...one, node }));
+  const away = repeated(30, 9_000, 100, () => OFFLINE);
+  const backup = (ago: number, reason: string) => event(ago, 'task', 'error', { node: 'n2', name: 'backup failed', reason });
+  const hang = (vmid: number, isOnlyNeeded = true) =>
+    event(7_000, 'guest', 'error', { vmid, outage: 'hung', storages: [{ storage: 'nas', shared: true, isOnlyNeeded }] });
+
+  test('a shared storage that is away is one row, with the backup that it fails', () => {
+    expect(rowsOf([...on('n1', ...away), ...on('n2', ...away), backup(7_000, "storage 'nas' is not online")])).toMatchObject([
+      { title: 'Storage nas: backup failed', nodes: ['n1', 'n2'], times: 1 },
+    ]);
+  });
+
+  test("local storages of one name are each node's own", () => {
+    expect(rowsOf([...on('n1', ...away), ...on('n2', ...away)], false)).toHaveLength(2);
+  });
+
+  test.each([
+    ['another storage', backup(7_000, "storage 'usb' is not online")],
+    ['a volume that is missing', backup(7_000, "volume 'nas:iso/a.iso' does not exist")],
+    ['another time', backup(900, "storage 'nas' is not online")],
+    ["a guest's task on the same node", event(8_500, 'task', 'error', { vmid: 140 })],
+    ['a guest that goes down just then', event(8_990, 'guest', 'warning', { vmid: 140, outage: 'down' })],
+  ])('%s stands apart', (_, other) => {
+    expect(rowsOf([...on('n1', ...away), other])).toHaveLength(2);
+  });
+
+  test('VMs that hang join their storage only if something shows that it has a problem', () => {
+    const cases = [
+      [hang(140), hang(141)],
+      [hang(140), hang(141), ...on('n2', ...away)],
+      [hang(140, false), hang(141, false)],
+    ];
+    expect(cases.map((events) => rowsOf(events)?.length)).toEqual([2, 1, 1]);
+  });
+
+  test.each([
+    'corosync[5]: [KNET  ] link: host: 3 link: 0 is down',
+    'ceph-osd[5]: heartbeat_check: no reply from 192.0.2.3:6804 osd.3 failed',
+  ])('what two nodes log about one part is one row: %s', (line) => {
+    expect(rowsOf([...on('n1', [900, line]), ...on('n2', [890, line])])).toMatchObject([{ nodes: ['n1', 'n2'] }]);
+  });
+
+  test("the disks of two nodes aren't one part", () => {
+    expect(rowsOf([...on('n1', [900, DISK]), ...on('n2', [900, DISK])])).toHaveLength(2);
+  });
+
+  test("both ends of a migration are one row, which begins with the guest's name", () => {
+    const start = event(900, 'task', 'error', { node: 'n2', vmid: 140, name: 'start failed', reason: 'no bridge' });
+    expect(rowsOf([start, event(895, 'task', 'error', { vmid: 140 })])).toMatchObject([
+      { title: 'web (140): start failed', reason: 'no bridge', serious: false },
+    ]);
+  });
+
+  test('a replication job that has failed for days spans the period', () => {
+    const state = { lastSync: NOW - 9 * DAY, lastTry: NOW - 900, failCount: 400 };
+    const jobs = [{ job: { id: '140-0', vmid: 140, source: 'n1' }, state }] as Replication[];
+    expect(rowsOf([...replicationEvents(jobs, SPAN)])).toMatchObject([
+      { time: SPAN.from, until: NOW - 900, times: 400, serious: true },
+    ]);
   });
 });
 

@@ -5,9 +5,10 @@ import { canEndNode, groupIntoIncidents, rankOfIncident, type Symptom, type Symp
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
 import { isTraceOf } from './fencing-events.ts';
+import { groupBySharedPart, type PartInUse, partOfBoot, partsOf, withoutOverlaps } from './shared-parts.ts';
 import { GRADES, type Grade, type TimelineEvent } from './timeline.ts';
 
-/** The events that belong together in time and place. Its period ends with the last time that it came back. */
+/** The events that have one cause, on any node. Its period ends with the last time that it came back. */
 export interface Incident extends Period {
   readonly grade: Grade;
   /** Its most telling event. For a boot, that is the trouble just before the node went down, or else the boot itself. */
@@ -15,8 +16,9 @@ export interface Incident extends Period {
   readonly boot: TimelineEvent | undefined;
   /** Its errors, its warnings and its boot, most telling first. */
   readonly events: readonly TimelineEvent[];
-  /** When it began, each time. */
-  readonly starts: readonly number[];
+  /** Each time that it came, oldest first. */
+  readonly episodes: readonly Period[];
+  readonly parts: readonly PartInUse[];
   /** Lower is more telling. */
   readonly rank: number;
 }
@@ -46,25 +48,55 @@ export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident
           ({ node, fencing }) => fencing && (event.node !== node || event.source === 'ha') && isTraceOf(fencing, event),
         );
   const traces = groupBy(events, fencingOf);
-  let incidents = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
-  for (const event of fencings) incidents = withFencing(incidents, event, traces.get(event) ?? []);
-  return incidents.sort((a, b) => a.rank - b.rank || a.from - b.from);
+  const ofNodes = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
+  const ofFencings = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
+  return groupBySharedPart([...ofFencings, ...ofNodes])
+    .map(joined)
+    .sort(byRank);
 }
 
-/** Joins a fencing and its traces on the other nodes to the node's next boot. A node that hasn't come back has none. */
-function withFencing(incidents: readonly Incident[], event: TimelineEvent, traces: readonly TimelineEvent[]): Incident[] {
+function byRank(a: Incident, b: Incident): number {
+  return a.rank - b.rank || a.from - b.from;
+}
+
+/** A fencing and its traces on the other nodes. It shares the node's next boot with that boot's own incident. */
+function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
   const from = event.fencing?.from ?? event.time;
-  const boots = incidents.filter(({ boot }) => boot !== undefined && boot.node === event.node && boot.time > from);
-  const own = boots.sort((a, b) => a.to - b.to).find(({ boot }) => (boot?.lastSeen ?? 0) <= event.time);
-  const events = [...new Set([event, ...(own?.events ?? []), ...traces])];
-  const span = spanOf([...events.map(({ time }) => ({ from: time, to: time })), ...(own === undefined ? [] : [own])]);
-  const lead = own === undefined || own.lead === own.boot ? event : own.lead;
-  const rank = Math.min(own?.rank ?? 0, -LAST_RANK);
-  const joined: Incident = { ...span, grade: 'error', lead, boot: own?.boot, events, starts: [span.from], rank };
-  return [...incidents.filter((incident) => incident !== own), joined];
+  const boot = all.find(({ after, node, time }) => after !== undefined && node === event.node && time > from);
+  const events = [...new Set([event, ...traces])];
+  const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
+  const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
+  return { ...span, grade: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
 }
 
-/** The trouble that the headline names. A boot has a clause of its own there. */
+/** The most telling of the incidents of one cause leads them all. */
+function joined(incidents: readonly [Incident, ...Incident[]]): Incident {
+  if (incidents.length === 1) return incidents[0];
+  const ranked = incidents.toSorted(byRank);
+  const { lead } = ranked.find(({ lead, boot }) => lead !== boot) ?? incidents[0];
+  const boot = incidents.find((one) => one.boot !== undefined)?.boot;
+  const span = spanOf(incidents);
+  return {
+    ...span,
+    grade: worstOf(incidents.map(({ grade }) => grade)),
+    lead,
+    boot,
+    events: [...new Set(ranked.flatMap(({ events }) => events))],
+    episodes: boot === undefined ? withoutOverlaps(incidents.flatMap(({ episodes }) => episodes)) : [span],
+    parts: incidents.flatMap(({ parts }) => parts),
+    rank: Math.min(...incidents.map(({ rank }) => rank)),
+  };
+}
+
+/** Sets apart, among the errors, those that took a node or a guest down, that are unmistakable faults, or that go on. */
+export function isSerious({ grade, events }: Incident): boolean {
+  const isOutage = ({ after, source, outage }: TimelineEvent): boolean =>
+    after === 'abrupt' || source === 'ha' || outage !== undefined;
+  const goesOn = ({ keepsFailing, lines }: TimelineEvent): boolean => keepsFailing === true || lines?.isOngoingError === true;
+  return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
+}
+
+/** The problem that the headline names. A boot has a clause of its own there. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
   return incidents.find(({ lead, boot }) => lead !== boot)?.lead;
 }
@@ -84,9 +116,10 @@ function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] 
 
 /** Each time that an event came can belong to another incident. */
 function symptomsOf(event: TimelineEvent): readonly Seen[] {
-  const { time, grade: level, vmid, lines, source, episodes = [{ from: time, to: time }] } = event;
+  const { time, grade: level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
   const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
-  return episodes.map((episode) => ({ ...episode, level, vmid, lines, isOfTask, isOfClusterLog: source === 'log', event }));
+  const kind = { isOfTask, isOfClusterLog: source === 'log', isOutage: outage !== undefined };
+  return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
 }
 
 function causeOf(boot: TimelineEvent, before: readonly Symptoms<Seen>[]): Symptoms<Seen> | undefined {
@@ -110,7 +143,8 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<Seen> | undefined):
     lead: before?.lead ?? boot,
     boot,
     events: [...(before?.events ?? []), boot],
-    starts: [from],
+    episodes: [{ from, to: boot.time }],
+    parts: [partOfBoot(boot)],
     rank: boot.after === 'abrupt' ? rank - 2 * LAST_RANK : rank,
   };
 }
@@ -118,13 +152,17 @@ function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<Seen> | undefined):
 /** @param times the same incident, each time that it came, oldest first */
 function incidentOf(times: readonly [Symptoms<Seen>, ...Symptoms<Seen>[]]): Incident {
   const events = [...new Set(times.flat().map(({ event }) => event))];
+  const onsets = events.flatMap(({ failingSince: at }) => (at === undefined ? [] : [{ from: at, to: at }]));
+  const own = times.map(spanOf);
+  const episodes = [...onsets.filter(({ from }) => from < spanOf(own).from), ...own];
   return {
-    ...spanOf(times.map(spanOf)),
+    ...spanOf(episodes),
     grade: worstOf(events.map(({ grade }) => grade)),
     lead: times[0][0].event,
     boot: undefined,
     events,
-    starts: times.map((symptoms) => spanOf(symptoms).from),
+    episodes,
+    parts: times.flatMap((symptoms) => symptoms.flatMap((symptom) => partsOf(symptom, symptom === symptoms[0]))),
     rank: Math.min(...times.map(rankOfIncident)),
   };
 }
@@ -152,7 +190,8 @@ export function incidentByEvent(
 }
 
 /** A cause needn't sound like trouble, and what people did just then is part of the story. */
-function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, starts }: Incident): boolean {
+function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes }: Incident): boolean {
+  const starts = episodes.map(({ from }) => from);
   const isOfOtherGuest = vmid !== undefined && lead.vmid !== undefined && vmid !== lead.vmid && boot === undefined;
   const moments = boot === undefined ? starts : [...starts, boot.lastSeen ?? boot.time, boot.time];
   return node === lead.node && !isOfOtherGuest && moments.some((moment) => Math.abs(moment - time) <= NEAR);

@@ -30,13 +30,14 @@ import { startsByItself } from '../health/checks/guest-intent.ts';
 import { type JobBackup, jobBackupOf } from './backup-events.ts';
 import type { History } from './history-events.ts';
 import { type FocusedDigest, focused } from './journal-events.ts';
+import { type Death, readDeaths, TASKS_PER_NODE } from './read-deaths.ts';
 import { readGuestInFocus } from './read-guest-in-focus.ts';
+import { type Hang, readHangs } from './read-hangs.ts';
 import { readTaskOrigins, readWhereabouts, type Whereabouts } from './read-whereabouts.ts';
 import type { TaskOrigins } from './task-events.ts';
 
 /** Number of recent cluster log entries to read, which is about as many as the cluster keeps. */
 const LOG_ENTRIES = 1_000;
-const TASKS_PER_NODE = 1_000;
 /** Maximum number of logs read to explain failed tasks, and to find the backup jobs that included a guest. */
 const MAX_CAUSES = 5;
 const MAX_JOB_LOGS = 20;
@@ -73,6 +74,8 @@ export interface TimelineSources {
   readonly ha: HaStatus | undefined;
   readonly replication: readonly Replication[] | undefined;
   readonly metrics: readonly History[];
+  readonly deaths: readonly Death[];
+  readonly hangs: readonly Hang[];
 }
 
 /**
@@ -89,6 +92,7 @@ export async function readTimelineSources(
   const { from, to, guest } = query;
   const online = onlineNodes(inventory);
   const nodes = online.filter((node) => node === (query.node ?? guest?.node ?? node));
+  const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
   const booted = inventory.nodes.filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from);
   const [tasks, log, ha, replication, metrics, crashes, coverage] = await Promise.all([
     // The guest may have been on another node at the time, so don't restrict the search to its current node.
@@ -116,16 +120,23 @@ export async function readTimelineSources(
   const explain = runs.map(({ last }) => last);
   const quote = guest && tasks.data?.tasks.find(isTroubled);
   const inPeriod = tasks.data?.tasks ?? [];
-  const [evidence, backups, origins, whereabouts, config] = await Promise.all([
+  const [evidence, backups, origins, whereabouts, config, hangs] = await Promise.all([
     readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
     guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
     readTaskOrigins(call, inventory, inPeriod, query),
     readWhereabouts(call, inventory, query, { tasks: inPeriod, ha: ha?.data, crashes: crashes.data }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
+    readHangs(
+      call,
+      inventory,
+      guests.filter(({ node }) => nodes.includes(node)),
+      from,
+    ),
   ]);
   const { digests, hosts, fencings, wasOn } = whereabouts.data;
   const ofHosts = digests.filter(({ node }) => hosts.includes(node));
   const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
+  const deaths = await readDeaths(call, inventory, { ...query, guests }, guest === undefined ? digests : ofHosts);
   const picked = digests.map((digest) => {
     if (guest === undefined) return digest;
     const subject = inFocus.data?.get(digest.node) ?? { vmid: guest.vmid };
@@ -151,6 +162,8 @@ export async function readTimelineSources(
       ha: ha?.data,
       replication: jobs,
       metrics: metrics.data,
+      deaths: deaths.data,
+      hangs: hangs.data,
     },
     ...mergeGaps(
       tasks,
@@ -161,6 +174,8 @@ export async function readTimelineSources(
       whereabouts,
       digests.length > 0 ? config : NO_GAPS,
       inFocus,
+      deaths,
+      hangs,
       crashes,
       deniedAsHidden(ha ?? NO_GAPS, 'HA status'),
       replication,

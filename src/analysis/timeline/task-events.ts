@@ -73,7 +73,9 @@ export function taskEvents(
       const what = shortenError(`${subject} ${outcome}${later}${reason}`, MAX_STATUS_CHARS);
       const name = `${actionName(last)} ${RESULTS[last.state]}`;
       const episodes = (count === 1 ? [time] : [time, Math.min(end ?? start, span.to)]).map((at) => ({ from: at, to: at }));
-      return [{ ...event, time, grade, what, name, episodes, runs: count, isRoutine: isRoutine && grade === 'info' }];
+      const course = { episodes, runs: count, keepsFailing: count > 1 && grade === 'error' && recovery === undefined };
+      const words = { what, name, reason: why && `${why}${later}` };
+      return [{ ...event, ...course, ...words, time, grade, isRoutine: isRoutine && grade === 'info' }];
     },
   );
 }
@@ -131,10 +133,16 @@ export function replicationEvents(jobs: readonly Replication[], span: Period): r
       what: shortenError(`replication ${job.id} to ${job.target ?? '?'} ${what}`, MAX_STATUS_CHARS),
     });
     const failures = counted(failCount, 'failure');
-    const since = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded`;
-    const latest = event(lastTry, 'error', `failed (${since})${error === undefined ? '' : `: ${error}`}`);
+    const since = lastSync === undefined ? 'never succeeded' : `${failures} since it last succeeded, at ${minuteOf(lastSync)}`;
+    const latest: TimelineEvent = {
+      ...event(lastTry, 'error', `failed (${since})${error === undefined ? '' : `: ${error}`}`),
+      reason: `${error ?? 'no reason given'} (to ${job.target ?? '?'}; ${since})`,
+      runs: failCount,
+      keepsFailing: true,
+      failingSince: lastSync === undefined || failCount < 2 ? undefined : Math.max(lastSync, span.from),
+    };
     if (lastSync === undefined) return [latest];
-    // One trouble is one error, so the last success stands for it only in a period that ends before the last run.
+    // One problem is one error, so the last success stands for it only in a period that ends before the last run.
     const isLater = lastTry > span.to;
     if (lastSync >= span.from)
       return [event(lastSync, isLater ? 'error' : 'info', `succeeded for the last time; ${failures} since`), latest];

@@ -1,5 +1,7 @@
-import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import { groupBy } from '../../collections/group-by.ts';
+import { unique } from '../../collections/unique.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -12,6 +14,7 @@ import { type Grade, isStriking, type TimelineEvent } from './timeline.ts';
 
 const LEAD_CHARS = 180;
 const MAX_PLACES = 3;
+const MAX_GUESTS = 6;
 const PARTLY_READ = 'the period was not read in full';
 const BOOTED = { clean: 'after a clean shutdown', abrupt: 'without a shutdown' } as const;
 
@@ -55,6 +58,7 @@ export function timelineHeadline(events: readonly TimelineEvent[], { from, to }:
     ...(lead.length > 0 || fencing !== undefined ? lead : doubtsOf(context)),
     ...bootClause(events, context.incidents, at),
     ...(context.ofEnds ?? []),
+    ...outageClauses(events, context.incidents),
     ...restartClause(context),
   ].join('; ');
 }
@@ -107,6 +111,17 @@ function leadClause(
   const label = grade === 'info' ? 'unusual lines' : `${isFirst ? 'first' : 'most telling'} ${grade}`;
   const isNodeClear = node === undefined || source === 'metrics' || events.every((event) => event.node === node);
   return [`${label} at ${at(time)}${isNodeClear ? '' : ` on ${node}`}: ${shortenError(what, LEAD_CHARS)}`];
+}
+
+/** The lead has a clause of its own. */
+function outageClauses(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly string[] {
+  const lead = leadOf(incidents);
+  const outages = events.filter((event) => event.outage !== undefined && event !== lead);
+  return [...groupBy(outages, ({ outage }) => outage)].map(([outage, same]) => {
+    const vmids = unique(same.flatMap(({ vmid }) => vmid ?? []));
+    const guests = `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, MAX_GUESTS)}`;
+    return `${guests} ${outage === 'down' ? 'went down without a task' : 'stopped responding'}`;
+  });
 }
 
 function restartClause({ restarts = [] }: Context): readonly string[] {

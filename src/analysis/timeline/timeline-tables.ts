@@ -1,11 +1,14 @@
 /** The data of a timeline's answer. */
 
 import type { Answer } from '../../answer/answer.ts';
-import { continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
+import { bool, continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
 import { isoTime } from '../../answer/units.ts';
+import { unique } from '../../collections/unique.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
-import { causeName, devicesIn, guestsIn, incidentName, incidentText } from './incident-words.ts';
-import { type Incident, incidentByEvent } from './incidents.ts';
+import { causeName, devicesIn, guestsIn, incidentName, incidentReason, incidentText, incidentTitle } from './incident-words.ts';
+import { type Incident, incidentByEvent, isSerious } from './incidents.ts';
 import { EVENT_SOURCES, GRADES, type Grade, type TimelineEvent, turnOf } from './timeline.ts';
 import { whatWasReadOutput } from './what-was-read.ts';
 
@@ -37,6 +40,11 @@ export const output = {
         occurrences: extra(list('when it began; of a repeated task, only the first and last time')),
         boot: detail(text('clean, abrupt, unknown')),
         cause: detail(text('of a boot; never quotes a log')),
+        title: detail(text()),
+        reason: detail(whole(text())),
+        nodes: detail(list()),
+        serious: detail(bool('an outage, a fault, or an error that goes on')),
+        guest_labels: extra(list()),
       },
       'events that belong together, newest first',
     ),
@@ -46,7 +54,12 @@ export const output = {
 export type Timeline = Answer<typeof output>;
 
 /** @param least the minimum severity */
-export function tablesOf(events: readonly TimelineEvent[], incidents: readonly Incident[], least: Grade): Timeline['sections'] {
+export function tablesOf(
+  events: readonly TimelineEvent[],
+  incidents: readonly Incident[],
+  least: Grade,
+  guests: readonly Guest[] = [],
+): Timeline['sections'] {
   const isWanted = ({ grade }: { readonly grade: Grade }): boolean => GRADES.indexOf(grade) <= GRADES.indexOf(least);
   const oldestFirst = incidents.toSorted((a, b) => a.from - b.from);
   const ids = new Map<Incident | undefined, number>(oldestFirst.map((incident, at) => [incident, at + 1]));
@@ -54,7 +67,7 @@ export function tablesOf(events: readonly TimelineEvent[], incidents: readonly I
   const newestFirst = incidents.filter(isWanted).sort((a, b) => b.to - a.to);
   return {
     events: paged(events.filter(isWanted).map((event) => ({ ...event, incident: ids.get(incidentOf.get(event)) }))),
-    incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...rowOf(incident) })),
+    incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...rowOf(incident, guests) })),
   };
 }
 
@@ -63,8 +76,8 @@ export function paged(events: readonly TimelineEvent[]) {
   return { rows, key: (row: TimelineEvent) => [row.time, turnOf(row), row.node ?? '', startTicks(row.upid), row.what] };
 }
 
-function rowOf(incident: Incident): RowOf<typeof output.incidents.columns> {
-  const { from, to, grade, lead, boot, events, starts } = incident;
+function rowOf(incident: Incident, known: readonly Guest[]): RowOf<typeof output.incidents.columns> {
+  const { from, to, grade, lead, boot, events, episodes } = incident;
   const [guests, touched] = [guestsIn(events), devicesIn(events)];
   return {
     time: from,
@@ -75,9 +88,14 @@ function rowOf(incident: Incident): RowOf<typeof output.incidents.columns> {
     what: incidentText(incident),
     guests: guests.length === 0 ? undefined : guests.map(String),
     touched: touched.length === 0 ? undefined : touched,
-    times: Math.max(starts.length, lead.runs ?? 1),
-    occurrences: starts.flatMap((start) => isoTime(start) ?? []),
+    times: Math.max(episodes.length, lead.runs ?? 1),
+    occurrences: episodes.flatMap((episode) => isoTime(episode.from) ?? []),
     boot: boot?.after,
     cause: boot === undefined || boot === lead ? boot?.name : causeName(incident),
+    title: incidentTitle(incident),
+    reason: incidentReason(incident),
+    nodes: unique(events.flatMap(({ node }) => node ?? [])),
+    serious: isSerious(incident),
+    guest_labels: guests.map((vmid) => labelInSentence(known.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined })),
   };
 }

@@ -189,7 +189,7 @@ test('replication: only failing jobs that are enabled become events', () => {
   );
   expect(events.map((e) => e.what)).toMatchInlineSnapshot(`
     [
-      "replication 100-0 to n2 failed (3 failures since it last succeeded): no space",
+      "replication 100-0 to n2 failed (3 failures since it last succeeded, at 2027-01-15T06:00Z): no space",
     ]
   `);
 });

@@ -9,8 +9,15 @@ import type { Period } from '../../time/period.ts';
 export const GRADES = ['error', 'warning', 'info'] as const;
 export type Grade = (typeof GRADES)[number];
 
-export const EVENT_SOURCES = ['kernel', 'journal', 'metrics', 'ha', 'boot', 'task', 'replication', 'log'] as const;
+export const EVENT_SOURCES = ['kernel', 'journal', 'metrics', 'ha', 'boot', 'task', 'replication', 'log', 'guest'] as const;
 export type EventSource = (typeof EVENT_SOURCES)[number];
+
+interface StoragePart {
+  readonly storage: string;
+  readonly shared: boolean;
+  /** True if the event doesn't show that the storage has a problem. */
+  readonly isOnlyNeeded?: boolean;
+}
 
 export interface TimelineEvent {
   /** In seconds since the epoch. */
@@ -22,6 +29,18 @@ export interface TimelineEvent {
   readonly what: string;
   /** What kind of event it is, in words that quote no log. For a boot, what forced the shutdown. */
   readonly name?: string | undefined;
+  /** What `what` gives as the reason, whole: a task's error, or a finding's evidence. */
+  readonly reason?: string | undefined;
+  /** Its guest's name. */
+  readonly guestName?: string | undefined;
+  /** The storages that it names or, for a VM that hangs, that it needs. */
+  readonly storages?: readonly StoragePart[] | undefined;
+  /** Set if it is a guest that went down without a task, or has stopped responding. */
+  readonly outage?: 'down' | 'hung';
+  /** True for a failure that has repeated, and has not been followed by a success. */
+  readonly keepsFailing?: boolean;
+  /** For a job that has failed ever since: its last success, or the start of the period. */
+  readonly failingSince?: number | undefined;
   readonly upid?: string;
   /** Each time that it came, if that can be more than once. Of a repeated task, only the first and the last run. */
   readonly episodes?: readonly Period[];

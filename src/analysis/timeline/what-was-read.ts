@@ -1,12 +1,17 @@
 /** How much of its period a timeline has read, so that the view can tell a quiet node from an unread one. */
 
-import { bool, extra, record, table, text, time } from '../../answer/spec.ts';
+import { bool, extra, list, record, table, text, time } from '../../answer/spec.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { TimelineQuery, TimelineSources } from './read-sources.ts';
 
 export const whatWasReadOutput = {
-  period: record({ from: extra(time()), to: extra(time()), is_whole: extra(bool('whether every source was read in full')) }),
+  period: record({
+    from: extra(time()),
+    to: extra(time()),
+    is_whole: extra(bool('whether every source was read in full')),
+    notes: extra(list()),
+  }),
   nodes: table({ node: extra(text()), journal: extra(text('read, partly, unread, offline')), journal_from: extra(time()) }),
 };
 
@@ -15,6 +20,7 @@ export function whatWasRead(
   inventory: Inventory,
   query: TimelineQuery,
   gaps: Gaps,
+  notes: readonly string[] = [],
 ) {
   const only = query.node ?? query.guest?.node;
   const inScope = inventory.nodes.filter(({ node }) => only === undefined || node === only || hosts.includes(node));
@@ -25,5 +31,5 @@ export function whatWasRead(
   });
   const hasGaps = gaps.coverage !== 'complete' || gaps.problems.length > 0 || moreTasks;
   const isWhole = !hasGaps && nodes.every(({ journal }) => journal === 'read');
-  return { period: { from: query.from, to: query.to, is_whole: isWhole }, nodes };
+  return { period: { from: query.from, to: query.to, is_whole: isWhole, notes }, nodes };
 }

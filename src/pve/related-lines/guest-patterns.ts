@@ -63,7 +63,7 @@ export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pat
 }
 
 /** A storage can be called `backup` or `data`, so its name alone means nothing. */
-function storagePattern(storage: string): Pattern {
+export function storagePattern(storage: string): Pattern {
   return `(?:storage '|/mnt/pve/|mnt-pve-)${escapedForPattern(storage)}(?![\\w-]|\\.(?!mount)\\w)`;
 }
 

@@ -68,7 +68,7 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
 }
 
 /** VMs that pvestatd got no answer from come first, then guests in use, then those that HA protects, then the largest. */
-function byRisk(a: Guest, b: Guest): number {
+export function byRisk(a: Guest, b: Guest): number {
   return (
     Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||
     Number(isActive(b)) - Number(isActive(a)) ||

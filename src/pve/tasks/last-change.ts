@@ -1,12 +1,13 @@
 /** Who or what last started or stopped a guest, as far as its uptime and the tasks show it. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { MAX_GUEST_TASKS, RECENT } from '../../pve/tasks/read-guest-tasks.ts';
-import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { type Action, does, isHaRequest, stopsGuest } from '../../pve/tasks/task-types.ts';
+import type { GuestEnd } from '../../logs/digest.ts';
 import { HOUR, MINUTE } from '../../time/durations.ts';
+import { HALTED, isManaged } from '../inventory/guest-state.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { MAX_GUEST_TASKS, RECENT } from './read-guest-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from './read-tasks.ts';
+import { type Action, does, isHaRequest, stopsGuest } from './task-types.ts';
 
 export interface PowerFacts {
   readonly guest: Guest;
@@ -167,13 +168,13 @@ function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: Po
   return does(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
 }
 
-function stopWithoutTask(earlierStart: Task, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
+function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
   const change = { ...UNEXPLAINED, earlierStart };
   const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (does(task, 'reboot') && !hasSucceeded(task)));
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
   const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };
-  const hasBooted = earlierStart.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
+  const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
   return { ...change, beside: hasBooted ? 'boot' : undefined };
 }
 
@@ -226,6 +227,31 @@ export function wentDownUnasked(change: LastChange | undefined): boolean {
   if (event === 'stopped') return by === undefined && beside !== 'failed shutdown' && beside !== 'running backup';
   const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
   return earlierStart !== undefined && isAutomatic;
+}
+
+/**
+ * Like {@link wentDownUnasked}, for any end that the journal shows, whatever became of the guest later.
+ *
+ * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
+ */
+export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts): boolean {
+  const { guest, tasks, around } = facts;
+  const isStart = (task: Task): boolean => does(task, 'start') && hasSucceeded(task);
+  const canEndRun = (task: Task): boolean => stopsGuest(task) || (does(task, 'start') && !isStart(task));
+  if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;
+  if (around.some((task) => does(task, 'stop-all') && spans(task, time, HANDOVER))) return false;
+  // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
+  const backup = backupAt(time, facts);
+  if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER))) return false;
+  if (backup?.state === 'running' && guest.lock === 'backup') return false;
+  // A container that reboots from inside is started again at once, without a task.
+  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= TOLERANCE;
+  if (isBackAtOnce && !tasks.some((task) => does(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
+
+  const before = tasks.filter(({ start = 0 }) => start < Math.floor(time));
+  const start = before.find(isStart);
+  const later = start === undefined ? before : before.slice(0, before.indexOf(start));
+  return wentDownUnasked(withStopTime(stopWithoutTask(start, later, facts), time));
 }
 
 export function wentDownWithNode(change: LastChange | undefined): boolean {

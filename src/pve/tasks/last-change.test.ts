@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { DAY, guest, HOUR, NOW, task } from '../../../test/support/health-facts.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { standingStart } from '../../pve/tasks/read-last-starts.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { describeLastChange, lastChangeOf, wentDownUnasked, withStopTime } from './guest-last-change.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { describeLastChange, endedUnasked, lastChangeOf, wentDownUnasked, withStopTime } from './last-change.ts';
+import { standingStart } from './read-last-starts.ts';
+import type { Task } from './read-tasks.ts';
 
 /** A task of guest 100 that began so many seconds ago and took five, or `part.end`. */
 function ran(type: string, ago: number, part: Partial<Task> = {}): Task {
@@ -157,4 +157,30 @@ test.each([
 ] as const)('whether a start tells of the stop by %s', (_, uptime, part, isTold) => {
   const stop = ran('qmshutdown', uptime + HOUR, part);
   expect(change({ uptime }, [ran('qmstart', uptime, ANN), stop])?.earlierStop).toBe(isTold ? stop : undefined);
+});
+
+const job = (ago: number): Task => ran('vzdump', ago, { id: undefined, end: NOW - 100 });
+
+test.each<[string, Task[], { began?: number; beganAgain?: number }, boolean]>([
+  ['it was started, and nothing since', [ran('qmstart', 5_000)], { began: 5_000 }, true],
+  ['its start is older than the tasks', [], {}, true],
+  ['somebody started it again later', [ran('qmstart', 200)], { beganAgain: 198 }, true],
+  ['HA started it again at once', [ran('qmstart', 990)], { beganAgain: 988 }, true],
+  ['it was stopped and started just before', [ran('qmstart', 1_030), ran('qmstop', 1_040)], { began: 1_028 }, true],
+  ['a job was backing up the guests', [job(2_000)], { began: 9_000 }, true],
+  ['a shutdown had failed hours before', [ran('qmshutdown', 20_000, { state: 'failed' })], {}, true],
+  ['it was shut down', [ran('qmshutdown', 1_003)], {}, false],
+  ['it obeyed a shutdown late', [ran('qmshutdown', 1_300, { state: 'failed' })], {}, false],
+  ['it migrated', [ran('qmigrate', 1_003)], {}, false],
+  ['it was rolled back', [ran('qmrollback', 1_003)], {}, false],
+  ['it was hibernated', [ran('qmsuspend', 1_003)], {}, false],
+  ['its start failed', [ran('qmstart', 1_003, { state: 'failed' })], { began: 1_002 }, false],
+  ['its node stopped all guests', [ran('stopall', 1_003, { id: undefined })], {}, false],
+  ['a job had started it for its backup', [job(2_000)], { began: 1_500 }, false],
+  ['a job in stop mode started it again', [job(2_000)], { beganAgain: 500 }, false],
+  ['it rebooted from inside', [], { beganAgain: 998 }, false],
+])('an end 1,000 s ago, where %s', (_, around, { began, beganAgain }, isUnasked) => {
+  const end = { vmid: 100, time: NOW - 1_000, began: began && NOW - began, beganAgain: beganAgain && NOW - beganAgain };
+  const tasks = around.filter(({ id }) => id === '100');
+  expect(endedUnasked(end, { guest: guest(100), tasks, around, now: NOW, boot: undefined })).toBe(isUnasked);
 });

@@ -1,0 +1,90 @@
+/** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
+
+import { fanOut } from '../../api/fan-out.ts';
+import { attempt, attemptReading, deniedAsHidden, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
+import { type Call, impatient } from '../../pve/api/call.ts';
+import { withLiveGuests } from '../../pve/guests/live-guests.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { silenceOf } from '../../pve/guests/signs-of-life.ts';
+import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { needsOfGuest } from '../../pve/needs/needs.ts';
+import { healthChecks } from '../health/checks/catalog.ts';
+import { examine } from '../health/examine.ts';
+import { byRisk, FULLY_CHECKED } from '../health/read/budget.ts';
+import { readHealthBase } from '../health/read/read-facts.ts';
+import { uncheckedGaps } from '../health/subject/show-findings.ts';
+import { readLastActivity } from './read-last-activity.ts';
+
+/** The map of storages changes no verdict of theirs, and listing a node's pools can block just when a VM hangs on one. */
+const CHECKS = healthChecks
+  .filter(({ id }) => ['PVE-G02', 'PVE-G40', 'PVE-G41'].includes(id))
+  .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
+/** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
+const MAX_SUSPECTS = 8;
+/** What only a working guest causes. Its CPU can spin, and broadcasts still reach it. */
+const TRAFFIC = ['diskread', 'diskwrite', 'netout'];
+
+export interface Hang {
+  readonly guest: Guest;
+  readonly found: Judged;
+  /** Its last sign of life. Undefined if none was found. */
+  readonly since: number | undefined;
+  readonly storages: readonly string[];
+}
+
+/** Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang. */
+export async function readHangs(
+  wholeCall: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  from: number,
+): Promise<Reading<readonly Hang[]>> {
+  const call = impatient(wholeCall);
+  const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
+  const asked = await fanOut(
+    call,
+    vms.slice(0, FULLY_CHECKED),
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readGuestStatus(call, guest),
+  );
+  const live = withLiveGuests(inventory, new Map(asked.results.map(({ item, data }) => [item.vmid, data])));
+  const suspects = live.guests.filter(
+    (guest) => vms.some(({ vmid }) => vmid === guest.vmid) && seemsToHang(guest, inventory.clockAhead),
+  );
+  const readings = await Promise.all(
+    suspects.slice(0, MAX_SUSPECTS).map((guest) => attemptReading(() => readHang(call, live, guest, from), { node: guest.node })),
+  );
+  const unchecked = Math.max(0, vms.length - FULLY_CHECKED) + Math.max(0, suspects.length - MAX_SUSPECTS);
+  return withGaps(
+    readings.flatMap(({ data }) => data ?? []),
+    asked.gaps,
+    ...readings,
+    truncationGaps(unchecked > 0, `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`),
+  );
+}
+
+/** Only decides which VMs are worth the checks' requests. */
+function seemsToHang(guest: Guest, clockAhead: number): boolean {
+  return HALTED.has(guest.status) || guest.vitals?.isMonitorSilent === true || silenceOf(guest, clockAhead) !== undefined;
+}
+
+async function readHang(call: Call, inventory: Inventory, guest: Guest, from: number): Promise<Reading<Hang | undefined>> {
+  const { node, vmid } = guest;
+  const base = { ...(await readHealthBase(call)), inventory };
+  const { verdict, facts } = await examine(call, base, { checks: CHECKS, vmid, host: node, deep: true, isAboutAll: false });
+  const unchecked = uncheckedGaps(verdict.unchecked, NO_GAPS);
+  const found = verdict.findings.find(({ severity }) => severity !== 'info');
+  if (found === undefined) return withGaps(undefined, unchecked);
+  const { storages } = needsOfGuest(guest, facts.details.data?.get(vmid)?.config);
+  const since = await attempt({ node, vmid }, () => readLastSignOfLife(call, guest, from, inventory));
+  return withGaps({ guest, found, since: since.data, storages }, unchecked, deniedAsHidden(since, 'metrics'));
+}
+
+/** The balloon driver's last report or, if QEMU has none, the end of the last traffic in the VM's history. */
+async function readLastSignOfLife(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
+  if (silenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
+  const period = { from, to: inventory.readAt };
+  return (await readLastActivity(call, guest, period, (values) => TRAFFIC.some((name) => (values.get(name) ?? 0) > 0)))?.to;
+}
