@@ -58,3 +58,36 @@ test('each chart has its time axis and a readout for each point, and no memory a
   ]);
   expect(toText(visible(drawn, 'h1'))).toContain('75 to 100%');
 });
+
+const hourly = (count: number, values: object, from = 0) =>
+  Array.from({ length: count }, (_, at) => ({ time: `2026-12-25T${10 + from + at}:00:00Z`, ...values }));
+
+test.each([
+  [3.3, '10%'],
+  [38, '40%'],
+])('an IO delay of %d percent has an axis up to %s', (max_pct, top) => {
+  const Metrics = { percentages: columns({ series: 'iowait', max_pct, warn_pct: 20 }), points: columns(...hourly(2, {})) };
+  const labels = visible(drawnAt('metrics/node/pve1', { Metrics }), 'text').map(toText);
+  expect(labels.findLast((label) => label.endsWith('%'))).toBe(top);
+});
+
+test.each([
+  [230, "host's view"],
+  [96, 'of 192 MiB'],
+])('%d MiB in a VM of 192 is captioned "%s"', (most, words) => {
+  const sizes = columns({ series: 'mem', min_bytes: 40 * MIB, max_bytes: most * MIB, limit_bytes: 192 * MIB });
+  expect(toText(drawnAt('metrics/guest/100', { Metrics: { sizes, points: columns(...hourly(2, {})) } }))).toContain(words);
+});
+
+test.each([
+  [6, 6 * HOUR],
+  [2, HOUR],
+])("a young guest's chart with %d points of the day spans %d seconds", (measured, seconds) => {
+  const percentages = columns({ series: 'cpu' });
+  const day = [...hourly(6, { cpu_pct: null }), ...hourly(measured, { cpu_pct: 5 }, 6)];
+  const replies = {
+    Metrics: { percentages, points: columns(...day) },
+    'Last hour': { percentages, points: columns(...hourly(2, { cpu_pct: 5 })) },
+  };
+  expect(toText(drawnAt('guest/100', replies))).toContain(`last ${formatDuration(seconds)}`);
+});

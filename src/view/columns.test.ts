@@ -4,8 +4,20 @@ import { columnsOf } from '../../test/contract/sweep/columns.ts';
 import { checkServers } from '../analysis/health/check-servers.ts';
 import { catalog } from '../catalog.ts';
 
-/** Fields that are common to all answers, and so aren't declared by any tool: the timestamp, problems and hidden items. */
-const FRAME = ['as_of', 'summary', 'notes', 'coverage_why', 'timeframe', 'message', 'needs', 'privilege', 'paths', 'what'];
+/** Fields that are common to all answers, and so aren't declared by any tool: the timestamp, the subject, problems and hidden items. */
+const FRAME = [
+  'as_of',
+  'summary',
+  'condition',
+  'notes',
+  'coverage_why',
+  'timeframe',
+  'message',
+  'needs',
+  'privilege',
+  'paths',
+  'what',
+];
 
 /** What a saved report holds besides columns of answers. */
 const SAVED = ['unseen', 'denied', 'under', 'despite', 'unanswered', 'told', 'title', 'within', 'or', 'and'];

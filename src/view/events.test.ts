@@ -21,9 +21,9 @@ test("a guest's card has its last change, and its tasks, history and journal, ne
     journal: columns({ time: at('08:46'), line: 'kernel: killed' }),
   };
   expect(eventsIn(cardOf(Guest))).toEqual([
-    '30 Nov, 10:00 | Start: failed no memory',
-    '30 Nov, 08:46 | kernel: killed',
-    '30 Nov, 08:45 | Its history ends',
+    '30 Nov, 10:00 UTC | Start: failed no memory',
+    '30 Nov, 08:46 UTC | kernel: killed',
+    '30 Nov, 08:45 UTC | Its history ends',
   ]);
   expect(visible(cardOf(Guest), 'h2').map(toText)).toContain('started by HA');
 });
@@ -34,7 +34,7 @@ test('where nothing is known to have happened, there is no list', () => {
 
 test('the charts come with what stands out in them', () => {
   const Metrics = { observations: columns({ time: at('02:00'), what: 'a peak', tasks_then: ['a backup'] }) };
-  expect(eventsIn(drawnAt('metrics/node/pve1', { Metrics }))).toEqual(['30 Nov, 02:00 | A peak · tasks then: a backup']);
+  expect(eventsIn(drawnAt('metrics/node/pve1', { Metrics }))).toEqual(['30 Nov, 02:00 UTC | A peak · tasks then: a backup']);
 });
 
 test.each([

@@ -1,7 +1,8 @@
 /** Formats numbers, times and names for the views. */
 
 import { formatDuration } from '../answer/units.ts';
-import { DAY } from '../time/durations.ts';
+import { DAY, MINUTE } from '../time/durations.ts';
+import { offsetText } from '../time/zone.ts';
 
 /** Formats an approximate duration: `5 days`, `10 weeks`, `4 months`. */
 export function roughDuration(seconds: number): string {
@@ -38,10 +39,15 @@ export function clockTime(epochSeconds: number, timeZone?: string): string {
   return new Date(epochSeconds * 1000).toLocaleTimeString('en-GB', { timeStyle: 'short', timeZone });
 }
 
-/** Formats a time in a list as `17 Dec, 06:47`. `Intl` would take a second for a busy week. */
+/** The reader's offset at that time, such as `UTC+1`. With it, a time that is pasted into `since=` means the same moment. */
+export function offsetAt(epochSeconds: number): string {
+  return offsetText(-new Date(epochSeconds * 1000).getTimezoneOffset() * MINUTE);
+}
+
+/** Formats a time in a list as `17 Dec, 06:47 UTC+1`. `Intl` would take a second for a busy week. */
 export function shortTime(epochSeconds: number, hasSeconds = false): string {
   const date = new Date(epochSeconds * 1000);
-  return `${date.getDate()} ${date.toDateString().slice(4, 7)}, ${date.toTimeString().slice(0, hasSeconds ? 8 : 5)}`;
+  return `${date.getDate()} ${date.toDateString().slice(4, 7)}, ${date.toTimeString().slice(0, hasSeconds ? 8 : 5)} ${offsetAt(epochSeconds)}`;
 }
 
 /** Sorts `pve2` before `pve10`. */

@@ -37,7 +37,8 @@ export function guestCard(place: ViewContext, answer: Answer): Child {
 
 function usageOf(guest: Row): string {
   const [cpu, memory] = [number(guest, 'cpu_pct'), number(guest, 'mem_pct')];
-  return cpu === undefined || memory === undefined ? 'its settings' : `CPU ${percent(cpu)}, memory ${percent(memory)}`;
+  if (cpu === undefined || memory === undefined) return 'its settings';
+  return `CPU ${percent(cpu)}, memory ${percent(memory)}${memory > 100 ? " in the host's view" : ''}`;
 }
 
 function fileSystems(place: ViewContext, all: readonly Row[]): Child {

@@ -20,13 +20,13 @@ import { LATELY_SECTIONS } from './events.ts';
 import { guestFindings } from './findings.ts';
 import { count } from './format.ts';
 import { headerOf } from './header.ts';
-import { guestIncidents, weekQuestion } from './incidents-view.ts';
+import { type Frame, guestIncidents, incidentsQuestion } from './incidents-view.ts';
 import { periodOf, seriesPanels } from './metrics-view.ts';
 import { link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
 import { table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
 
-export function guestQuestions(vmid: number): Readonly<Record<string, Question>> {
+export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<string, Question>> {
   return {
     Guest: { tool: 'get_guest', args: { vmid } },
     Health: { tool: 'check_health', args: { vmid } },
@@ -35,12 +35,13 @@ export function guestQuestions(vmid: number): Readonly<Record<string, Question>>
       args: { vmid, fields: ['vmid', 'today', ...DAY_FIELDS, 'reason', 'last_backup', 'excluded'] },
     },
     Metrics: { tool: 'get_metrics', args: { vmid } },
-    Incidents: weekQuestion({ vmid }),
+    'Last hour': { tool: 'get_metrics', args: { vmid, timeframe: 'hour' } },
+    Incidents: incidentsQuestion(frame, { vmid }),
   };
 }
 
 /** Draws the view for one guest, starting with its problems. */
-export function drawGuest(place: ViewContext, replies: Replies, vmid: number): readonly Element[] {
+export function drawGuest(place: ViewContext, replies: Replies, vmid: number, frame: Frame): readonly Element[] {
   const answer = answerOf(replies['Guest']);
   const health = answerOf(replies['Health']);
   const alarms = alarmsOf(health);
@@ -51,22 +52,32 @@ export function drawGuest(place: ViewContext, replies: Replies, vmid: number): r
     h(
       'div.wide',
       health === undefined ? missing(place, 'Findings', replies['Health']) : guestFindings(place, health, vmid),
-      guestIncidents(place, replies['Incidents'], answer),
+      guestIncidents(place, replies['Incidents'], answer, frame),
     ),
     h(
       'div.cl',
       backups(place, replies['Backups'], alarms),
-      load(place, replies['Metrics'], vmid),
+      load(place, historyToDraw(replies, frame), vmid),
       guestParts(place, answer, alarms),
     ),
   ];
 }
 
+const STATES: Readonly<Record<string, string>> = {
+  'went down': 'went down, and no task stopped it',
+  'not responding': 'is not responding',
+  'io-error': 'is paused after an I/O error',
+  'internal-error': 'has stopped with an error in QEMU',
+  'guest-panicked': 'has panicked',
+  prelaunch: "hasn't booted yet",
+};
+
 export function guestTitle(answer: Answer): string {
   const subject = record(answer['subject']);
   const status = text(subject, 'status') ?? 'unknown';
   const name = text(subject, 'name') ?? `Guest ${text(subject, 'id')}`;
-  return status === 'unknown' ? `The state of ${name} is unknown.` : `${name} is ${status}.`;
+  if (status === 'unknown') return `The state of ${name} is unknown.`;
+  return `${name} ${STATES[text(subject, 'condition') ?? status] ?? `is ${status}`}.`;
 }
 
 /** The facts for the line above a guest's title. */
@@ -132,12 +143,27 @@ function backups(place: ViewContext, reply: Replies[string], alarms: Alarms): Ch
   });
 }
 
+/** A day's history has a point for about every half hour, so a guest with no more than this is about an hour old. */
+const FEW_POINTS = 4;
+
+function historyToDraw({ Metrics: day, 'Last hour': hour }: Replies, frame: Frame): Replies[string] {
+  const points = rows(answerOf(day), 'points');
+  const isYoung = points.length > FEW_POINTS && sinceFirstMeasured(points).length <= FEW_POINTS;
+  return frame === 'hour' || isYoung ? hour : day;
+}
+
 function load(place: ViewContext, reply: Replies[string], vmid: number): Child {
-  const panels = seriesPanels(answerOf(reply), ['cpu', 'mem']);
+  const points = sinceFirstMeasured(rows(answerOf(reply), 'points'));
+  const panels = seriesPanels(answerOf(reply), ['cpu', 'mem'], points);
   if (panels.length === 0) return undefined;
   const more = h('p.m', link(place, route('metrics', 'guest', vmid, 'week'), 'More metrics and longer periods ›'));
-  const period = periodOf(rows(answerOf(reply), 'points'));
-  return part(place, 'Load', `last ${formatDuration(lengthOf(period))}`, [panels, more]);
+  return part(place, 'Load', `last ${formatDuration(lengthOf(periodOf(points)))}`, [panels, more]);
+}
+
+/** A young guest's chart would be almost all hatching. One point without data stays, to show where its history begins. */
+function sinceFirstMeasured(points: readonly Row[]): readonly Row[] {
+  const first = points.findIndex((point) => number(point, 'cpu_pct') !== undefined);
+  return points.slice(Math.max(0, first - 1));
 }
 
 function pending(place: ViewContext, answer: Answer): Child {

@@ -2,8 +2,7 @@
 import { groupBy } from '../collections/group-by.ts';
 import type { Period } from '../time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
-import { byName, capital, shortTime } from './format.ts';
-import { link, route, type ViewContext } from './parts.ts';
+import { byName, shortTime } from './format.ts';
 import { along, timeAxis, timeGrid } from './time-axis.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
 
@@ -27,11 +26,12 @@ export function isReboot(incident: Row): boolean {
 }
 
 export function titleOf(incident: Row): string {
-  const cause = text(incident, 'cause');
-  const name = text(incident, 'fault') ?? 'an incident';
-  // On a guest's page, a reboot would read as the guest's.
-  const fault = isReboot(incident) ? `Node ${name}` : capital(name);
-  return cause === undefined ? fault : `${fault}, after ${cause}`;
+  return text(incident, 'title') ?? '';
+}
+
+export function nodesOf(incident: Row): readonly string[] {
+  const nodes = texts(incident, 'nodes');
+  return nodes.length > 0 ? nodes : [text(incident, 'node') ?? ''];
 }
 
 export function idOf(incident: Row): string {
@@ -42,8 +42,10 @@ function shapeOf(row: Row): string {
   return isReboot(row) ? 'reboot' : (text(row, 'severity') ?? 'info');
 }
 
-function toneOf({ severity }: Row): string {
-  return severity === 'error' ? 'bad' : severity === 'warning' ? 'warn' : '';
+/** An event doesn't say whether it is serious, so its severity alone decides. */
+function toneOf({ severity, serious = true }: Row): string {
+  if (severity === 'error' && serious === true) return 'bad';
+  return severity === 'error' || severity === 'warning' ? 'warn' : '';
 }
 
 function shape(row: Row): Element {
@@ -61,17 +63,21 @@ export function timesOf(incident: Row): readonly number[] {
   return texts(incident, 'occurrences').map((each) => Date.parse(each) / 1000);
 }
 
-export function incidentLanes(place: ViewContext, answer: Answer): Child {
+export function incidentLanes(answer: Answer, linkTo: (node: string) => Child): Child {
   const period = { from: time(record(answer['period']), 'from') ?? 0, to: time(record(answer['period']), 'to') ?? 0 };
   const read = new Map(rows(answer, 'nodes').map((row) => [text(row, 'node') ?? '', row]));
-  const byNode = groupBy(rows(answer, 'incidents'), (row) => text(row, 'node') ?? '');
+  // Only the node that rebooted gets the flag.
+  const placed = rows(answer, 'incidents').flatMap((row) =>
+    (isReboot(row) ? [text(row, 'node') ?? ''] : nodesOf(row)).map((node) => ({ node, row })),
+  );
+  const byNode = groupBy(placed, ({ node }) => node);
   const grid = timeGrid(period);
   const lanes = [...new Set([...read.keys(), ...byNode.keys()])].sort(byName).map((node) => {
     const journal = read.get(node) ?? {};
-    const name = node === '' ? 'cluster' : link(place, route('incidents', node), node);
+    const name = node === '' ? 'cluster' : linkTo(node);
     return [
       h('p', h('b', name), ' ', h('small', UNREAD[text(journal, 'journal') ?? ''])),
-      lane(period, grid, journal, byNode.get(node) ?? []),
+      lane(period, grid, journal, byNode.get(node)?.map(({ row }) => row) ?? []),
     ];
   });
   const axis = [h('span'), timeAxis(period)];
@@ -92,10 +98,11 @@ function lane(period: Period, grid: Child, read: Row, incidents: readonly Row[])
   );
 }
 
-/** Of a task that keeps failing, only the first and the last time are known. Dots stand for those between. */
+/** Of a task that keeps failing, only the first and the last time are known. Dots stand for those between, and for a problem that lasted. */
 function marks(period: Period, incident: Row): Child {
   const times = timesOf(incident);
-  const [x1, x2] = [Math.min(...times), Math.max(...times)].map((at) => along(period, at));
+  const [first, last] = [Math.min(...times), time(incident, 'until') ?? Math.max(...times)];
+  const [x1, x2] = [first, last].map((at) => along(period, at));
   const mark = (at: number): Element =>
     h(
       'svg',
@@ -103,6 +110,6 @@ function marks(period: Period, incident: Row): Child {
       h('title', `${shortTime(at)}: ${titleOf(incident)}`),
       shape(incident),
     );
-  const hasMore = (number(incident, 'times') ?? 1) > times.length;
+  const hasMore = (number(incident, 'times') ?? 1) > times.length || (times.length === 1 && last > first);
   return [hasMore && h('line', { class: `rp ${toneOf(incident)}`, x1, x2, y1: 21, y2: 21 }), times.map(mark)];
 }

@@ -6,7 +6,7 @@ import { callWhole } from '../server/serve-view.ts';
 import { DAY, HOUR } from '../time/durations.ts';
 import { type Answer, answerOf, record, rows } from './answers.ts';
 import { drawCard } from './card.ts';
-import { weekLink, weekQuestion } from './incidents-view.ts';
+import { incidentsQuestion, weekLink } from './incidents-view.ts';
 import { type Child, toHtml, toText } from './tree.ts';
 import { viewAt } from './views.ts';
 
@@ -17,12 +17,11 @@ const crash = {
   id: 1,
   node: 'pve1',
   severity: 'error',
-  fault: 'went down',
+  title: 'Node pve1: went down, after disk errors',
   boot: 'abrupt',
-  cause: 'disk errors',
   until: day(22),
 };
-const failure = { id: 2, node: 'pve1', severity: 'error', fault: 'backup failed', times: 2, occurrences: [day(21), day(25)] };
+const failure = { id: 2, node: 'pve1', severity: 'error', title: 'backup failed', times: 2, occurrences: [day(21), day(25)] };
 const line = { incident: 1, source: 'kernel', time: day(22), what: 'kernel: <b>sda</b> failed' };
 const WEEK = { period, nodes, incidents: columns(failure, crash), events: columns(line) };
 
@@ -39,7 +38,7 @@ function marksIn(drawn: Child): readonly string[] {
 async function weekOf(options: HarnessOptions, journal?: readonly JournalRow[]): Promise<Answer> {
   const harness = await openHarness({ nodes: 1, guests: 1, coarseHistory: true, ...options });
   if (journal !== undefined) giveJournal(harness.demo.world, 'pve1', journal);
-  const { reply } = await callWhole(harness.runtime, weekQuestion({}), {}).finally(() => harness.close());
+  const { reply } = await callWhole(harness.runtime, incidentsQuestion('week', {}), {}).finally(() => harness.close());
   return answerOf(reply) ?? {};
 }
 
@@ -49,7 +48,7 @@ test.each([
   ['the card', cardOf(WEEK)],
 ])('%s marks each time that an incident came, and names the cause of a reboot', (_, drawn) => {
   expect(marksIn(drawn)).toEqual(['incident-2 10%', 'incident-2 50%', 'incident-1 20%']);
-  expect(visible(drawn, 'b').map(toText)).toContain('Node went down, after disk errors');
+  expect(visible(drawn, 'b').map(toText)).toContain(crash.title);
 });
 
 test("an incident holds its own events, and the journal's text stays text", () => {
@@ -61,6 +60,42 @@ test("an incident holds its own events, and the journal's text stays text", () =
 test('a row says what its incident touched', () => {
   const incidents = columns({ ...failure, guests: ['100'], touched: ['sdb', 'usb'] });
   expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain('pve1 · guest 100 · sdb, usb · 2 times');
+});
+
+test('a row has its title and its reason, and names the guests that the title leaves out', () => {
+  const guests = { guests: ['100', '101'], guest_labels: ['100 (web)', '101 (db)'] };
+  const incidents = columns({ ...failure, ...guests, times: 1, title: 'web (100): start failed', reason: 'no bridge' });
+  const [summary] = visible(visible(pageOf({ ...WEEK, incidents }), 'details'), 'summary');
+  expect(visible(summary, 'span').map(toText).slice(1)).toEqual(['web (100): start failed pve1 · guest 101 (db)', 'no bridge']);
+});
+
+test("an incident has a mark in each of its nodes' lanes, which is red only if it is serious", () => {
+  const once = { ...failure, times: 1, occurrences: [day(21)] };
+  const incidents = columns({ ...once, nodes: ['pve1', 'pve2'], serious: true }, { ...once, id: 3, serious: false });
+  const marks = visible(pageOf({ ...WEEK, incidents }), 'svg').filter(({ attributes }) => 'data-opens' in attributes);
+  expect(marks.map((mark) => visible(mark, 'path')[0]?.attributes['class'])).toEqual(['bad', 'warn', 'bad']);
+});
+
+test.each([
+  ['incidents', { since: '7d' }],
+  ['incidents/hour', { since: '1h' }],
+  ['incidents/day/pve1', { since: '24h', node: 'pve1' }],
+  ['guest/100/hour', { since: '1h', vmid: 100 }],
+])('%s asks for its period', (address, args) => {
+  expect(viewAt(address).questions['Incidents']?.args).toMatchObject(args);
+});
+
+test('the other periods keep the node', () => {
+  const hrefs = visible(drawnAt('incidents/day/pve1', { Incidents: WEEK }), 'a').map(({ attributes }) => attributes['href']);
+  expect(hrefs).toEqual(expect.arrayContaining(['#incidents/hour/pve1', '#incidents/week/pve1', '#incidents/day']));
+});
+
+test.each([
+  [{ status: 'running', condition: 'not responding' }, 'wiki is not responding.'],
+  [{ status: 'stopped', condition: 'went down' }, 'wiki went down, and no task stopped it.'],
+  [{ status: 'stopped' }, 'wiki is stopped.'],
+])("a guest's title has its condition: %j", (state, title) => {
+  expect(titleOf(drawnAt('guest/100', { Guest: { subject: { name: 'wiki', ...state } } }))).toBe(title);
 });
 
 test('incidents are listed newest first, and a long list keeps them all', () => {

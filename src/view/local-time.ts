@@ -1,7 +1,7 @@
 /** Answers give their times in UTC, also within sentences. People read them on their own clock. */
 import { isoTime } from '../answer/units.ts';
 import { type Row, text } from './answers.ts';
-import { clockTime, dateTime } from './format.ts';
+import { clockTime, dateTime, offsetAt } from './format.ts';
 import { type Child, type Element, h } from './tree.ts';
 
 /** With seconds, a time can also be a snapshot's name or an argument. So it counts only after a word that introduces a time. */
@@ -9,14 +9,13 @@ const TIME = /((?<=^|[ (])[\d-]{10}T\d\d:\d\dZ|(?<=(?:^|\s)(?:since|from|to|befo
 /** Commands and quoted lines stay as they are. */
 const VERBATIM = ['code', 'pre', 'samp'];
 
-/** The text of a `time` element. A page names the zone once, in its header. */
-export function timeText(at: number, namesZone: boolean): string {
-  return namesZone ? `${dateTime(at)} ${new Intl.DateTimeFormat().resolvedOptions().timeZone}` : dateTime(at, 'short');
+export function timeText(at: number, isLong: boolean): string {
+  return `${dateTime(at, isLong ? 'long' : 'short')} ${offsetAt(at)}`;
 }
 
 /** A time that a saved report can word again for its reader. */
-export function timeElement(at: number, namesZone = false): Element {
-  return h('time', { datetime: isoTime(at), 'data-zone': namesZone }, timeText(at, namesZone));
+export function timeElement(at: number, isLong = false): Element {
+  return h('time', { datetime: isoTime(at), 'data-long': isLong }, timeText(at, isLong));
 }
 
 /** Splits a text, and hands the times in it to `word`. */
@@ -37,6 +36,9 @@ export function inLocalTime(element: Element): Element {
 /** A sentence of a row that has a time. What happens daily is given by its time of day alone, which needs that date to be local. */
 export function sentenceOf(row: Row, key: string): string {
   const day = text(row, 'time')?.slice(0, 10);
-  const local = (clock: string): string => (day === undefined ? clock : clockTime(Date.parse(`${day}T${clock}`) / 1000));
+  function local(clock: string): string {
+    const at = Date.parse(`${day}T${clock}`) / 1000;
+    return Number.isNaN(at) ? clock : `${clockTime(at)} ${offsetAt(at)}`;
+  }
   return (text(row, key) ?? '').replace(/(?<= )\d\d:\d\dZ/g, local);
 }

@@ -15,9 +15,9 @@ import {
 } from './answers.ts';
 import { framed, lineChart, type Sample, scaleOf } from './chart.ts';
 import { observationList } from './events.ts';
-import { capital, dateTime } from './format.ts';
 import { headerOf } from './header.ts';
-import { filtersOf, link, missing, route, titleWithout, type ViewContext } from './parts.ts';
+import { timeText } from './local-time.ts';
+import { filtersOf, frameLinks, missing, route, titleWithout, type ViewContext } from './parts.ts';
 import { taskName } from './tasks-part.ts';
 import { along } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';
@@ -112,16 +112,11 @@ export function drawMetrics(place: ViewContext, replies: Replies): readonly Elem
       [filtersOf({ series: asked['series'] }), `${kind} ${id}${node === undefined ? '' : ` on ${node}`} · `],
       [
         step > 0 &&
-          h('p.m', `Since ${dateTime(period.from)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`),
-        place.live &&
           h(
-            'p.tf',
-            FRAMES.map((each) =>
-              each === frame
-                ? h('b', { 'aria-current': 'true' }, capital(each))
-                : link(place, route('metrics', kind, id, each, node), capital(each)),
-            ),
+            'p.m',
+            `Since ${timeText(period.from, true)}. Line: average over ${formatDuration(step)}. Band: lowest and highest value.`,
           ),
+        frameLinks(place, FRAMES, frame, (each) => route('metrics', kind, id, each, node)),
       ],
     ),
     h('div', observationList(answer)),
@@ -150,11 +145,21 @@ function between(min: number, max: number): string {
 }
 
 /** Draws a chart for each series, or only for those in `names`. */
-export function seriesPanels(answer: Answer | undefined, names?: readonly string[]): readonly Element[] {
-  const points = rows(answer, 'points');
+export function seriesPanels(
+  answer: Answer | undefined,
+  names?: readonly string[],
+  points = rows(answer, 'points'),
+): readonly Element[] {
   return seriesOf(answer)
     .filter(({ name }) => names === undefined || names.includes(name))
     .map((series) => panel(series, points));
+}
+
+/** The axis of a share of waiting time reaches at least this percentage. Up to 100%, a serious delay would look flat. */
+const LEAST_WAITING = 10;
+
+function isWaiting(series: string): boolean {
+  return series === 'iowait' || series.startsWith('pressure');
 }
 
 function panel({ name, format, row, unit }: Series, points: readonly Row[]): Element {
@@ -167,7 +172,10 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
     return { at: time(point, 'time') ?? 0, average, low, high };
   });
   const title = NAMES[name] ?? name;
-  const range = size ? `${between(min / size, max / size)} of ${format(size)}` : `${format(min)} to ${format(max)}`;
+  const values = `${format(min)} to ${format(max)}`;
+  const ofSize = size ? `${between(min / size, max / size)} of ${format(size)}` : values;
+  const isHostView = name === 'mem' && size !== undefined && max > size;
+  const range = isHostView ? `${values}; above its ${format(size)}, this is the host's view, which includes QEMU itself` : ofSize;
   const gaps = samples.some(({ average }) => average === undefined) ? ', with gaps' : '';
   const now = last === undefined ? 'not known' : format(last);
   return h(
@@ -179,7 +187,9 @@ function panel({ name, format, row, unit }: Series, points: readonly Row[]): Ele
       period: periodOf(points),
       readouts: samples.map((sample) => ({ at: sample.at, words: sampleWords(sample, format) })),
       samples,
-      scale: scaleOf(max, limit, unit.startsWith('_bytes')),
+      scale: isWaiting(name)
+        ? scaleOf(Math.max(max, LEAST_WAITING), undefined, false)
+        : scaleOf(max, limit, unit.startsWith('_bytes')),
       warn: warnAt === undefined || !limit ? undefined : (limit * warnAt) / 100,
       format,
     }),

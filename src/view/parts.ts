@@ -1,6 +1,7 @@
 /** Building blocks shared by all views. */
 import type { Level } from './alarms.ts';
 import { type Answer, answerOf, answersIn, number, type Replies, type Reply, type Row, text, texts, time } from './answers.ts';
+import { capital } from './format.ts';
 import { timeElement } from './local-time.ts';
 import { type Child, type Element, HIDDEN, h, isBlank } from './tree.ts';
 
@@ -68,6 +69,18 @@ export function links(place: ViewContext, ...all: readonly (readonly [route: str
       all.map(([route, words]) => link(place, route, `${words} ›`)),
     )
   );
+}
+
+/** The choice of a period, such as an hour, a day or a week. */
+export function frameLinks(
+  place: ViewContext,
+  frames: readonly string[],
+  chosen: string | undefined,
+  routeOf: (frame: string) => string,
+): Child {
+  const choice = (frame: string): Child =>
+    frame === chosen ? h('b', { 'aria-current': 'true' }, capital(frame)) : link(place, routeOf(frame), capital(frame));
+  return place.live && h('p.tf', frames.map(choice));
 }
 
 /** Names the arguments that limit an answer, for the line above its title: `area=storage · `. */

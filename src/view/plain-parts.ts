@@ -1,7 +1,8 @@
 /** Draws any section of an answer from its keys alone, for those that have no drawing of their own. */
 import { formatBytes, formatDuration, formatRate, shortList } from '../answer/units.ts';
 import { type Answer, items, type Row, record, rows } from './answers.ts';
-import { count, dateTime, plainWords } from './format.ts';
+import { count, plainWords } from './format.ts';
+import { timeText } from './local-time.ts';
 import { part, type ViewContext } from './parts.ts';
 import { andMore, percent } from './table.ts';
 import { type Child, h } from './tree.ts';
@@ -32,7 +33,7 @@ function worded([key, value]: readonly [string, unknown]): readonly [string, str
   if (typeof value === 'number' && format !== undefined) return [label, format(value)];
   if (typeof value === 'boolean') return [label, value ? 'yes' : 'no'];
   const words = [value].flat().join(', ');
-  return [label, ISO_TIME.test(words) ? dateTime(Date.parse(words) / 1000) : words];
+  return [label, ISO_TIME.test(words) ? timeText(Date.parse(words) / 1000, true) : words];
 }
 
 /** Draws a row as labelled values, which wrap where a table's columns wouldn't fit. */

@@ -4,7 +4,7 @@ import { drawSources, SOURCES } from './capacity-parts.ts';
 import { drawSearchResults, findQuestions } from './find-view.ts';
 import { drawGuest, guestQuestions } from './guest-view.ts';
 import { drawGuestList, guestListQuestions } from './guests-view.ts';
-import { drawIncidents, weekQuestion } from './incidents-view.ts';
+import { drawIncidents, frameNamed, incidentsQuestion } from './incidents-view.ts';
 import { drawMetrics, metricsQuestions } from './metrics-view.ts';
 import { type About, drawOverview, overviewQuestions } from './overview.ts';
 import type { ViewContext } from './parts.ts';
@@ -22,13 +22,13 @@ export function viewAt(address: string, about: About = 'cluster'): View {
   if (about === 'server') return overview;
   const [name, first, second, third, fourth] = address.split('/').map(decoded);
   if (name === 'guest' && first !== undefined) {
-    const vmid = Number(first);
-    return { questions: guestQuestions(vmid), draw: (place, replies) => drawGuest(place, replies, vmid) };
+    const [vmid, frame] = [Number(first), frameNamed(second)];
+    return { questions: guestQuestions(vmid, frame), draw: (place, replies) => drawGuest(place, replies, vmid, frame) };
   }
   if (name === 'incidents')
     return {
-      questions: { Incidents: weekQuestion({ node: first }) },
-      draw: (place, replies) => drawIncidents(place, replies, first),
+      questions: { Incidents: incidentsQuestion(frameNamed(first), { node: second }) },
+      draw: (place, replies) => drawIncidents(place, replies, frameNamed(first), second),
     };
   if (name === 'guests' || name === 'addresses') {
     const list = { node: first, hasAddresses: name === 'addresses' };

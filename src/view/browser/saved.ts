@@ -2,4 +2,4 @@
 import { timeText } from '../local-time.ts';
 
 for (const time of document.querySelectorAll('time'))
-  time.textContent = timeText(Date.parse(time.dateTime) / 1000, time.hasAttribute('data-zone'));
+  time.textContent = timeText(Date.parse(time.dateTime) / 1000, time.hasAttribute('data-long'));

@@ -59,7 +59,7 @@ describe('"What happened" in a browser', { timeout: PATIENCE_MS }, () => {
 
   test("the page and a saved report have the reader's time", async () => {
     const { page, faults } = await open(browser, `${view.url}#incidents`, { timezoneId: 'Pacific/Auckland' });
-    const local = /^1 December 2026, 01:\d\d Pacific\/Auckland$/;
+    const local = /^1 December 2026, 01:\d\d UTC\+13$/;
     expect(await page.textContent('header time')).toMatch(local);
     expect(await page.textContent('main')).not.toMatch(/\d\d:\d\dZ/);
     await page.goto('about:blank');
