@@ -1,12 +1,15 @@
 /** The two promises of docs/stability.md, held against what each release offered and saved. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parse } from 'jsonc-parser';
-import { beforeAll, describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { csvColumns } from '../../../dev/releases/csv-columns.ts';
 import { type Surface, surfaceOf } from '../../../dev/releases/surface.ts';
 import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { EARLIER_CHECK_IDS } from '../../../src/answer/earlier-releases.ts';
 import { withEarlierNames } from '../../../src/answer/with-earlier-names.ts';
+import { createRequestMemory, openRequestFiles } from '../../../src/api/request-files.ts';
 import { withAcceptedFindings } from '../../../src/cli/accepted-findings.ts';
 import { readAccepted } from '../../../src/config/accepted-file.ts';
 import { loadSettings } from '../../../src/config/load-settings.ts';
@@ -99,6 +102,18 @@ describe.each(readdirSync(SAVED))('release %s', (release) => {
     expect(saved.length).toBeGreaterThan(20);
     expect({ entries, skipped, fault }).toMatchObject({ entries: saved, skipped: [], fault: undefined });
     expect(healthChecks.map(({ id }) => id)).toEqual(expect.arrayContaining(entries.map(({ id }) => id)));
+  });
+
+  it.runIf(existsSync(file('state')))('its record of an unanswered request still belongs to that server and datastore', () => {
+    const stateFolder = mkdtempSync(join(tmpdir(), 'state-'));
+    onTestFinished(() => rmSync(stateFolder, { recursive: true }));
+    cpSync(file('state'), stateFolder, { recursive: true });
+    const requestsTo = (url) => {
+      const files = openRequestFiles({ stateFolder, prefix: 'pbs', urls: [url], fingerprints: [] }, createRequestMemory());
+      return files.list().filter(files.isOfServer);
+    };
+    expect(requestsTo('https://127.0.0.1:18007')).toMatchObject([{ state: 'left', detail: { stores: ['main'] } }]);
+    expect(requestsTo('https://pbs.example.com:8007')).toEqual([]);
   });
 });
 
