@@ -41,6 +41,8 @@ export interface ServerListing {
   readonly unjoined: ReadonlyMap<string, string>;
   /** Whether all sync and tape jobs of all configured servers are known. */
   readonly seesCopyJobs: boolean;
+  /** Whether a server shows the tasks of all users, and so the cluster's backups. */
+  readonly seesTasks?: boolean;
   /** What the servers didn't show. The cluster lists the storages that they couldn't, so this bears only on what they add. */
   readonly gaps: Gaps;
   readonly known: KnownGroups;

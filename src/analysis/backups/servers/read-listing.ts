@@ -17,6 +17,7 @@ import {
   readServers,
   type ServerSetup,
 } from '../../../pbs/survey/read-servers.ts';
+import { seesAllTasks } from '../../../pbs/tasks/read-tasks.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readStorageDefinitions, type ServerReference } from '../../../pve/storage/read-storage.ts';
 import { canWrite, type JoinedStorage, type ListedNamespace, listingWith, type ServerListing, siteAt } from './listing.ts';
@@ -81,6 +82,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     })),
     unjoined: new Map(others.map(({ storage, reference }) => [storage, siteOf(reference, trusted)])),
     seesCopyJobs: showsAllCopyJobs,
+    seesTasks: reached.some(({ rights }) => seesAllTasks(rights)),
     gaps: mergeGaps(gaps.servers, gaps.jobs, ...matched, ...readings, ...results),
     known: knownGroupsOf({ now: call.now() / 1000, routes, servers: new Map(listedServers.map((one) => [one.server, one])) }),
   };

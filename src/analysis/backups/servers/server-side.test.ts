@@ -31,7 +31,14 @@ test.each([
   expect(await stepsToServer(alone, tool, args)).toEqual([]);
 });
 
-test('so does the finding about its job', async () => {
+test("a token that can't see the server's tasks is led to the server's state instead", async () => {
+  const owner = await openHarness({ demo: withServer.demo, backupServer: { role: 'owner' } });
+  const { text } = await owner.call('get_task', { upid: failed?.upid }, { budgetMs: 600_000 });
+  await owner.close();
+  expect(suggestedCalls(text)[0]?.call).toEqual(['get_backup_server', {}]);
+});
+
+test('the finding about its job leads there', async () => {
   const leads = async (h: Harness) =>
     (await h.call('check_health', { check: ['B14'] }, { budgetMs: 600_000 })).text.includes(
       'list_backup_server_tasks state=failed',
@@ -44,5 +51,5 @@ test.each([
   ['had begun its snapshot', { why: 'ENOSPC', snapshotTime: 1 }, true],
   ['was locked', { why: 'VM is locked (snapshot)' }, false],
 ])('a guest that %s', (_, outcome, leads) => {
-  expect(serverSideStep({ start: 1_800_000_000 }, [{ vmid: 100, result: 'failed', ...outcome }]) !== undefined).toBe(leads);
+  expect(serverSideStep({ start: 1_800_000_000 }, [{ vmid: 100, result: 'failed', ...outcome }], true) !== undefined).toBe(leads);
 });

@@ -2,7 +2,9 @@
 
 import { isoTime } from '../../../answer/units.ts';
 import { attempt } from '../../../api/reading.ts';
-import { backupServersOf } from '../../../pbs/api/call.ts';
+import { backupServersOf, withDeadline } from '../../../pbs/api/call.ts';
+import { readRights } from '../../../pbs/api/rights.ts';
+import { seesAllTasks } from '../../../pbs/tasks/read-tasks.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readBackupLog } from '../../../pve/backups/read-backup-log.ts';
 import { readInventory } from '../../../pve/inventory/read-inventory.ts';
@@ -14,17 +16,25 @@ import { see, type Words } from '../../../words/phrase.ts';
 
 /** The two machines' clocks can differ. */
 const MARGIN = 5 * MINUTE;
+/** The server may be down, which must not hold up an answer about the cluster. */
+const WAIT_MS = 2_000;
 
 /**
  * The step for a run that failed on a backup server's storage. There is none if it failed on its guests for reasons of their own,
  * such as a lock, before it came to the server.
  *
  * @param guests those that the run names; none if it failed as a whole
+ * @param seesTasks false if the server hides the cluster's tasks from its token, or doesn't respond
  */
-export function serverSideStep({ start }: Pick<Task, 'start'>, guests: readonly GuestOutcome[]): Words | undefined {
+export function serverSideStep(
+  { start }: Pick<Task, 'start'>,
+  guests: readonly GuestOutcome[],
+  seesTasks: boolean,
+): Words | undefined {
   const missed = guests.filter(({ result }) => result !== 'ok');
   const hasBegun = missed.some(({ snapshotTime }) => snapshotTime !== undefined);
   if (start === undefined || !(hasBegun || leavesCauseOpen({ reason: undefined }, missed))) return undefined;
+  if (!seesTasks) return see('get_backup_server', 'shows the state of the backup server and its datastores.');
   return see(
     'list_backup_server_tasks',
     `state=failed since=${isoTime(start - MARGIN)} shows what failed on the backup server, if anything.`,
@@ -38,6 +48,11 @@ export async function readServerSideSteps(call: Call, shown: readonly Task[]): P
   // A log that can't be read is the answer's to report. Here it only means that any of the node's storages may have been the target.
   const [{ data: log }, { storages }] = await Promise.all([attempt({}, () => readBackupLog(call, task)), readInventory(call)]);
   const targets = storages.filter(({ node, storage }) => node === task.node && storage === (log?.storage ?? storage));
-  const step = serverSideStep(task, log?.guests ?? []);
-  return step !== undefined && log?.isOutside !== true && targets.some(({ plugin }) => plugin === 'pbs') ? [step] : [];
+  if (log?.isOutside === true || !targets.some(({ plugin }) => plugin === 'pbs')) return [];
+  const rights = await Promise.all(
+    backupServersOf(call).map((server) => attempt({}, () => readRights(withDeadline(server, WAIT_MS)))),
+  );
+  const seesTasks = rights.some(({ data }) => data !== undefined && seesAllTasks(data));
+  const step = serverSideStep(task, log?.guests ?? [], seesTasks);
+  return step === undefined ? [] : [step];
 }

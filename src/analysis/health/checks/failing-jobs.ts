@@ -114,7 +114,9 @@ function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
     evidence: worded(describeFailedGuests(guests, isWhole, known) ?? (isVague(last) ? undefined : last.status)),
     figures: worded(shortList(guests.map(({ vmid }) => labelled(vmid, known)))),
     command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
-    next: isJoined(around.listing, targetOf(job, last.node)) ? serverSideStep(last, guests) : undefined,
+    next: isJoined(around.listing, targetOf(job, last.node))
+      ? serverSideStep(last, guests, around.listing?.seesTasks === true)
+      : undefined,
   };
 }
 
