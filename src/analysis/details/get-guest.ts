@@ -4,6 +4,7 @@ import { assumingFullView } from '../../pve/api/full-view.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../../pve/tool/define-tool.ts';
 import { guest } from '../../pve/tool/params.ts';
+import { readServerSideSteps } from '../backups/servers/server-side.ts';
 import { migrationNotes, readMigration } from '../placement/migration-answer.ts';
 import { conditionOf, guestHeadline } from './guest-headline.ts';
 import { guestNext } from './guest-next.ts';
@@ -51,6 +52,7 @@ export const getGuest = defineTool({
       return { headline: line.headline, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
     }
     const shown = guestSections(call, review, migration, more);
+    const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
     return {
       headline: line.headline,
       subject: {
@@ -71,7 +73,7 @@ export const getGuest = defineTool({
         ...guestNotes(review, line.said, call.session.health.thresholds),
         ...more.notes(),
       ],
-      next: guestNext(review),
+      next: [...(await readServerSideSteps(call, [...review.failed, ...missedBy])), ...guestNext(review)],
     };
   },
 });

@@ -2,31 +2,26 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { backupFigures } from '../../pve/backups/backup-figures.ts';
 import { minuteOf } from '../../pve/metrics/observation-text.ts';
 import type { LogLine } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, MAX_STATUS_CHARS, type Task } from '../../pve/tasks/read-tasks.ts';
 import { timesText } from '../../pve/tasks/repeats.ts';
-import { backupOutcomes, type GuestOutcome, linesOfBackup } from '../../pve/tasks/task-failure.ts';
-import { HOUR, MINUTE } from '../../time/durations.ts';
+import { backupOutcomes, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import type { Period } from '../../time/period.ts';
 import type { Grade, TimelineEvent } from './timeline.ts';
 
 /** One guest's part in a run of a backup job. */
 export interface JobBackup extends GuestOutcome {
   readonly task: Task;
-  /** How long the guest's own backup took, if it was finished. */
+  /** How long the guest's own backup took, if its log says so. */
   readonly seconds: number | undefined;
 }
 
 /** Undefined if the log doesn't name the guest. */
 export function jobBackupOf(task: Task, lines: readonly LogLine[], vmid: number): JobBackup | undefined {
   const outcome = backupOutcomes(lines).find((one) => one.vmid === vmid);
-  if (outcome === undefined) return undefined;
-  const [length] = linesOfBackup(lines, vmid).flatMap(({ text }) => {
-    const match = /Finished Backup of \w+ \d+ \((\d+):(\d\d):(\d\d)\)/.exec(text);
-    return match === null ? [] : [Number(match[1]) * HOUR + Number(match[2]) * MINUTE + Number(match[3])];
-  });
-  return { ...outcome, task, seconds: length };
+  return outcome && { ...outcome, task, seconds: backupFigures(lines).get(vmid)?.took };
 }
 
 /** Each stands where its job began, which can be before the guest's turn. The successful runs stand once, at the longest. */

@@ -16,6 +16,7 @@ import { defineTool } from '../../pve/tool/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../../pve/tool/params.ts';
 import { ownWord } from '../../words/own-command.ts';
 import { see, type Words } from '../../words/phrase.ts';
+import { readServerSideSteps } from '../backups/servers/server-side.ts';
 import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
 import { jobBackupEvents } from './backup-events.ts';
 import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
@@ -86,10 +87,17 @@ export const getIncidentTimeline = defineTool({
     const hasJournal = data.digests.length > 0;
     const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
     const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
+    const listed = new Set(all.map(({ upid }) => upid));
+    const tasks = [...(data.tasks ?? []), ...data.jobBackups.flatMap(({ task, result }) => (result === 'ok' ? [] : [task]))];
+    const toServer = await readServerSideSteps(
+      call,
+      tasks.filter(({ upid }) => listed.has(upid)),
+    );
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherTrouble ?? []),
       ...leadStep(leadOf(incidents), data, query),
       ...taskStep(incidents[0]),
+      ...toServer,
       ...wholeLinesStep(shown, data),
       ...peakStep(data, query),
     ];

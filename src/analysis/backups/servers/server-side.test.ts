@@ -24,6 +24,9 @@ test.each([
   ['get_task', { upid: failed?.upid }],
   ['list_recent_tasks', { state: 'problem', type: 'backup' }],
   ['check_backup_coverage', { vmid: 116 }],
+  ['get_guest', { vmid: 116 }],
+  ['get_incident_timeline', { since: '24h' }],
+  ['get_incident_timeline', { since: '24h', vmid: 116 }],
 ])('%s leads there, if a server is configured', async (tool, args) => {
   const [[name = '', offered = {}] = []] = await stepsToServer(withServer, tool, args);
   expect(Date.parse(String(offered['since'])) / 1000).toBeLessThan(failed?.starttime ?? 0);
