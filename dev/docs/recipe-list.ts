@@ -31,6 +31,8 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     ],
     Guests: [
       { ask: 'Which guests have passthrough or host folders?', calls: one('list_guests', { passthrough: true }) },
+      { ask: 'List all guests with their address and OS.', calls: one('list_guests', { fields: ['vmid', 'name', 'ip', 'os'] }) },
+      { ask: 'Which VMs use the CPU type host?', calls: one('search_inventory', { query: 'cpu=host' }) },
       { ask: 'Can this guest move?', calls: one('get_guest', { vmid: 100, sections: ['migration'] }) },
       {
         ask: 'What is running, and where?',
