@@ -36,6 +36,9 @@ function isAboutEachGuest(name: string, args: Readonly<Record<string, unknown>>)
   // It names the guests on the disks of a small cluster, and of a node with a fault.
   if (name === 'list_node_disks') return true;
   if (name === 'list_snapshots') return args['vmid'] === undefined && args['name'] === undefined;
+  if (name === 'list_guests' && ('fields' in args || 'list' in args)) return true;
+  // An auditor can't list a storage's disks, so they come from the configurations.
+  if (name === 'list_storage_content' && 'storage' in args && !('content' in args)) return true;
   if (name === 'check_backup_coverage' || name === 'list_hardware' || args['sort'] === 'disk') return true;
   return args['deep'] === true || args['depends_on'] !== undefined || String(args['sections']).includes('reboot');
 }

@@ -63,11 +63,12 @@ export async function readConfiguredDisks(
   // The overview of all storages only counts, and isn't worth a request for each guest.
   if ((storage ?? content ?? vmid) === undefined)
     return { ...NO_CONFIGURED_DISKS, next: [see('list_guests', "list=disks adds up the guests' disks by storage")] };
-  const isShared = inventory.storages.some((row) => row.storage === storage && row.shared);
-  const home = isShared ? undefined : node;
+  const places = inventory.storages.filter((row) => (storage ?? row.storage) === row.storage);
+  const home = storage !== undefined && places.some(({ shared }) => shared) ? undefined : node;
+  const nodes = new Set(home === undefined ? places.map((row) => row.node) : [home]);
   const type = content === undefined ? undefined : content === 'rootdir' ? 'lxc' : 'qemu';
   const guests = inventory.guests.filter(
-    (guest) => (home ?? guest.node) === guest.node && (vmid ?? guest.vmid) === guest.vmid && (type ?? guest.type) === guest.type,
+    (guest) => nodes.has(guest.node) && (vmid ?? guest.vmid) === guest.vmid && (type ?? guest.type) === guest.type,
   );
   const quiet = withoutProgress(call);
   const scan = await scanGuests(call, inventory, guests, MAX_GUESTS, (guest) => readDiskRows(quiet, guest));

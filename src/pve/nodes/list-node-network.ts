@@ -116,7 +116,7 @@ async function listAllNodes(
   return {
     output: { interfaces: table({ node: text(), ...columns }), changes: prose() },
     leadingFields: fields.includes('node') ? [] : ['node'],
-    headline: parts.filter((part) => part !== '').join('; '),
+    headline: networks.length === 0 ? "No node's network could be read" : parts.filter((part) => part !== '').join('; '),
     sections: {
       interfaces: { rows, key: (row) => [String(row['node']), String(row['iface'])] },
       changes: showsChanges && edited.length > 0 ? diffs.join('\n') : undefined,

@@ -101,7 +101,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   return {
     keepsFields: true,
     output: { disks: fields.table, storages: totalsTable },
-    headline: `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}; ${readText(scan, selection, page)}`,
+    headline: headlineOf(`${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`, scan, selection, page),
     sections: {
       disks: isLargestFirst ? { rows, key: bySize } : byGuest(rows, scan),
       storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
@@ -140,7 +140,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   return {
     keepsFields: true,
     output: { nics: fields.table },
-    headline: `${counted(rows.length, 'network card')}; ${readText(configured, selection, page)}`,
+    headline: headlineOf(counted(rows.length, 'network card'), configured, selection, page),
     sections: { nics: byGuest(rows, scan) },
     gaps: mergeGaps(gapsOf(scan, selection), asksGuests ? unreportedGaps(facts) : NO_GAPS),
     notes: asksGuests ? [] : ['Addresses are as configured. With ip in fields=, running guests are asked for theirs.'],
@@ -160,9 +160,12 @@ function byGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Pag
   return { rows, key: keyOf, unfinished: why === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, LAST], why } };
 }
 
-function readText({ data }: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
+/** @param found what the guests that were read have */
+function headlineOf(found: string, { data }: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
   const read = [...data.values()].filter((own) => own !== undefined).length;
-  return `${read} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)} read${after === undefined ? '' : ' for this page'}`;
+  const all = counted(guests.length, `${visiblePrefix(coverage)}guest`);
+  if (after !== undefined) return `On this page: ${found}; ${read} of ${all} read`;
+  return read === 0 && guests.length > 0 ? `None of ${all} could be read` : `${found}; ${read} of ${all} read`;
 }
 
 function gapsOf({ gaps }: ListScan<unknown>, { guests, inventory, coverage }: Selection): Gaps {
