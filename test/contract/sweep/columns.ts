@@ -52,6 +52,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_sdn controllers.changes',
     'get_sdn fabrics.changes',
     'get_sdn subnets.changes',
+    'list_guests nics.link',
     'list_node_disks zfs.expansion',
     'list_node_disks zfs.removal',
     'list_replication jobs.running_for_s',

@@ -24,7 +24,7 @@ import {
   totalsTable,
 } from './disk-rows.ts';
 import { type FieldRules, resolveFields } from './fields.ts';
-import { addressesOf, NOT_SET } from './guest-cells.ts';
+import { addressesOf, NOT_SET, PENDING_NOTE } from './guest-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
 import { type ListScan, MAX_ENTERED, MAX_GUESTS, scanGuests, withoutProgress } from './scan-guests.ts';
 
@@ -75,6 +75,8 @@ interface DiskQuery {
   readonly isLargestFirst: boolean;
 }
 
+const CONFIGURED_ADDRESSES_NOTE = 'Addresses are as configured. With ip in fields=, running guests are asked for theirs.';
+
 /** Sorts after the position of any device within its guest. */
 const LAST = Number.MAX_SAFE_INTEGER;
 
@@ -110,7 +112,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
       gapsOf(scan, selection),
       unreadGaps(isWhole && scan.why !== undefined, `the totals are incomplete: ${scan.why}; node= or pool= selects fewer`),
     ),
-    notes: [CONFIGURED_SIZES_NOTE],
+    notes: [CONFIGURED_SIZES_NOTE, PENDING_NOTE],
   };
 }
 
@@ -143,7 +145,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     headline: headlineOf(counted(rows.length, 'network card'), configured, selection, page),
     sections: { nics: byGuest(rows, scan) },
     gaps: mergeGaps(gapsOf(scan, selection), asksGuests ? unreportedGaps(facts) : NO_GAPS),
-    notes: asksGuests ? [] : ['Addresses are as configured. With ip in fields=, running guests are asked for theirs.'],
+    notes: [...(asksGuests ? [] : [CONFIGURED_ADDRESSES_NOTE]), PENDING_NOTE],
   };
 }
 

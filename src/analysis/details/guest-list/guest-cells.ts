@@ -21,6 +21,8 @@ const UNKNOWN = 'unknown';
 /** For a setting that this type of guest doesn't have. */
 const NOT_APPLICABLE = 'n/a';
 
+export const PENDING_NOTE = "Settings include changes that wait for a guest's next start.";
+
 /** What was read about a guest. A part is undefined if it wasn't needed, or couldn't be read. */
 export interface GuestFacts {
   readonly guest: Guest;

@@ -25,7 +25,7 @@ import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts'
 import type { PageRequest } from '../../../tool/define-tool.ts';
 import { SETTING_NAMES } from '../../placement/obstacles/known-settings.ts';
 import type { FieldRules, Fields } from './fields.ts';
-import { GUEST_ALIASES, isSettingOf, readColumns } from './guest-cells.ts';
+import { GUEST_ALIASES, isSettingOf, PENDING_NOTE, readColumnOf, readColumns } from './guest-cells.ts';
 import { readColumnsPage } from './read-columns.ts';
 
 const inventoryColumns = {
@@ -99,6 +99,7 @@ export async function guestRows<R extends object>(
       ? { guests: { ...section, rows: rows.map((row) => withAge(row, call.now())) } }
       : undefined,
     gaps,
+    notes: toRead.some((name) => readColumnOf(name).needs.includes('config')) ? [PENDING_NOTE] : [],
   };
 }
 

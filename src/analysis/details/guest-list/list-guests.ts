@@ -116,7 +116,11 @@ export const listGuests = defineTool({
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       headline: `${matching}${counted(all, `${visiblePrefix(coverage)}guest`)}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`,
       gaps,
-      notes: [...leftOutNotes(args, listed, inventory), ...(showsUsage ? derive(found, memoryNotes) : [])],
+      notes: [
+        ...(shown.notes ?? []),
+        ...leftOutNotes(args, listed, inventory),
+        ...(showsUsage ? derive(found, memoryNotes) : []),
+      ],
       next:
         args.status === 'locked' && found.length > 0
           ? [see('check_health', 'check=G01 shows which locks are stale')]
