@@ -38,8 +38,8 @@ interface Query {
 }
 
 export interface ConfiguredDisks {
-  /** Continues the headline. */
-  readonly clause: string;
+  /** Undefined if no configuration was read. */
+  readonly summary?: string | undefined;
   readonly sections: {
     readonly configured_totals?: readonly RowOf<typeof totalsTable.columns>[];
     readonly configured_disks?: readonly RowOf<typeof configuredDiskTable.columns>[];
@@ -49,7 +49,7 @@ export interface ConfiguredDisks {
   readonly next: readonly Words[];
 }
 
-export const NO_CONFIGURED_DISKS: ConfiguredDisks = { clause: '', sections: {}, gaps: NO_GAPS, notes: [], next: [] };
+export const NO_CONFIGURED_DISKS: ConfiguredDisks = { sections: {}, gaps: NO_GAPS, notes: [], next: [] };
 
 /** Reads nothing unless the listing has hidden disks, and the caller can see guests' settings. */
 export async function readConfiguredDisks(
@@ -82,7 +82,7 @@ export async function readConfiguredDisks(
     withSnapshots.length === 0 ? '' : `; ${counted(withSnapshots.length, 'guest')} with snapshots: ${shortList(withSnapshots)}`;
   const filter = [storage === undefined ? 'list=disks' : `storage=${storage}`, ...(home === undefined ? [] : [`node=${home}`])];
   return {
-    clause: read === 0 ? '' : `; in ${counted(read, 'guest configuration')}: ${disksText(disks)}${snapshots}`,
+    summary: read === 0 ? undefined : `in ${counted(read, 'guest configuration')}: ${disksText(disks)}${snapshots}`,
     sections: disks.length === 0 ? {} : { configured_totals: totalsOf(disks, inventory), configured_disks: disks },
     gaps: mergeGaps(
       await guestCoverage(call),

@@ -73,11 +73,15 @@ export const listStorageContent = defineTool({
       page.after === undefined
         ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
         : NO_CONFIGURED_DISKS;
+    const { volumes } = listing.sections;
+    const summary = disks.summary === undefined ? [] : [disks.summary];
+    // A list of volumes has the same headline on every page, and only the first reads the configurations.
+    const hasPages = volumes !== undefined && 'rows' in volumes && volumes.rows.length > 1;
     return {
-      headline: `${listing.headline}${disks.clause}`,
+      headline: [listing.headline, ...(hasPages ? [] : summary)].join('; '),
       sections: { ...listing.sections, ...disks.sections },
       gaps: mergeGaps(listing.gaps, disks.gaps),
-      notes: [...(listing.notes ?? []), ...disks.notes],
+      notes: [...(listing.notes ?? []), ...(hasPages ? summary.map((found) => `Found ${found}.`) : []), ...disks.notes],
       next: [...(listing.next ?? []), ...disks.next],
     };
   },
