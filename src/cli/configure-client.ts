@@ -121,14 +121,17 @@ export function absolute(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
 
+/** Claude Code's file counts in one folder only, which after `npm run setup` is the clone. */
+export function allProjectsHint(client: ClientDefinition, { name, entry }: ClientSnippet): readonly string[] {
+  if (client.id !== 'claude-code' || entry.env !== undefined) return [];
+  return [`or, for all your projects: claude mcp add --scope user ${name} -- ${commandLine(entry, [])}`];
+}
+
 function hints(client: ClientDefinition, snippet: ClientSnippet, file: string, link: string | undefined): readonly string[] {
-  const { command, args, env } = snippet.entry;
   return [
     '',
     `${client.title}: ${file}`,
-    ...(client.id === 'claude-code' && env === undefined
-      ? [`or, for all your projects: claude mcp add --scope user ${snippet.name} -- ${commandLine({ command, args }, [])}`]
-      : []),
+    ...allProjectsHint(client, snippet),
     ...(link === undefined ? [] : [`or open: ${link}`]),
     'or let this command add it to the file: --write (--dry-run shows what would change).',
     client.after,

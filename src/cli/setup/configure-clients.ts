@@ -4,6 +4,7 @@ import { clientSnippet } from '../clients/entry.ts';
 import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
+import { allProjectsHint } from '../configure-client.ts';
 import { ownLaunch } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
@@ -50,6 +51,8 @@ async function configure(ui: Dialog, client: ClientDefinition, file: string, env
     process.stdout.write(`\n${renderFile(client, snippet)}\n`);
     return `Add the entry above to ${file}. ${client.after}`;
   };
+  const hint = allProjectsHint(client, snippet);
+  if (hint.length > 0) ui.show(`${client.title} reads ${file} only in that folder. Add the entry there,`, hint);
   const how = await ui.choose(`${client.title}: ${file}`, [
     { value: 'merge', label: 'Add it', hint: 'shows the change and asks first; keeps a backup and everything else in the file' },
     { value: 'print', label: 'Print the entry' },

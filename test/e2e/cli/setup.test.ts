@@ -208,6 +208,11 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('Write it?');
     t.type(ENTER);
     await t.expect('Configure a client?');
+    t.type(DOWN.repeat(2) + ENTER);
+    await t.expect('claude mcp add --scope user proxmox -- ');
+    await t.expect('Leave it');
+    t.type(DOWN.repeat(2) + ENTER);
+    await t.expect('Another one?');
     t.type(ENTER);
     await t.expect('No client is configured yet');
     expect(await t.ended).toBe(0);
