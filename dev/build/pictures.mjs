@@ -7,7 +7,7 @@ import { chromium } from 'playwright-core';
 
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
-  { name: 'overview', route: '', colorScheme: 'light', height: 420 },
+  { name: 'overview', route: '', colorScheme: 'light', height: 605 },
   { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 788, click: '.rb summary' },
   { name: 'backups', route: 'backups', colorScheme: 'dark', height: 900 },
 ];
