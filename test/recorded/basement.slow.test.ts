@@ -61,6 +61,8 @@ function unrecorded(): string[] {
     'pve1/storage/usbdisk/rrddata?cf=AVERAGE&timeframe=month',
     'pve3/rrddata?cf=AVERAGE&timeframe=week',
     'pve3/rrddata?cf=MAX&timeframe=day',
+    // The history of a stopped VM, which dates its end where the journal can't.
+    'pve1/qemu/304/rrddata?cf=AVERAGE&timeframe=day',
     // The history of a container whose disk is nearly full.
     'pve1/lxc/402/rrddata?cf=AVERAGE&timeframe=month',
     // The log of a migration that ended OK.

@@ -59,7 +59,7 @@ export async function readHangs(
   const unchecked = Math.max(0, vms.length - FULLY_CHECKED) + Math.max(0, suspects.length - MAX_SUSPECTS);
   return withGaps(
     readings.flatMap(({ data }) => data ?? []),
-    asked.gaps,
+    deniedAsHidden(asked.gaps, 'live states of VMs'),
     ...readings,
     truncationGaps(unchecked > 0, `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`),
   );
