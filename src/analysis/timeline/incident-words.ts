@@ -49,14 +49,16 @@ export function incidentTitle(incident: Incident): string {
     const after = fencing !== undefined || cause === undefined ? '' : `, after ${cause}`;
     return `Node ${(fencing ?? boot)?.node}: ${incidentName(incident)}${after}`;
   }
+  if (lead.source === 'log') return `Cluster log of ${lead.node}`;
   const hasFault = events.some(({ lines }) => lines?.fault !== undefined);
   if (hasFault || lead.lines === undefined) return `${subjectOf(lead)}: ${causeName(incident)}`;
-  const outcome = events.find((event) => event.name !== undefined && isAboutSame(event, lead));
+  const outcome = events.find((event) => event.name !== undefined && isOutcomeOf(event, lead));
   return outcome === undefined ? subjectOf(lead) : `${subjectOf(lead)}: ${outcome.name}`;
 }
 
-function isAboutSame(event: TimelineEvent, { vmid, storages: [first] = [] }: TimelineEvent): boolean {
-  if (vmid !== undefined) return event.vmid === vmid;
+function isOutcomeOf(event: TimelineEvent, { vmid, storages: [first] = [] }: TimelineEvent): boolean {
+  // A task of the guest has its own reason, which needn't be this line.
+  if (vmid !== undefined) return event.vmid === vmid && event.outage !== undefined;
   return event.storages?.some(({ storage }) => storage === first?.storage) === true;
 }
 

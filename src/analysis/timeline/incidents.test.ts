@@ -175,6 +175,13 @@ describe('one cause on several nodes', () => {
     ]);
   });
 
+  test("a title names nothing that its reason doesn't explain", () => {
+    const line = on('n1', [900, 'pvedaemon[9]: VM 140 failed to connect to its socket']);
+    const failed = event(890, 'task', 'error', { vmid: 140, name: 'backup failed' });
+    const entry = event(9_000, 'log', 'error', { name: 'a problem in Proxmox VE' });
+    expect(rowsOf([...line, failed, entry])).toMatchObject([{ title: 'web (140)' }, { title: 'Cluster log of n1' }]);
+  });
+
   test('a replication job that has failed for days spans the period', () => {
     const state = { lastSync: NOW - 9 * DAY, lastTry: NOW - 900, failCount: 400 };
     const jobs = [{ job: { id: '140-0', vmid: 140, source: 'n1' }, state }] as Replication[];
