@@ -3,7 +3,6 @@
  * has aged out, or a problem that has come and gone.
  */
 
-import { number, record } from '../view/answers.ts';
 import { escapeHtml, unescapeHtml } from '../view/tree.ts';
 import type { Send, SendFailure } from './send-command.ts';
 
@@ -16,27 +15,20 @@ export interface Outbox {
 
 export const EMPTY_OUTBOX: Outbox = { unsent: [] };
 
-const TAG = /<meta name="mcp-proxmox-outbox" content="([^"]*)">/;
+const TAGS = /<meta name="mcp-proxmox-(unsent|silent-since)" content="([^"]*)">/g;
 
 export function outboxIn(html: string): Outbox {
-  try {
-    const saved = record(JSON.parse(unescapeHtml(TAG.exec(html)?.[1] ?? '{}')));
-    const unsent: unknown = saved['unsent'];
-    return {
-      unsent: Array.isArray(unsent) ? unsent.filter((message) => typeof message === 'string') : [],
-      silentSince: number(saved, 'silentSince'),
-    };
-  } catch (thrown) {
-    if (!(thrown instanceof SyntaxError)) throw thrown;
-    return { unsent: [DAMAGED] };
-  }
+  const tags = [...html.matchAll(TAGS)];
+  const valuesOf = (wanted: string): readonly string[] =>
+    tags.filter(([, name]) => name === wanted).map(([, , value = '']) => unescapeHtml(value));
+  return { unsent: valuesOf('unsent'), silentSince: valuesOf('silent-since').map(Number).find(Number.isFinite) };
 }
 
-const DAMAGED = 'Proxmox VE: The earlier report is damaged, so a message may have been lost.\n';
-
-export function withOutbox(html: string, outbox: Outbox): string {
-  const tag = `<meta name="mcp-proxmox-outbox" content="${escapeHtml(JSON.stringify(outbox))}">`;
-  return html.replace(TAG, '').replace('</head>', (end) => `${tag}${end}`);
+export function withOutbox(html: string, { unsent, silentSince }: Outbox): string {
+  const tag = (name: string, value: string): string => `<meta name="mcp-proxmox-${name}" content="${escapeHtml(value)}">`;
+  const messages = unsent.map((message) => tag('unsent', message)).join('');
+  const time = silentSince === undefined ? '' : tag('silent-since', String(silentSince));
+  return html.replace(TAGS, '').replace('</head>', (end) => `${messages}${time}${end}`);
 }
 
 /** More would flood a phone when the command works again. */
@@ -53,15 +45,35 @@ export interface Delivery {
   readonly failure: SendFailure | undefined;
 }
 
-/** A service may refuse one message for good, such as a long one, so the others are tried all the same. A hang ends the round. */
-export async function deliver(messages: readonly string[], send: Send): Promise<Delivery> {
+/**
+ * A message that is refused holds up no other, but a hang ends the round.
+ *
+ * @param waiting the messages of earlier runs, which go before this run's `fresh` one
+ */
+export async function deliver(waiting: readonly string[], fresh: string | undefined, send: Send): Promise<Delivery> {
   const failed = new Map<number, string>();
   let last: SendFailure | undefined;
-  for (const [position, message] of messages.entries()) {
-    const failure: SendFailure | undefined = last?.hasHung === true ? last : await send(message);
+  for (const [position, message] of (fresh === undefined ? waiting : [...waiting, fresh]).entries()) {
+    const attempt = position < waiting.length ? resend(send) : send;
+    const failure: SendFailure | undefined = last?.hasHung === true ? last : await attempt(message);
     if (failure === undefined) continue;
     failed.set(position, message);
     last = failure;
   }
   return { failed, failure: last };
+}
+
+/** Pushover takes 1,024 characters, Discord 2,000, and Telegram 4,096. */
+const SHORT_CHARS = 900;
+
+/** A service refuses a message that is too long for it on every run. The start, which has the worst news, can still arrive. */
+function resend(send: Send): Send {
+  return async (message) => {
+    const failure = await send(message);
+    const isJson = message.startsWith('{');
+    if (failure === undefined || failure.hasHung || message.length <= SHORT_CHARS || isJson) return failure;
+    // Half of a command can do something else than all of it, so the cut is at the end of a line.
+    const start = message.slice(0, SHORT_CHARS).replace(/\n.*$/, '');
+    return send(`${start}\n\nThe whole message was refused, so this is only its start. See the report for all that is open.\n`);
+  };
 }

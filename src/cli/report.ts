@@ -136,7 +136,7 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
     printLine(failure.error);
     return { code, output: '' };
   }
-  const delivery = await deliver([...outbox.unsent, message], send);
+  const delivery = await deliver(outbox.unsent, message, send);
   const unsent = outbox.unsent.filter((_, position) => delivery.failed.has(position));
   if (plan.series !== undefined && unsent.length < outbox.unsent.length) await updateOutbox(plan.series, { ...outbox, unsent });
   return afterDelivery(code, delivery, notify);
@@ -156,7 +156,7 @@ async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify
   const isPrinted = send === undefined && message !== undefined;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
   if (send === undefined || unsent.length === 0) return { code, output: message };
-  const delivery = await deliver(isToSend ? unsent.with(-1, message) : unsent, send);
+  const delivery = await deliver(isToSend ? unsent.slice(0, -1) : unsent, message, send);
   const left = unsent.filter((_, position) => delivery.failed.has(position));
   if (out !== undefined && series !== undefined && left.length < unsent.length)
     await writePage(out, withOutbox(report.html, { unsent: left, silentSince: now() }));
