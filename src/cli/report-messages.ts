@@ -1,6 +1,8 @@
 /** What `report` prints or sends: text whose first line can serve as a subject, or JSON. */
 
+import { sep } from 'node:path';
 import { ConfigErrors } from '../config/config-error.ts';
+import { homeFolder } from '../config/read-file.ts';
 import type { Failure } from '../view/answers.ts';
 import { toDo } from '../view/mail-alarms.ts';
 import type { Report } from '../view/report.ts';
@@ -34,12 +36,17 @@ export function unreadableMessage(name: string | undefined, { error, kind }: Fai
   return `${name ?? UNNAMED} can't be read, so there is no report.\n${advice}${error}\n`;
 }
 
-/** Only our own errors are known to hold no secret. */
 export function failedRunMessage(thrown: unknown, { json, cluster }: ReportPlan): string {
-  const isOurs = thrown instanceof ConfigErrors || thrown instanceof UnusableFile;
-  const error = isOurs ? thrown.message : 'An unexpected error occurred. Run the report in a terminal to see it.';
+  const error = errorToSend(thrown);
   if (json === true) return jsonText({ cluster: cluster ?? null, error });
   return `${cluster ?? UNNAMED}: The report has failed\n\n${error}\n`;
+}
+
+/** Only our own errors are known to hold no secret. The message leaves the machine, so its paths don't name the user. */
+function errorToSend(thrown: unknown): string {
+  if (thrown instanceof ConfigErrors) return thrown.message.replaceAll(`"${homeFolder()}${sep}`, `"~${sep}`);
+  if (thrown instanceof UnusableFile) return `The page ${thrown.why}`;
+  return 'An unexpected error occurred. Run the report in a terminal to see it.';
 }
 
 export function droppedMessage(name: string | undefined, { json }: ReportPlan): string {
