@@ -1,7 +1,8 @@
 #!/usr/bin/env node
+/** The program's entry point. */
+
 import module from 'node:module';
 import { join } from 'node:path';
-/** The program's entry point. */
 import { run } from './run.ts';
 
 // Node 22 and later start faster with a compile cache. Keep it in the user's cache folder, because anyone who can write to the

@@ -53,12 +53,12 @@ test('launchd gets each argument whole, as XML', () => {
 });
 
 test("the Task Scheduler's arguments are quoted for Windows, and then for PowerShell", () => {
-  const [, , [action]] = stepsOn('win32', "C:\\Users\\Jo O'Neil", {
+  const [, , [action]] = stepsOn('win32', "C:\\Users\\Jo O'Neil$1", {
     launch: { command: 'C:\\Program Files\\nodejs\\node.exe', args: ['C:\\my clone\\mcp-proxmox.mjs'] },
-    settingsFile: "C:\\Users\\Jo O'Neil\\lab.env",
+    settingsFile: "C:\\Users\\Jo O'Neil$1\\lab.env",
     curl: 'C:\\Program Files\\Git\\curl.exe',
   });
-  const home = "C:\\Users\\Jo O''Neil";
+  const home = "C:\\Users\\Jo O''Neil$1";
   expect(action).toBe(
     `$action = New-ScheduledTaskAction -Execute 'C:\\Program Files\\nodejs\\node.exe' -WorkingDirectory '${home}' -Argument '` +
       `"C:\\my clone\\mcp-proxmox.mjs" report --settings "${home}\\lab.env" --out "${home}\\lab.html" --previous "${home}\\lab.html" ` +

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { posix, win32 } from 'node:path';
 import { escapeHtml } from '../../view/tree.ts';
-import { shellWord, wordFor } from '../../words/shell-word.ts';
+import { shellWord } from '../../words/shell-word.ts';
 import { isImage, type Launch, linksOnPath, ownLaunch, thisInstallation } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
@@ -114,7 +114,8 @@ function taskSteps({ command, args }: Launch, folder: string, name: string): rea
     `Set-Location -LiteralPath ${powerShellWord(folder)}`,
     `& ${[command, ...args].map(powerShellWord).join(' ')} --test`,
   ];
-  const line = args.map((word) => wordFor('win32', word)).join(' ');
+  // No shell reads these arguments, so only a space needs quoting.
+  const line = args.map((word) => (word.includes(' ') ? `"${word}"` : word)).join(' ');
   const task = [
     `$action = New-ScheduledTaskAction -Execute ${powerShellWord(command)} -WorkingDirectory ${powerShellWord(folder)} -Argument ${powerShellWord(line)}`,
     `$trigger = New-ScheduledTaskTrigger -Daily -At ${HOUR}:00`,
