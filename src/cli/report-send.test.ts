@@ -122,6 +122,19 @@ test('--heartbeat breaks a silent week once, and names the worst that is open', 
   expect(arrived()).toMatchObject([{ text: expect.stringMatching(/^demo: Sign of life.*\n\nThe worst that is still open: /) }]);
 });
 
+test('no sign of life says that nothing is new while an alarm waits', async () => {
+  writeFileSync(home.page, withOutbox(firstPage, { unsent: ['alarm\n'], silentSince: 1 }));
+  await morning(['--heartbeat', '7d']);
+  expect(subjects()).toEqual(['alarm']);
+});
+
+test('of too many waiting messages, the page keeps the newest 20', async () => {
+  const unsent = Array.from({ length: 25 }, (_, index) => `${index}\n`);
+  writeFileSync(home.page, withOutbox(firstPage, { unsent }));
+  await report([...series(), '--send', 'exit 1']);
+  expect(outboxIn(readFileSync(home.page, 'utf8')).unsent).toEqual([expect.stringContaining('dropped'), ...unsent.slice(6)]);
+});
+
 test("the command inherits no cluster's token, under whatever name, but keeps the owner's own variables", async () => {
   const { PROXMOX_URL, PROXMOX_TOKEN_ID: tokenId, PROXMOX_TOKEN_SECRET: secret } = home.env;
   const cluster = { urls: [PROXMOX_URL], tokenId, caFile: 'ca.pem' };

@@ -1,9 +1,11 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { DIST } from '../../test/support/run-cli.ts';
 import { senderFor } from './send-command.ts';
 
 function nodeRunning(script: string): string {
@@ -36,18 +38,37 @@ test("a command that can't be started is not repeated", async () => {
   });
 });
 
-test('a command that hangs is ended after 60 s, with its children', async () => {
+/** A command whose child holds a connection, and ignores a polite signal. */
+async function hangingCommand() {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const child = `process.on('SIGTERM', () => {}); require('net').connect(${server.address().port}, '127.0.0.1')`;
   const command = nodeRunning(`require('child_process').spawn(process.execPath, ['-e', ${JSON.stringify(child)}])`);
+  const started = once(server, 'connection');
+  const childEnded = started.then(
+    ([socket]) => new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume()),
+  );
+  return { command, started, childEnded };
+}
+
+test('a command that hangs is ended after 60 s, with its children', async () => {
+  const { command, started, childEnded } = await hangingCommand();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   const sending = senderFor(command, [])('alarm');
-  const [socket] = await once(server, 'connection');
-  const childEnded = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
+  await started;
   vi.advanceTimersByTime(60_000);
   expect(await sending).toMatchObject({ hasHung: true });
+  await childEnded;
+});
+
+test.skipIf(process.platform === 'win32')('a report that is stopped ends the command and its children', async () => {
+  const { command, started, childEnded } = await hangingCommand();
+  const args = [join(DIST, 'mcp-proxmox.mjs'), 'report', '--test', '--send', command];
+  const report = spawn(process.execPath, args, { env: { HOME: mkdtempSync(join(tmpdir(), 'send-')) }, stdio: 'ignore' });
+  await started;
+  report.kill();
+  expect(await once(report, 'exit')).toEqual([null, 'SIGTERM']);
   await childEnded;
 });
