@@ -24,6 +24,7 @@ const SAFE: Readonly<Record<string, string>> = {
   accounts: 'rate limits, by caller; holds no answers',
   callerSessions: 'by cluster, token and secret',
   unverifiedSessions: 'by cluster, token and secret',
+  invocation: 'how this process was started; set once before any call, and left at the plain name over HTTP',
 };
 
 const LASTING = [
