@@ -1,8 +1,6 @@
 /** What `report` prints or sends: text whose first line can serve as a subject, or JSON. */
 
-import { sep } from 'node:path';
 import { ConfigErrors } from '../config/config-error.ts';
-import { homeFolder } from '../config/read-file.ts';
 import type { Failure } from '../view/answers.ts';
 import { toDo } from '../view/mail-alarms.ts';
 import type { Report } from '../view/report.ts';
@@ -42,9 +40,9 @@ export function failedRunMessage(thrown: unknown, { json, cluster }: ReportPlan)
   return `${cluster ?? UNNAMED}: The report has failed\n\n${error}\n`;
 }
 
-/** Only our own errors are known to hold no secret. The message leaves the machine, so its paths don't name the user. */
+/** Only our own errors are known to hold no secret. The page's path may name the user, and is left out. */
 function errorToSend(thrown: unknown): string {
-  if (thrown instanceof ConfigErrors) return thrown.message.replaceAll(`"${homeFolder()}${sep}`, `"~${sep}`);
+  if (thrown instanceof ConfigErrors) return thrown.message;
   if (thrown instanceof UnusableFile) return `The page ${thrown.why}`;
   return 'An unexpected error occurred. Run the report in a terminal to see it.';
 }

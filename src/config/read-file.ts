@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, isAbsolute, join, resolve } from 'node:path';
+import { dirname, isAbsolute, join, resolve, sep } from 'node:path';
 import { decodeText } from './decode-text.ts';
 import { type Parsed, sentence } from './parsed.ts';
 import type { RawSetting } from './variables.ts';
@@ -95,12 +95,18 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
     return { fault: sentence('the file name contains a control character (in JSON, write each backslash twice)', accepts) };
   const path = resolvePath(given.text, given.base);
   // A value that doesn't look like a path may be a misplaced secret. Check the raw value, not the resolved path.
-  const shown = isSafeToShow(given.text) ? `"${path}"` : 'the file';
+  const shown = isSafeToShow(given.text) ? `"${fromHome(path)}"` : 'the file';
   try {
     return { value: { ...readFile(path), path, shown } };
   } catch (error) {
     return { fault: sentence(`${shown} ${whyUnreadable(error)}`, accepts) };
   }
+}
+
+/** `report --send` passes an error on to a push service, which needn't learn the user's name. */
+function fromHome(path: string): string {
+  const home = homeFolder();
+  return path.startsWith(`${home}${sep}`) ? `~${path.slice(home.length)}` : path;
 }
 
 /** Returns a warning if other users can read a file that holds a secret. */
