@@ -1,14 +1,15 @@
 import { byText } from '../../api/lenient.ts';
+import { defaultValues } from '../../pve/guests/config-defaults.ts';
 import { guestOs } from '../../pve/guests/guest-os.ts';
 import type { OsInfo } from '../../pve/guests/read-agent.ts';
-import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { isMacOf } from './address-book.ts';
-import { defaultLines, hasPart, hasValue, isKey, type Setting, type SettingLine, valueNamed } from './match-settings.ts';
+import { hasPart, hasValue, isKey, isListed, LISTED, type Setting, type SettingLine, valueNamed } from './match-settings.ts';
 import { type Search, wordsOfOs } from './parse-search.ts';
 
 /** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
@@ -31,22 +32,6 @@ type Candidate = Omit<Finding, 'match' | 'rank'>;
 type Fields = readonly (readonly [what: string, value: string | undefined])[];
 
 const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
-
-/** The settings that the inventory has, so that no configuration needs to be read for them. */
-const LISTED = new Map<string, (guest: Guest) => string | readonly string[] | undefined>([
-  ['name', ({ name }) => name],
-  ['vmid', ({ vmid }) => String(vmid)],
-  ['node', ({ node }) => node],
-  ['pool', ({ pool }) => pool],
-  ['tag', ({ tags }) => tags],
-  ['status', ({ status }) => status],
-  ['guest_type', ({ type }) => type],
-  ['lock', ({ lock }) => lock],
-]);
-
-export function isListed({ name }: Setting): boolean {
-  return LISTED.has(name);
-}
 
 /** Builds a guest's row, regardless of how the guest was found. */
 export function foundGuest(guest: Guest): Candidate {
@@ -153,7 +138,7 @@ function mergedNetworks(inventory: Inventory): ReadonlyMap<string, { nodes: stri
 }
 
 /** Keys that the inventory search already covers, and internal ones. */
-const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'digest', 'meta', 'lock', 'parent']);
+const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'meta', 'lock', 'parent']);
 /** Maximum number of matches shown per guest; the rest are only counted. */
 const MAX_MATCHES = 4;
 const MAX_VALUE_CHARS = 120;
@@ -167,6 +152,9 @@ export function searchConfig(config: GuestConfig, search: Search, reported?: OsI
     .filter((line) => matchesLine(line, config, search))
     .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
     .sort((a, b) => byText(a.text, b.text));
+  const { setting } = search;
+  if (setting?.value === 'not set' && !isListed(setting) && valuesOf(config, { ...setting, value: '' }).length === 0)
+    hits.push({ text: `${setting.name}: not set` });
   const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
   if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
   if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
@@ -183,7 +171,9 @@ function linesOf(config: GuestConfig, { setting }: Pick<Search, 'setting'>): rea
   const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
   if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
   // `onboot=` asks who has that line.
-  return setting.value === '' ? lines : [...lines, ...defaultLines(config)];
+  if (setting.value === '') return lines;
+  const defaults = [...defaultValues(config), ['cpus', summarizeConfig(config).cpus?.toString()] as const];
+  return [...lines, ...defaults.flatMap(([key, value]) => (value === undefined ? [] : { key, value, isDefault: true }))];
 }
 
 /** The values that a guest has for a setting, whatever the query's own value is. */
@@ -192,7 +182,8 @@ export function valuesOf(config: GuestConfig, setting: Setting): readonly string
 }
 
 function matchesLine(line: SettingLine, config: GuestConfig, search: Search): boolean {
-  const { setting, text } = search;
+  const { setting, text, matchesKeys } = search;
+  if (!matchesKeys) return matches(line.value, search);
   if (setting === undefined) return isKey(text, line.key) || matches(line.value, search) || matchesPair(line, text);
   const value = valueNamed(setting.name, line, config);
   // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.

@@ -1,13 +1,29 @@
 /** Compares a query such as `cpu=host` or `onboot: no` with a guest's settings. */
 
 import { propertiesOf, sizeOf } from '../../api/lenient.ts';
-import { defaultController, defaultCpuType } from '../../pve/guests/config-defaults.ts';
-import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
 /** In lower case. An empty value stands for any. */
 export interface Setting {
   readonly name: string;
   readonly value: string;
+}
+
+/** The settings that the inventory has, so that no configuration needs to be read for them. */
+export const LISTED = new Map<string, (guest: Guest) => string | readonly string[] | undefined>([
+  ['name', ({ name }) => name],
+  ['vmid', ({ vmid }) => String(vmid)],
+  ['node', ({ node }) => node],
+  ['pool', ({ pool }) => pool],
+  ['tag', ({ tags }) => tags],
+  ['status', ({ status }) => status],
+  ['guest_type', ({ type }) => type],
+  ['lock', ({ lock }) => lock],
+]);
+
+export function isListed({ name }: Setting): boolean {
+  return LISTED.has(name);
 }
 
 /** The names that our answers use, with Proxmox's. */
@@ -36,22 +52,7 @@ export function parseSetting(text: string): Setting | undefined {
 export interface SettingLine {
   readonly key: string;
   readonly value: string;
-  readonly isDefault?: true;
-}
-
-/** The lines that a configuration leaves out while they have their usual value. */
-export function defaultLines(config: GuestConfig): readonly SettingLine[] {
-  const ofVm = { agent: '0', bios: 'seabios', machine: 'i440fx', ostype: 'other', cores: '1', sockets: '1', numa: '0', kvm: '1' };
-  const defaults = {
-    ...{ onboot: '0', protection: '0', template: '0', memory: '512' },
-    ...(config.type === 'qemu' ? ofVm : { unprivileged: '0', swap: '512' }),
-    cpu: defaultCpuType(config),
-    scsihw: defaultController(config),
-    cpus: summarizeConfig(config).cpus?.toString(),
-  };
-  return Object.entries(defaults).flatMap(([key, value]) =>
-    value === undefined || config.values.has(key) ? [] : [{ key, value, isDefault: true }],
-  );
+  readonly isDefault?: boolean;
 }
 
 /** What a line says under this name: all of it if that is its key, or else one of its options. `net` stands for `net0`, `net1` and so on. */

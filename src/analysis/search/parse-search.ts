@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import { macDigitsOf, parseAddressQuery } from './address-book.ts';
-import { parseSetting, type Setting } from './match-settings.ts';
+import { isListed, parseSetting, type Setting } from './match-settings.ts';
 
 /** The search text, and what kind of value it appears to be. */
 export interface Search {
@@ -16,23 +16,32 @@ export interface Search {
   readonly names: readonly string[];
   readonly volume: { readonly storage: string | undefined; readonly name: string } | undefined;
   readonly setting: Setting | undefined;
+  /** Whether the text can also be a setting's name, alone or before its value. */
+  readonly matchesKeys: boolean;
   /** The words of an operating system's name. */
   readonly os: readonly string[] | undefined;
   /** True if the query looks like an address or a volume name, which can only be found by searching guest configurations. */
   readonly inConfigs: boolean;
 }
 
-export function parseSearch(query: string): Search {
+/**
+ * @param seesSettings false for a caller without the tools for guests. It finds a setting only by a text that its value has, and
+ *   can't list settings by their names, or ask for an OS
+ */
+export function parseSearch(query: string, seesSettings = true): Search {
   const unquoted = query
     .trim()
     .toLowerCase()
-    .replace(/^(["'`])(.+)\1$/, '$2');
+    .replace(/^(["'`])(.+)\1$/, '$2')
+    .replace(OUR_REMARK, '');
   const address = addressIn(unquoted);
   const text = address ?? unquoted.replace(/^\*+(?=[^*])|(?<=[^*])\*+$/g, '');
   const ip = isIP(text) !== 0;
   const mac = macDigitsOf(text);
-  const setting = address === undefined ? parseSetting(unquoted) : undefined;
+  const named = address === undefined ? parseSetting(unquoted) : undefined;
+  const setting = named !== undefined && (seesSettings || isListed(named)) ? named : undefined;
   const isOs = setting?.name === 'os';
+  const os = isOs ? setting.value : setting === undefined && namesOs(text) ? text : undefined;
   const volume = setting === undefined ? volumeIn(text) : undefined;
   return {
     text,
@@ -41,12 +50,15 @@ export function parseSearch(query: string): Search {
     names: REFERENCES.flatMap((pattern) => pattern.exec(text)?.[1] ?? []),
     volume,
     setting: isOs ? undefined : setting,
-    os: isOs ? osWordsOf(setting.value) : setting === undefined && namesOs(text) ? osWordsOf(text) : undefined,
+    matchesKeys: seesSettings,
+    os: seesSettings && os !== undefined ? osWordsOf(os) : undefined,
     inConfigs:
       ip || mac !== undefined || volume !== undefined || /^[a-z][\w.-]*:\S|(?:vm|base|subvol)-\d+-|^\d+\.\d+\.\d*/.test(text),
   };
 }
 
+/** What our own answers add after a value. */
+const OUR_REMARK = / \((?:reported(?: on .+)?|configured|default(?:: .+)?|not set)\)$/;
 const ADDRESS_LABEL = /^(?:ip(?:v?[46])?|mac|hwaddr|macaddr|inet6?|ether)(?: address)?\s*[\s:=]\s*/;
 /** An address in a URL, after a user name or before a port. */
 const HOST = /^(?:[a-z]+:\/\/)?(?:[\w.-]+@)?(?:\[([\da-f:.]+)\]|(\d+\.\d+\.\d+\.\d+))(?::\d+)?(?:\/(?!\d).*)?$/;

@@ -37,12 +37,12 @@ import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLi
 import {
   type Finding,
   foundGuest,
-  isListed,
   osMatches,
   searchConfig,
   searchInventory,
   searchStorageDefinitions,
 } from './match-inventory.ts';
+import { isListed } from './match-settings.ts';
 import { parseSearch, type Search } from './parse-search.ts';
 import { searchNotes } from './search-notes.ts';
 
@@ -65,8 +65,6 @@ interface Plan {
   readonly address: AddressQuery | undefined;
   /** Whether to read guest configurations. Set for deep searches, and for addresses and settings, which the inventory lacks. */
   readonly configs: boolean;
-  /** False for a caller who can't see guests' settings. Of a configuration, only the addresses are then compared. */
-  readonly seesSettings: boolean;
   /** The data to request from running guests; undefined to skip querying them. */
   readonly live: LiveQuery | undefined;
 }
@@ -74,20 +72,19 @@ interface Plan {
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 
 function planOf(text: string, deep: boolean, seesSettings: boolean): Plan {
-  const search = parseSearch(text);
+  const search = parseSearch(text, seesSettings);
   const address = parseAddressQuery(search.text);
   const live: LiveQuery = {
     interfaces: address?.kind === 'ip' || address?.kind === 'mac',
     hostNames: address === undefined && !search.inConfigs && HOST_NAME.test(search.text),
-    os: seesSettings && search.os !== undefined,
+    os: search.os !== undefined,
   };
   const needsSettings = deep || (search.setting !== undefined && !isListed(search.setting));
   return {
     text,
     search,
     address,
-    configs: address !== undefined || (seesSettings && needsSettings),
-    seesSettings,
+    configs: address !== undefined || needsSettings,
     live: deep && (live.interfaces || live.hostNames || live.os) ? live : undefined,
   };
 }
@@ -268,9 +265,9 @@ function scannedFindings(
   const rows: Found[] = [];
   for (const { guest, config } of scan?.configs ?? []) {
     const own = match(entriesOfConfig(guest.vmid, config, vnets));
-    if (own.length === 0 && configHits(plan, config).length === 0) continue;
+    if (own.length === 0 && searchConfig(config, plan.search).length === 0) continue;
     const answer = answers.get(guest.vmid);
-    const texts = configHits(plan, config, answer?.os).flatMap(({ key, text }) =>
+    const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
       own.some((entry) => repeats(key, entry)) ? [] : text,
     );
     // Its agent can report another OS than its configuration suggests.
@@ -299,11 +296,7 @@ function matchesByConfig(
 ): boolean {
   const { address } = plan;
   const hit = address !== undefined && matchEntries(entriesOfConfig(vmid, config, vnets), address).length > 0;
-  return hit || configHits(plan, config).length > 0;
-}
-
-function configHits({ search, seesSettings }: Plan, config: GuestConfig, reported?: LiveAnswer['os']) {
-  return seesSettings ? searchConfig(config, search, reported) : [];
+  return hit || searchConfig(config, plan.search).length > 0;
 }
 
 /** Whether this configuration key describes an interface that is already listed as an address match. */
@@ -362,7 +355,7 @@ function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: C
   if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
   if (scan === undefined) {
     const { inConfigs, os, text } = plan.search;
-    if (!plan.seesSettings || (count > 0 && !inConfigs && os === undefined)) return [];
+    if (count > 0 && !inConfigs && os === undefined) return [];
     const asks = os === undefined ? HOST_NAME.test(text) && !inConfigs && 'host names' : 'OS';
     const machines = asks === false ? '' : `, then queries running VMs for their ${asks}`;
     return [deep(`reads ${readable.length} guest configurations${machines}`)];

@@ -32,6 +32,7 @@ const CONFIGS: Record<number, object> = {
     ide2: 'local:iso/tools.iso,media=cdrom',
     usb0: 'host=1-2',
     cipassword: SECRET,
+    digest: '5e1f0c',
     args: `-spice port=5900,password=${SECRET}`,
     description: `password: ${SECRET}`,
   },
@@ -99,6 +100,8 @@ test.each([
   ...each('100 101', 'agent=1', 'agent: enabled', 'status=running'),
   ...each('100 200', 'cores=2', 'cpus: 2'),
   ...each('101 102', 'machine=i440fx'),
+  ...each('101', 'cpu_type: kvm64 (default)', '10.0.0.11/24 (configured)', 'ip: 10.0.0.11/24 (reported on eth0)'),
+  ...each('101 102 200', 'onboot: not set', 'onboot: not set (default: 0)', 'startup=not set'),
   ...each('101 102 200', 'onboot=0'),
   ...each('100', 'bc24.1120.010a', 'bc24-1120-010a', 'bc2411-20010a', 'BC241120010A', 'BC-24-11-20-01-0A', 'BC 24 11 20 01 0A'),
   ...each('100', 'bc:24:11:20:1:a', '01bc.2411.2001.0a', '20:01:0a', 'mac: BC:24:11:20:01:0A', 'VLAN ID 20', 'vlan: 20'),
@@ -165,6 +168,16 @@ test('an empty result for a setting names the values that it has', async () => {
   expect((await search('cpu=epyc')).notes.join()).toContain('kvm64');
 });
 
+test("a caller without the tools for guests isn't told a setting's values", async () => {
+  expect((await search('cpu=epyc', true, false)).notes.join()).not.toContain('kvm64');
+});
+
+test("a configuration's hash, which covers its secrets, is neither found nor shown", async () => {
+  const { ids, notes } = await search('digest=5e*');
+  expect([ids, (await search('digest=0')).notes]).toEqual(['', notes]);
+  expect(notes.join()).not.toContain('5e1f0c');
+});
+
 test('an OS that a plain search finds as a tag is not passed off as the whole answer', async () => {
   expect(await search('windows')).toMatchObject({ ids: '100', notes: [expect.stringMatching(/^Compared /)] });
 });
@@ -182,8 +195,12 @@ test.each(['%', 'cipassword=%', 'cipassword: %*', 'password=%', 'args=%*', 'note
 );
 
 test.each([
-  ...each('', 'cpu=host', 'hostpci', 'aes', 'ubuntu', 'Bob', 'vm-101-disk-0', '10.0.0.1'),
-  ...each('101', '10.0.0.11', 'pool=prod', 'web'),
-])(`a caller who can't see settings searches for %s and finds "%s"`, async (query, ids) => {
-  expect((await search(query, true, false)).ids).toBe(ids);
-});
+  ...each('', 'cpu=host', 'cpu host', 'hostpci', 'hostpci0=', 'ubuntu', 'os=ubuntu'),
+  ...each('100', 'Bob', 'discard=on', '+aes', 'win11'),
+  ...each('101', '10.0.0.11', '10.0.0.1', 'pool=prod', 'web', 'vm-101-disk-0'),
+])(
+  `a caller without the tools for guests finds texts, but not settings by their names: it searches for %s and finds "%s"`,
+  async (query, ids) => {
+    expect((await search(query, true, false)).ids).toBe(ids);
+  },
+);

@@ -7,8 +7,8 @@ import { REDACTED } from '../../redact/marker.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { AddressQuery } from './address-book.ts';
 import type { LiveQuery, LiveScan } from './live-scan.ts';
-import { isListed, valuesOf } from './match-inventory.ts';
-import type { Setting } from './match-settings.ts';
+import { valuesOf } from './match-inventory.ts';
+import { isListed, type Setting } from './match-settings.ts';
 import type { Search } from './parse-search.ts';
 
 interface Searched {
@@ -19,25 +19,24 @@ interface Searched {
   readonly asked: LiveScan | undefined;
   /** Whether the storages' servers were compared. */
   readonly hasServers: boolean;
-  readonly seesSettings: boolean;
 }
 
 const ADDRESS_KINDS = { ip: 'an IP address or network', mac: 'a MAC address', vlan: 'a VLAN' };
-const NO_SETTINGS = "Searching guests' settings needs the guests toolset.";
+const NO_SETTINGS = "Searching by a setting's name or by OS needs the guests toolset.";
 const MAX_VALUES = 6;
 const VALUE_CHARS = 40;
 
 export function searchNotes(searched: Searched, count: number): readonly string[] {
   const { search, scan } = searched;
   const { setting, os, inConfigs } = search;
-  if (!searched.seesSettings && (count === 0 || os !== undefined)) return [comparedNote(searched), NO_SETTINGS];
   if (setting !== undefined) return count === 0 ? [settingNote(setting, scan)] : [];
+  if (!search.matchesKeys && count === 0) return [comparedNote(searched), NO_SETTINGS];
   const isShallow = scan === undefined && (inConfigs || os !== undefined);
   return [...(count === 0 || isShallow ? [comparedNote(searched)] : []), ...(os === undefined ? [] : osNotes(searched))];
 }
 
-function comparedNote({ search, address, live, scan, asked, hasServers, seesSettings }: Searched): string {
-  const hasSettings = seesSettings && scan !== undefined;
+function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
+  const hasSettings = scan !== undefined;
   const kind = address === undefined ? (search.os === undefined ? 'text' : 'text and as an OS') : ADDRESS_KINDS[address.kind];
   const answered = asked?.answers.filter((one) => one.asked).length ?? 0;
   const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
@@ -66,7 +65,7 @@ function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
   const values = unique(all.map((value) => oneLine(value, VALUE_CHARS))).toSorted();
   const found =
     values.length === 0
-      ? 'no configuration that was read has it, so its default applies, if it exists'
+      ? 'no configuration that was read has it, so it has its default or is not a setting'
       : `its values are ${shortList(values, MAX_VALUES)}`;
   const hidden = all.some((value) => value.includes(REDACTED)) ? ' Hidden values are not compared.' : '';
   return `Compared with the setting or option ${name} of each guest: ${found}.${hidden} Notes were compared as text.`;

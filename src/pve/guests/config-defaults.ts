@@ -22,6 +22,21 @@ export function defaultController({ values, disks }: GuestConfig): string | unde
   return !values.has('scsihw') && disks.some(({ key }) => key.startsWith('scsi')) ? 'lsi' : undefined;
 }
 
+/** The settings that a configuration leaves out, each with the value that applies then. */
+export function defaultValues(config: GuestConfig): ReadonlyMap<string, string> {
+  const board = config.values.get('arch') === 'aarch64' ? { machine: 'virt' } : { machine: 'i440fx', bios: 'seabios' };
+  const ofVm = { agent: '0', ostype: 'other', cores: '1', sockets: '1', numa: '0', kvm: '1', acpi: '1', tablet: '1', ...board };
+  const defaults = {
+    ...{ onboot: '0', protection: '0', template: '0', memory: '512' },
+    ...(config.type === 'qemu' ? { ...ofVm, hotplug: 'network,disk,usb' } : { unprivileged: '0', swap: '512' }),
+    cpu: defaultCpuType(config),
+    scsihw: defaultController(config),
+  };
+  return new Map(
+    Object.entries(defaults).flatMap(([key, value]) => (value === undefined || config.values.has(key) ? [] : [[key, value]])),
+  );
+}
+
 /** The resolver settings that Proxmox VE copies from the node: into a container when it starts, into a VM through cloud-init. */
 export function inheritedDnsKeys({ type, values, disks, nics }: GuestConfig): readonly ('nameserver' | 'searchdomain')[] {
   const isSetUp = type === 'lxc' ? values.get('ostype') !== 'unmanaged' : disks.some(({ kind }) => kind === 'cloud-init');

@@ -10,9 +10,9 @@ import type { GuestNic } from './guest-nics.ts';
 import { type GuestConfig, isDiskOrNicKey, summarizeConfig } from './read-guest-config.ts';
 import type { PendingChange } from './read-pending.ts';
 
-/** Keys that are already in the `config` record or not worth showing (`digest` is only useful for writes). */
+/** Keys that are already in the `config` record. */
 const SUMMARIZED: ReadonlySet<string> = new Set(
-  'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup digest tags snaptime'.split(
+  'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup tags snaptime'.split(
     ' ',
   ),
 );

@@ -101,12 +101,15 @@ export function parseGuestConfig(data: unknown, type: GuestType): GuestConfig {
   };
 }
 
-/** Converts scalar settings to sanitised strings. Skips `description` and `sshkeys`. */
+/** Notes and keys have fields of their own. The digest is a hash of the whole file, so it would confirm a guess at a hidden value. */
+const NOT_VALUES: ReadonlySet<string> = new Set(['description', 'sshkeys', 'digest']);
+
+/** Converts scalar settings to sanitised strings. */
 export function configValues(raw: Readonly<Record<string, unknown>>): ReadonlyMap<string, string> {
   const values = new Map<string, string>();
   for (const [key, value] of Object.entries(raw)) {
     const text = typeof value === 'boolean' ? (value ? '1' : '0') : textOf(value);
-    if (text !== undefined && key !== 'description' && key !== 'sshkeys') values.set(key, cleanText(text));
+    if (text !== undefined && !NOT_VALUES.has(key)) values.set(key, cleanText(text));
   }
   return values;
 }

@@ -11,7 +11,7 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 const anyOf = (keys: readonly string[]): RegExp => new RegExp(`^(?:${keys.join('|').replaceAll('N', '\\d+')})$`);
 
 const COMMON = words(`
-  arch cores cpulimit cpuunits description digest hookscript lock memory nameserver netN onboot ostype parent protection
+  arch cores cpulimit cpuunits description hookscript lock memory nameserver netN onboot ostype parent protection
   searchdomain snapstate snaptime startup tags template unusedN`);
 
 const KEYS = {
