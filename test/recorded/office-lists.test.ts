@@ -23,6 +23,25 @@ test('one call gives the settings of all guests', async () => {
   });
 });
 
+test("a guest's firewall is on only if its card's flag and its own switch are", async () => {
+  const rows = tableOf((await office.call('list_guests', { fields: ['firewall'] })).text);
+  expect(rows.filter(({ firewall }) => firewall?.startsWith('on')).map(({ vmid }) => vmid)).toEqual(['540', '551', '552', '553']);
+});
+
+test('a stopped guest has the time of its stop, if a task shows it', async () => {
+  const { text } = await office.call('list_guests', { status: 'stopped', fields: ['vmid', 'stopped_since'] });
+  expect(tableOf(text).map((row) => row['stopped_since'])).toEqual(['unknown', '2026-07-17T13:26Z, 161 d ago', 'unknown']);
+});
+
+test('disks show their cache mode, controller and whether other nodes reach them; snapshots show their node', async () => {
+  const disks = tableOf((await office.call('list_guests', { list: 'disks' })).text, 'disks');
+  expect(disks.filter(({ vmid, key }) => key === 'scsi0' && (vmid === '503' || vmid === '511'))).toMatchObject([
+    { format: 'raw', cache: 'default', controller: 'virtio-scsi-pci', shared: 'no' },
+    { format: 'qcow2', cache: 'default', controller: 'virtio-scsi-single', shared: 'yes' },
+  ]);
+  expect(tableOf((await office.call('list_snapshots')).text).map(({ node }) => node)).toEqual(['hv01', 'hv01', 'hv02']);
+});
+
 test('the configurations tell what fills a storage, unless the caller lacks the tools for guests', async () => {
   const args = { storage: 'tank', node: 'hv02' };
   const { text } = await office.call('list_storage_content', args);

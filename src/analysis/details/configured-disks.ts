@@ -15,7 +15,7 @@ import {
   totalsOf,
   type totalsTable,
 } from './guest-list/disk-rows.ts';
-import { MAX_GUESTS, scanGuests, withoutProgress } from './guest-list/scan-guests.ts';
+import { MAX_GUESTS, readCount, scanGuests, withoutProgress } from './guest-list/scan-guests.ts';
 
 export const configuredDiskTable = table(
   {
@@ -77,7 +77,7 @@ export async function readConfiguredDisks(
     .filter((row) => row.holdsData && row.storage !== undefined && (storage ?? row.storage) === row.storage)
     .sort((a, b) => (b.size ?? 0) - (a.size ?? 0));
   const withSnapshots = unique(disks.flatMap((row) => (row.snapshot === undefined ? [] : [row.vmid]))).toSorted((a, b) => a - b);
-  const read = [...scan.data.values()].filter((own) => own !== undefined).length;
+  const read = readCount(scan);
   const snapshots =
     withSnapshots.length === 0 ? '' : `; ${counted(withSnapshots.length, 'guest')} with snapshots: ${shortList(withSnapshots)}`;
   const filter = [storage === undefined ? 'list=disks' : `storage=${storage}`, ...(home === undefined ? [] : [`node=${home}`])];
@@ -88,7 +88,7 @@ export async function readConfiguredDisks(
       await guestCoverage(call),
       scan.gaps,
       offlineGaps(inventory, new Set(guests.map((guest) => guest.node))),
-      unreadGaps(scan.why !== undefined, `configured disks: ${scan.why}`),
+      unreadGaps(read < guests.length, `the configured disks of ${counted(guests.length - read, 'guest')} are missing`),
     ),
     notes: disks.length === 0 ? [] : [CONFIGURED_SIZES_NOTE],
     next: [

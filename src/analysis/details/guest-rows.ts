@@ -153,7 +153,10 @@ export function replicationRows({ replication }: GuestDetails, now: number, inte
 }
 
 /** @param datacenter the datacenter's firewall options, if they were read */
-export function firewallRow({ firewall, config }: GuestDetails, datacenter: FirewallOptions | undefined) {
+export function firewallRow(
+  { firewall, config }: Pick<GuestDetails, 'firewall' | 'config'>,
+  datacenter: FirewallOptions | undefined,
+) {
   if (config !== undefined && !config.nics.some((nic) => nic.firewall)) {
     return { state: config.nics.length === 0 ? 'off (no network interface)' : 'off (not enabled on any interface)' };
   }

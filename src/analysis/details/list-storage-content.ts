@@ -55,7 +55,7 @@ export const listStorageContent = defineTool({
   title: 'Storage content',
   toolset: 'storage',
   description:
-    'What is taking up space on one storage or all of them: backups with size, date and verification, ISO images, container templates, disk images, and orphaned disks.',
+    'What is taking up space on one storage or all of them: backups with size, date and verification, ISO images, container templates, and disk images. content=images marks orphaned disks.',
   searchHint:
     'iso isos image images template templates volume volumes file files backup backups orphaned disks vzdump uploaded downloaded',
   params: {

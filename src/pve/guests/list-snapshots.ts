@@ -23,6 +23,7 @@ const snapshotColumns = {
   vmstate: bool('with saved memory'),
   unfinished: text('prepare or delete: interrupted or still running'),
   description: text(),
+  node: text('in a list of several guests'),
 };
 type SnapshotRow = RowOf<typeof snapshotColumns>;
 
@@ -85,8 +86,8 @@ async function listAllSnapshots(
   );
   if (node !== undefined) requireOnlineNode(inventory, node);
   const scan = await readByGuest(call, guests, (one) => readSnapshots(call, one), { most: MAX_GUESTS });
-  const all = scan.results.flatMap(({ guest: { vmid, name }, data }) =>
-    data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name })),
+  const all = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
+    data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
   const unread = guests.length - scan.results.length;
   const ofUnread = all.length === 0 && unread > 0 ? `; the snapshots of ${counted(unread, 'guest')} weren't read` : '';

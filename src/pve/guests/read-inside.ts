@@ -31,6 +31,10 @@ const COMMANDS = {
 
 export type InsidePart = keyof typeof COMMANDS;
 
+export function isInsidePart(name: string): name is InsidePart {
+  return Object.hasOwn(COMMANDS, name);
+}
+
 /** Long enough that the next page doesn't wait for the same silent agents again, in milliseconds. */
 const REMEMBER_MS = 30_000;
 

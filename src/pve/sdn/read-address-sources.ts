@@ -199,7 +199,7 @@ export async function readNetworks(
 }
 
 /** Reads the VNets that have a VLAN. A VNet's tag is a VLAN ID only in VLAN and QinQ zones; in other zones it is a VXLAN ID. */
-async function readVlansOfVnets(call: Call): Promise<Reading<readonly VlanOfVnet[]>> {
+export async function readVlansOfVnets(call: Call): Promise<Reading<readonly VlanOfVnet[]>> {
   const sdn = await readSdn(call, new Set(['zones', 'vnets']));
   const kinds = new Map((sdn.data.zones ?? []).map((zone) => [zone.id, zone.type]));
   const found = (sdn.data.vnets ?? []).flatMap((vnet) => {

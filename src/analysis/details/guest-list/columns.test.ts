@@ -29,9 +29,10 @@ async function pathsOf(args: Record<string, unknown>) {
 describe('fields=', () => {
   test.each([
     [100, ['os', 'agent', 'vlan', 'bridge'], ['Debian GNU/Linux 13 (trixie) (reported)', 'responding', '20', 'vmbr0']],
-    [101, ['ip', 'os', 'agent'], ['unknown (no agent)', 'Linux l26 (configured)', 'not set']],
+    [101, ['ip', 'os', 'agent'], ['unknown (no agent)', 'Linux (configured)', 'not set']],
     [113, ['ip', 'agent'], ['unknown (agent not responding)', 'not responding']],
     [105, ['ip', 'startup', 'cpu_type', 'last_backup'], ['not set', 'not set', 'kvm64 (default)', 'none found']],
+    [105, ['onboot', 'bios'], ['not set (default: 0)', 'not set (default: seabios)']],
     [104, ['clone_of'], ['103']],
     [205, ['ip', 'machine', 'agent'], ['10.20.0.60/24 (configured)', 'n/a', 'n/a']],
     [131, ['ip', 'onboot', 'storage', 'last_backup'], ['unknown', 'unknown', 'unknown', 'unknown']],
@@ -53,6 +54,7 @@ describe('fields=', () => {
     expect(await pathsOf({ fields: ['vmid', 'ram'] })).toEqual([]);
     expect(await pathsOf({ fields: ['mac', 'cpu_type', 'storage', 'clone_of', 'onboot'] })).toEqual(['config']);
     expect(await pathsOf({ fields: ['os', 'agent'] })).toEqual(['agent/get-osinfo', 'config']);
+    expect(await pathsOf({ fields: ['firewall'] })).toEqual(['config', 'firewall/options']);
     expect(await pathsOf({ list: 'nics' })).toEqual(['config']);
   });
 
@@ -69,6 +71,7 @@ describe('fields=', () => {
 
   test('a secret stays hidden', async () => {
     expect(await cellsOf(['cipassword'], 100)).toEqual(['[redacted]']);
+    expect((await h.call('list_guests', { fields: ['digest'] })).errorKind).toBe('bad-argument');
   });
 
   test('the backups are those of check_backup_coverage, and only for a caller who has it', async () => {
@@ -104,11 +107,19 @@ function smallCluster(ms: number, agent: StubAnswer = () => ({ result: [] })) {
     if (path === '/cluster/resources') return resources;
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: { 'VM.Audit': 1, 'VM.GuestAgent.Audit': 1 } };
     if (path.includes('/agent/')) return agent(path, params, query);
+    if (path.endsWith('/sdn/zones')) return [{ zone: 'site', type: 'vlan' }];
+    if (path.endsWith('/sdn/vnets')) return [{ vnet: 'office', zone: 'site', tag: 20 }];
     if (!path.endsWith('/config')) return [];
     await setImmediate();
     if (clock - started > 18_000) return new ApiError('timeout', 'late');
     clock += ms;
-    return { agent: 1, onboot: 1, scsi0: 'a:one,size=1G', scsi1: 'a:two,size=2G' };
+    return {
+      agent: 1,
+      onboot: 1,
+      scsi0: 'a:one,size=1G',
+      scsi1: 'a:two,size=2G',
+      net0: 'virtio=BC:24:11:00:00:01,bridge=office',
+    };
   });
   return (args: Record<string, unknown>) => {
     started = clock;
@@ -158,6 +169,16 @@ describe('list=', () => {
     const [{ storage, node, size_bytes: total }] = storages;
     const there = disks.filter((disk) => disk.storage === storage && (node ?? disk.node) === disk.node && disk.kind !== 'cdrom');
     expect(there.reduce((sum, { size_bytes: size = 0, kind }) => sum + (kind === 'cloud-init' ? 0 : size), 0)).toBe(total);
+  });
+
+  test('the totals say how many guests they lack', async () => {
+    const { text } = await smallCluster(4_000)({ list: 'disks' });
+    expect(linesOf(text, 'Coverage').join()).toContain('lack the disks of 7 guests');
+  });
+
+  test.each([{}, { list: 'nics' }])("a card on a VNet has the VNet's VLAN: %j", async (args) => {
+    const { text } = await smallCluster(0)({ ...args, fields: ['vmid', 'vlan'], limit: 1 });
+    expect(tableOf(text)).toEqual([{ vmid: '100', vlan: '20' }]);
   });
 
   test('storage= selects disks, and sort=disk puts the largest first', async () => {

@@ -24,9 +24,9 @@ import {
   totalsTable,
 } from './disk-rows.ts';
 import { type FieldRules, resolveFields } from './fields.ts';
-import { addressesOf, NOT_SET, PENDING_NOTE } from './guest-cells.ts';
+import { addressesOf, NOT_SET, PENDING_NOTE, vlanOf } from './guest-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
-import { type ListScan, MAX_ENTERED, MAX_GUESTS, scanGuests, withoutProgress } from './scan-guests.ts';
+import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
 
 const { name: _name, ip: _ip, ip6: _ip6, gateway, gateway6, ...cardColumns } = nicColumns;
 
@@ -41,11 +41,19 @@ export const nicTable = table({
 });
 
 const OWNER_ALIASES = { vmid: 'id', name: 'guest', type: 'guest_type' };
-const DISK_OPTIONS = 'aio cache discard iothread ssd replicate ro serial shared wwn acl quota mountoptions efitype'.split(' ');
+const DISK_OPTIONS = 'aio discard iothread ssd replicate ro serial wwn acl quota mountoptions efitype'.split(' ');
 
 const DISK_FIELDS: FieldRules = {
   table: diskTable,
-  aliases: { ...OWNER_ALIASES, key: 'disk bus slot device', size: 'disk_size', volume: 'volid file', mount: 'mp mountpoint' },
+  aliases: {
+    ...OWNER_ALIASES,
+    key: 'disk bus slot device',
+    cache: 'cache_mode',
+    controller: 'scsihw',
+    size: 'disk_size',
+    volume: 'volid file',
+    mount: 'mp mountpoint',
+  },
   settings: { names: DISK_OPTIONS, has: (name) => DISK_OPTIONS.includes(name) || /^(?:iops|m?bps)(?:_[a-z]+)*$/.test(name) },
 };
 
@@ -77,6 +85,9 @@ interface DiskQuery {
 
 const CONFIGURED_ADDRESSES_NOTE = 'Addresses are as configured. With ip in fields=, running guests are asked for theirs.';
 
+const DEFAULT_OPTIONS_NOTE = 'An option that is not set has its default: replicate is then on, and the other switches are off.';
+const FLAG_NOTE = "firewall is the card's flag only. Without list=, fields=firewall shows whether each guest's firewall is on.";
+
 /** Sorts after the position of any device within its guest. */
 const LAST = Number.MAX_SAFE_INTEGER;
 
@@ -93,10 +104,13 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   const disks = all.filter((row) => storage === undefined || row.storage === storage);
   if (storage !== undefined && disks.length === 0 && page.after === undefined) await requireStorage(call, storage, inventory);
   const settings = fields.names.filter((name) => !Object.hasOwn(diskTable.columns, name));
+  const sharing = new Map(inventory.storages.map(({ storage, shared }) => [storage, shared]));
   const rows = disks.map((row) => ({
+    shared: optionOf(row.options ?? [], 'shared') === '1' || (row.storage !== undefined && sharing.get(row.storage)),
     ...Object.fromEntries(settings.map((name) => [name, optionOf(row.options ?? [], name) ?? NOT_SET])),
     ...row,
   }));
+  const unread = guests.length - readCount(scan);
   const others = disks.filter((row) => !row.holdsData).length;
   const besides = others === 0 ? '' : `, and ${counted(others, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
   const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...keyOf(row)];
@@ -110,9 +124,10 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     },
     gaps: mergeGaps(
       gapsOf(scan, selection),
-      unreadGaps(isWhole && scan.why !== undefined, `the totals are incomplete: ${scan.why}; node= or pool= selects fewer`),
+      unreadGaps(isWhole && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
+      unreadGaps(isWhole && unread > 0, `the totals lack the disks of ${counted(unread, 'guest')}`),
     ),
-    notes: [CONFIGURED_SIZES_NOTE, PENDING_NOTE],
+    notes: [CONFIGURED_SIZES_NOTE, PENDING_NOTE, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
   };
 }
 
@@ -126,7 +141,11 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   const { inventory } = selection;
   const fields = resolveFields(NIC_FIELDS, page.fields);
   const asksGuests = fields.names.includes('ip');
-  const read = factsReader(withoutProgress(call), inventory, asksGuests ? ['config', 'interfaces'] : ['config']);
+  const read = factsReader(
+    withoutProgress(call),
+    inventory,
+    asksGuests ? ['config', 'vnets', 'interfaces'] : ['config', 'vnets'],
+  );
   const scan = await scanGuests(call, inventory, guestsAfter(selection, page), asksGuests ? MAX_ENTERED : MAX_GUESTS, read);
   const facts = [...scan.data.values()].filter((known) => known !== undefined);
   const rows = facts.flatMap((known) =>
@@ -135,9 +154,11 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
       ...ownerCells(known.guest),
       position,
       interface: nic.name,
+      vlan: vlanOf(nic, known),
       ip: asksGuests || (nic.ip ?? nic.ip6) !== undefined ? addressesOf(known, nic) : undefined,
     })),
   );
+  const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
   const configured = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
   return {
     keepsFields: true,
@@ -145,7 +166,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     headline: headlineOf(counted(rows.length, 'network card'), configured, selection, page),
     sections: { nics: byGuest(rows, scan) },
     gaps: mergeGaps(gapsOf(scan, selection), asksGuests ? unreportedGaps(facts) : NO_GAPS),
-    notes: [...(asksGuests ? [] : [CONFIGURED_ADDRESSES_NOTE]), PENDING_NOTE],
+    notes: [...(asksGuests ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), PENDING_NOTE],
   };
 }
 
@@ -163,8 +184,8 @@ function byGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Pag
 }
 
 /** @param found what the guests that were read have */
-function headlineOf(found: string, { data }: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
-  const read = [...data.values()].filter((own) => own !== undefined).length;
+function headlineOf(found: string, scan: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
+  const read = readCount(scan);
   const all = counted(guests.length, `${visiblePrefix(coverage)}guest`);
   if (after !== undefined) return `On this page: ${found}; ${read} of ${all} read`;
   return read === 0 && guests.length > 0 ? `None of ${all} could be read` : `${found}; ${read} of ${all} read`;

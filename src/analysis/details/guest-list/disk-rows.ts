@@ -6,9 +6,10 @@ import { type Reading, withGaps } from '../../../api/reading.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readSkippedVolumes } from '../../../pve/backups/skipped-volumes.ts';
+import { defaultController } from '../../../pve/guests/config-defaults.ts';
 import { diskRow } from '../../../pve/guests/config-rows.ts';
 import type { GuestDisk } from '../../../pve/guests/guest-disks.ts';
-import { readGuestConfig } from '../../../pve/guests/read-guest-config.ts';
+import { type GuestConfig, readGuestConfig } from '../../../pve/guests/read-guest-config.ts';
 import { statusOf } from '../../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import { holdsData } from './guest-cells.ts';
@@ -32,8 +33,11 @@ export const diskTable = table({
   mount: text(),
   backup: bool('included in backups of the guest'),
   clone_of: int("the template of a linked clone; LVM-thin and btrfs don't show it"),
+  format: text(),
+  cache: text("of a VM's disks"),
+  controller: text('of SCSI disks'),
+  shared: bool('on shared storage, or marked as shared'),
   options: detail(list()),
-  format: extra(text()),
   ...moreOwnerColumns,
 });
 
@@ -59,17 +63,22 @@ export type DiskRow = ReturnType<typeof toRow>;
 /** Empty drives have no row. */
 export async function readDiskRows(call: Call, guest: Guest): Promise<Reading<readonly DiskRow[]>> {
   const { data: config, ...gaps } = await readSkippedVolumes(call, await readGuestConfig(call, guest), guest);
-  const rows = config.disks
-    .filter(({ volume }) => volume !== 'none')
-    .map((disk) => toRow(guest, disk, config.values.get('parent')));
+  const rows = config.disks.filter(({ volume }) => volume !== 'none').map((disk) => toRow(guest, disk, config));
   return withGaps(rows, gaps);
 }
 
-/** @param snapshot the one that the guest's current state is based on */
-function toRow(guest: Guest, disk: GuestDisk, snapshot: string | undefined) {
-  const row = diskRow(disk);
-  // Join the objects last: in Node 20, adding properties after a spread is 20 times slower.
-  return { snapshot, holdsData: holdsData(disk), format: formatOf(disk), ...ownerCells(guest), ...row };
+function toRow(guest: Guest, disk: GuestDisk, config: GuestConfig) {
+  const isVmDisk = disk.kind === 'disk';
+  return {
+    snapshot: config.values.get('parent'),
+    holdsData: holdsData(disk),
+    format: formatOf(disk),
+    cache: isVmDisk ? (optionOf(disk.options, 'cache') ?? 'default') : undefined,
+    controller: isVmDisk && disk.key.startsWith('scsi') ? (config.values.get('scsihw') ?? defaultController(config)) : undefined,
+    // Join the objects last: in Node 20, adding properties after a spread is 20 times slower.
+    ...ownerCells(guest),
+    ...diskRow(disk),
+  };
 }
 
 /** Only files and subvolumes have the format in their name. */

@@ -4,15 +4,18 @@ import { bytes, type Cell, type Column, extra, list, text } from '../../../answe
 import { formatBytes, isoTime } from '../../../answer/units.ts';
 import { propertiesOf, timeOf } from '../../../api/lenient.ts';
 import { unique } from '../../../collections/unique.ts';
-import { defaultCpuType } from '../../../pve/guests/config-defaults.ts';
+import { defaultCpuType, defaultValues } from '../../../pve/guests/config-defaults.ts';
 import { type GuestDisk, isIsoImage } from '../../../pve/guests/guest-disks.ts';
 import type { GuestNic } from '../../../pve/guests/guest-nics.ts';
+import { guestOs } from '../../../pve/guests/guest-os.ts';
 import { agentEnabled, type GuestConfig, summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, isIsolated } from '../../../pve/guests/read-guest-network.ts';
 import type { Inside, InsidePart } from '../../../pve/guests/read-inside.ts';
 import type { Snapshot } from '../../../pve/guests/read-snapshots.ts';
 import { shortNotes } from '../../../pve/guests/short-notes.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
+import type { VlanOfVnet } from '../../../pve/sdn/read-address-sources.ts';
+import type { LastChange } from '../../../pve/tasks/last-change.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import { isSetting } from '../../placement/obstacles/known-settings.ts';
 
@@ -31,9 +34,13 @@ export interface GuestFacts {
   readonly inside?: Inside | undefined;
   readonly snapshots?: readonly Snapshot[] | undefined;
   readonly backups?: GuestCoverage | undefined;
+  readonly vnets?: readonly VlanOfVnet[] | undefined;
+  /** The state of its firewall, as get_guest words it. */
+  readonly firewall?: string | undefined;
+  readonly lastChange?: LastChange | undefined;
 }
 
-export type Need = 'config' | 'snapshots' | 'backups' | InsidePart;
+export type Need = 'config' | 'snapshots' | 'backups' | 'vnets' | 'firewall' | 'lastChange' | InsidePart;
 
 export interface ReadColumn {
   readonly column: Column;
@@ -42,7 +49,7 @@ export interface ReadColumn {
 }
 
 /** A column of words or lists from the configuration. `cell` returns nothing for what isn't set. */
-function configured(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, part?: InsidePart): ReadColumn {
+function configured(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, part?: Need): ReadColumn {
   const word = (one: string): Cell => (column.kind === 'list' ? [one] : one);
   return {
     column,
@@ -66,10 +73,14 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
   ip: { column: list('each marked as reported or configured'), needs: ['config', 'interfaces'], cell: addressesOf },
   mac: perNic('address', ({ mac }) => mac),
   bridge: perNic('bridge or VNet', ({ bridge }) => bridge),
-  vlan: perNic('tag', ({ vlan, trunks }) => (trunks === undefined ? vlan : `${vlan ?? NOT_SET} (trunks ${trunks})`)),
+  vlan: configured(
+    list('tag of each network card, or of its VNet'),
+    ({ nics }, facts) => nics.map((nic) => `${vlanOf(nic, facts) ?? NOT_SET}${nic.trunks ? ` (trunks ${nic.trunks})` : ''}`),
+    'vnets',
+  ),
   gateway: perNic('configured gateway', ({ gateway, gateway6 }) => gateway ?? gateway6),
   nic_model: perNic('model', ({ model }) => model),
-  nic_firewall: perNic('firewall flag', ({ firewall }) => (firewall ? 'yes' : 'no')),
+  firewall: configured(text('whether it filters, as in get_guest'), (_, { firewall }) => firewall ?? UNKNOWN, 'firewall'),
   os: configured(text('marked as reported or configured'), osOf, 'os'),
   kernel: configured(
     text("as a VM's agent reports it"),
@@ -95,6 +106,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
     needs: ['snapshots'],
     cell: ({ snapshots }) => (snapshots?.length === 0 ? ['none'] : (snapshots?.map(({ name }) => name) ?? [UNKNOWN])),
   },
+  stopped_since: { column: text('time of the task that stopped it'), needs: ['lastChange'], cell: stopTimeOf },
   last_backup: { column: text('time of the newest usable one, none found or unknown'), needs: ['backups'], cell: lastBackupOf },
   backup_state: {
     column: text('as in check_backup_coverage'),
@@ -125,7 +137,8 @@ export const GUEST_ALIASES = {
   vlan: 'vlan_id vlan_tag',
   gateway: 'gw',
   nic_model: 'nic model',
-  nic_firewall: 'firewall',
+  firewall: 'firewall_enabled firewall_state',
+  stopped_since: 'stopped_at off_since last_stop last_shutdown powered_off',
   os: 'operating_system os_name os_version guest_os distro',
   agent: 'guest_agent qemu_agent qemu_guest_agent agent_status agent_enabled qga',
   cpu_type: 'cputype cpu_model',
@@ -161,13 +174,28 @@ export function readColumnOf(name: string): ReadColumn {
   return READ_COLUMNS[name] ?? configured(text(), (config) => settingOf(config, name));
 }
 
-function settingOf({ type, values, rawLines, sshKeys }: GuestConfig, name: string): string | undefined {
+function settingOf(config: GuestConfig, name: string): string | undefined {
+  const { type, values, rawLines, sshKeys } = config;
   if (!isSettingOf(type, name)) return NOT_APPLICABLE;
   if (name === 'sshkeys') return sshKeys.map((key) => key.comment ?? key.fingerprint ?? key.type).join('; ') || undefined;
+  const byDefault = defaultValues(config).get(name);
+  if (byDefault !== undefined) return `${NOT_SET} (default: ${byDefault})`;
   const numbered = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => key.replace(/\d+$/, '') === name);
   const raw = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
   const all = [...numbered, ...raw].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
   return values.get(name) ?? (all.sort().join('; ') || undefined);
+}
+
+/** A VNet tags the traffic of its network cards, which then have no tag of their own. */
+export function vlanOf({ vlan, bridge }: GuestNic, { vnets }: GuestFacts): number | undefined {
+  return vlan ?? vnets?.find(({ vnet }) => vnet === bridge)?.vlan;
+}
+
+function stopTimeOf({ guest, lastChange }: GuestFacts): string {
+  if (guest.status === 'unknown') return UNKNOWN;
+  if (guest.status !== 'stopped' || guest.template) return NOT_APPLICABLE;
+  const started = isoTime(lastChange?.earlierStart?.start ?? 0);
+  return isoTime(lastChange?.time ?? 0) ?? (started === undefined ? UNKNOWN : `${UNKNOWN} (last started ${started})`);
 }
 
 function unknownText(inside: Inside | undefined): string {
@@ -190,12 +218,9 @@ export function addressesOf({ config, inside }: GuestFacts, nic?: GuestNic): rea
   return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(inside)];
 }
 
-function osOf({ values }: GuestConfig, { inside }: GuestFacts): string {
-  if (inside?.os?.name !== undefined) return `${inside.os.name} (reported)`;
-  const type = values.get('ostype');
-  if (type === undefined) return NOT_SET;
-  if (/^l2\d$/.test(type)) return `Linux ${type} (configured)`;
-  return `${type.startsWith('w') ? 'Windows ' : ''}${type} (configured)`;
+function osOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
+  const os = guestOs(config, inside?.os);
+  return os && `${os.name} (${os.source})`;
 }
 
 function reported({ type }: GuestConfig, inside: Inside | undefined, value: string | undefined): string {

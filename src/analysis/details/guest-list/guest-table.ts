@@ -83,6 +83,7 @@ export async function guestRows<R extends object>(
   );
   const rows = rest.slice(0, cells.length).map(({ row }, index) => ({ ...row, ...cells[index] }));
   const last = rows.at(-1);
+  const times = names.filter((name) => TIMES.has(name));
   const section = {
     rows,
     key,
@@ -95,16 +96,20 @@ export async function guestRows<R extends object>(
     // Without these, nobody could tell whose address a row has.
     leadingFields: names.includes('vmid') || names.includes('name') ? [] : ['vmid', 'name'],
     sections: { guests: section },
-    inText: names.includes('last_backup')
-      ? { guests: { ...section, rows: rows.map((row) => withAge(row, call.now())) } }
-      : undefined,
+    inText:
+      times.length === 0 ? undefined : { guests: { ...section, rows: rows.map((row) => withAges(row, times, call.now())) } },
     gaps,
-    notes: toRead.some((name) => readColumnOf(name).needs.includes('config')) ? [PENDING_NOTE] : [],
+    notes: [
+      ...(toRead.some((name) => readColumnOf(name).needs.includes('config')) ? [PENDING_NOTE] : []),
+      ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
+    ],
   };
 }
 
-/** `last_backup` is text, because it can also say "none found". A reader gets its age as for any time. */
-function withAge(row: Row, now: number): Row {
-  const time = Date.parse(String(row['last_backup']));
-  return Number.isNaN(time) ? row : { ...row, last_backup: formatTime(time / 1000, now) };
+/** These are text, because they can also say "unknown". A reader gets their age as for any time. */
+const TIMES: ReadonlySet<string> = new Set(['created', 'stopped_since', 'last_backup']);
+
+function withAges(row: Row, times: readonly string[], now: number): Row {
+  const known = times.filter((name) => /^\d/.test(String(row[name])));
+  return { ...row, ...Object.fromEntries(known.map((name) => [name, formatTime(Date.parse(String(row[name])) / 1000, now)])) };
 }

@@ -49,7 +49,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node and tags. fields= also takes ip, mac, bridge, vlan, os, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, notes and any Proxmox setting (onboot, startup, machine, bios, ...). sort=disk shows how full their file systems are.',
+    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node and tags. fields= also takes ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...). sort=disk shows how full their file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -65,7 +65,7 @@ export const listGuests = defineTool({
     list: z
       .enum(['guests', 'disks', 'nics'])
       .describe(
-        'A row per disk (size, backup, format, cache; totals by storage; sort=disk: largest first) or network card (model, mac, bridge, vlan, firewall)',
+        'A row per disk (size, backup, format, cache, shared; totals by storage; sort=disk: largest first) or network card',
       )
       .optional(),
     storage: storage.describe('Only disks on it').optional(),
@@ -109,6 +109,7 @@ export const listGuests = defineTool({
     const matching = found.length === all ? '' : `${found.length} of `;
     const fields = resolveFields(GUEST_FIELDS, page.fields);
     const showsUsage = fields.names.length === 0 || fields.names.some((name) => name === 'mem' || name === 'status');
+    const showsState = fields.names.length === 0 || fields.names.some((name) => name === 'lock' || name === 'status');
     const shown = await guestRows(call, inventory, found, { key: KEYS[sort], fields }, page);
     const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
     return {
@@ -124,7 +125,7 @@ export const listGuests = defineTool({
       next:
         args.status === 'locked' && found.length > 0
           ? [see('check_health', 'check=G01 shows which locks are stale')]
-          : [...derive(found, stepToOddGuest), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
+          : [...(showsState ? derive(found, stepToOddGuest) : []), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
     };
   },
 });

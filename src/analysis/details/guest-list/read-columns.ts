@@ -6,15 +6,20 @@ import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading, unreadGaps, wit
 import { groupBy } from '../../../collections/group-by.ts';
 import { unique } from '../../../collections/unique.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { readGuestConfig } from '../../../pve/guests/read-guest-config.ts';
-import { type InsidePart, insideReader } from '../../../pve/guests/read-inside.ts';
+import { readFirewallOptions } from '../../../pve/firewall/read-rules.ts';
+import { type GuestConfig, readGuestConfig } from '../../../pve/guests/read-guest-config.ts';
+import { insideReader, isInsidePart } from '../../../pve/guests/read-inside.ts';
 import { readSnapshots } from '../../../pve/guests/read-snapshots.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
+import { readVlansOfVnets } from '../../../pve/sdn/read-address-sources.ts';
+import { readGuestTasks } from '../../../pve/tasks/read-guest-tasks.ts';
 import type { PageRequest } from '../../../tool/define-tool.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import { readClusterBackups } from '../../backups/read-coverage.ts';
 import { readCoveragePage } from '../../backups/read-coverage-page.ts';
 import { guestsPerCall } from '../../backups/scan-servers.ts';
+import { firewallRow } from '../guest-rows.ts';
+import { readLastChange } from '../read-guest-last-change.ts';
 import { type GuestFacts, type Need, readColumnOf } from './guest-cells.ts';
 import { MAX_ENTERED, MAX_GUESTS, scanGuests, whyStopped, withoutProgress } from './scan-guests.ts';
 
@@ -65,10 +70,6 @@ export async function readColumnsPage(
   };
 }
 
-function isInsidePart(need: Need): need is InsidePart {
-  return need !== 'config' && need !== 'snapshots' && need !== 'backups';
-}
-
 /** Returns a function that reads these things about a guest. One that fails doesn't affect the others. */
 export function factsReader(call: Call, inventory: Inventory, needs: readonly Need[]) {
   const readInside = insideReader(call, needs.filter(isInsidePart));
@@ -77,9 +78,33 @@ export function factsReader(call: Call, inventory: Inventory, needs: readonly Ne
     const config = needs.includes('config') ? await attempt(where, () => readGuestConfig(call, guest)) : NOT_ASKED;
     const tree = needs.includes('snapshots') ? await attempt(where, () => readSnapshots(call, guest)) : NOT_ASKED;
     const inside = await readInside(guest, config.data);
-    const facts = { guest, inventory, config: config.data, inside: inside.data, snapshots: tree.data?.snapshots };
-    return withGaps(facts, config, tree, inside);
+    const mayUseVnet = config.data?.nics.some(({ bridge = '' }) => !/^(?:vmbr\d+)?$/.test(bridge)) === true;
+    const vnets = needs.includes('vnets') && mayUseVnet ? await readVlansOfVnets(call) : NOT_ASKED;
+    const firewall = needs.includes('firewall') && config.data ? await readFirewallState(call, guest, config.data) : NOT_ASKED;
+    const isOff = guest.status === 'stopped' && !guest.template;
+    const tasks = needs.includes('lastChange') && isOff ? await readGuestTasks(call, guest, inventory) : NOT_ASKED;
+    const change = await readLastChange(call, guest, inventory, tasks.data);
+    const facts = {
+      guest,
+      inventory,
+      config: config.data,
+      inside: inside.data,
+      snapshots: tree.data?.snapshots,
+      vnets: vnets.data,
+      firewall: firewall.data,
+      lastChange: change.data,
+    };
+    return withGaps(facts, config, tree, inside, vnets, firewall, tasks, change);
   };
+}
+
+async function readFirewallState(call: Call, guest: Guest, config: GuestConfig): Promise<Reading<string | undefined>> {
+  const where = { node: guest.node, vmid: guest.vmid };
+  const isFlagged = config.nics.some(({ firewall }) => firewall);
+  const level = { scope: 'guest', type: guest.type, ...where } as const;
+  const own = isFlagged ? await attempt(where, () => readFirewallOptions(call, level)) : NOT_ASKED;
+  const datacenter = isFlagged ? await attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED;
+  return withGaps(firewallRow({ firewall: own.data, config }, datacenter.data)?.state, own, datacenter);
 }
 
 /** Names the running guests that report nothing, since a configured address or OS may not be the real one. */

@@ -55,6 +55,10 @@ export async function scanGuests<T>(
   };
 }
 
+export function readCount({ data }: ListScan<unknown>): number {
+  return [...data.values()].filter((own) => own !== undefined).length;
+}
+
 export function whyStopped(count: number, of: number, most: number): string | undefined {
   if (count === of) return undefined;
   return `${count} of ${counted(of, 'guest')} read${count < most ? ' before time ran out' : ', the most for one call'}`;
