@@ -111,7 +111,7 @@ function vzdumpLog(command: string, start: number, outcomes: readonly BackupOutc
       lines.push(`ERROR: Backup of VM ${outcome.vmid} failed - ${outcome.error}`);
       lines.push(`INFO: Failed at ${localTime(time)}`);
     } else {
-      lines.push('INFO: 100% (32.0 GiB of 32.0 GiB) in 1m 4s, read: 512.0 MiB/s, write: 88.1 MiB/s');
+      lines.push(`INFO: transferred 32.00 GiB in ${outcome.seconds} seconds`);
       lines.push(`INFO: Finished Backup of VM ${outcome.vmid} (${clock(outcome.seconds)})`);
       lines.push(`INFO: Backup finished at ${localTime(time)}`);
     }
