@@ -188,7 +188,7 @@ export function isGrave({ check, severity }: CephCheck): boolean {
   return severity === 'HEALTH_ERR' || GRAVE_WARNINGS.has(check);
 }
 
-/** With no standby to replace it, a dead metadata server keeps its rank, and none of Ceph's own checks reports it. */
+/** With no standby, a dead metadata server keeps its rank, and none of Ceph's checks reports it. `MDS_LAGGY` is our own code. */
 function laggyChecks(names: readonly string[]): readonly CephCheck[] {
   if (names.length === 0) return [];
   const daemons = names.map((name) => `mds.${name}`).join(', ');
