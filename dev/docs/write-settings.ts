@@ -10,7 +10,7 @@ export function settingsPage(envExample: string): string {
     NOTE,
     '# Settings',
     '',
-    'Keep the variables in a file that only you can read. If nothing else names a connection, every command reads `~/.config/mcp-proxmox.env`; `--settings FILE` names another.',
+    'Keep the variables in a file that only you can read. Unless variables such as `PROXMOX_URL` are set, every command reads `~/.config/mcp-proxmox.env`; `--settings FILE` names another.',
     '[.env.example](../.env.example) is a template.',
     ...envExample
       .split(/^# --- (.+?) -+$/m)
