@@ -50,6 +50,8 @@ export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec, C
   readonly params: S;
   /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
   readonly paged?: boolean;
+  /** Describes `fields`, if it takes more than the columns that an answer shows unasked. */
+  readonly aboutFields?: string;
   /** True if the answer is paginated as a whole; adds only `cursor`. */
   readonly resumable?: boolean;
   readonly output: O;
@@ -93,7 +95,8 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
 ): Tool {
   const { name, title, toolset, description, searchHint, params, paged = false, output } = definition;
   const ownSchema = z.strictObject(params);
-  const pageParams = paged ? paging : definition.resumable === true ? { cursor: paging.cursor } : {};
+  const fields = definition.aboutFields === undefined ? paging.fields : paging.fields.describe(definition.aboutFields);
+  const pageParams = paged ? { ...paging, fields } : definition.resumable === true ? { cursor: paging.cursor } : {};
   const schema = z.strictObject({ ...params, ...pageParams });
 
   function prepare(raw: unknown): PreparedCall {

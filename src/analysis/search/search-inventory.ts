@@ -12,10 +12,10 @@ export const searchInventoryTool = defineTool({
   title: 'Find by name or address',
   toolset: 'cluster',
   description:
-    'Which VM has this IP, MAC address or VLAN? Finds guests, nodes, storages, pools and networks by name, vmid, tag or setting (cpu=host). deep=true also searches OS, disks, notes and what guest agents report. depends_on= shows which guests use a node, storage or bridge, and what breaks without it.',
+    'Which VM has this IP, MAC address or VLAN? Finds guests, nodes, storages, pools and networks by name, vmid, tag or setting. deep=true also searches OS, disks, notes and what guest agents report. depends_on= shows which guests use or depend on a node, storage or bridge, and what breaks without it.',
   searchHint: 'find locate where lookup which vm has ip mac address vlan disk image depends uses impact breaks node down',
   params: {
-    query: query.describe('Name, address, VLAN, vmid, tag or key=value').optional(),
+    query: query.describe('Name, address, VLAN, vmid, tag or setting (cpu=host)').optional(),
     deep: z.boolean().optional(),
     depends_on: z
       .string()

@@ -49,7 +49,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node and tags. fields= also takes ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...). sort=disk shows how full their file systems are.',
+    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node, tags and, in fields=, IP, OS or any setting. sort=disk shows how full their file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -71,6 +71,8 @@ export const listGuests = defineTool({
     storage: storage.describe('Only disks on it').optional(),
   },
   paged: true,
+  aboutFields:
+    'Columns to show; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, startup, bios, ...)',
   output: {
     guests: guestTable,
     filesystems: table(
