@@ -72,7 +72,7 @@ export const listGuests = defineTool({
   },
   paged: true,
   aboutFields:
-    'Columns to show; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, startup, bios, ...)',
+    'Columns; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
   output: {
     guests: guestTable,
     filesystems: table(
