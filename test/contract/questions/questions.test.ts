@@ -1,5 +1,9 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
+import { stretchTimeLimits } from '../../support/stretch-time-limits.ts';
+
+beforeAll(stretchTimeLimits);
+
 import questions from './questions.json' with { type: 'json' };
 
 /**
