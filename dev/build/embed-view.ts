@@ -4,6 +4,8 @@ import { transform } from 'lightningcss';
 import { build, type OutputChunk, type Plugin } from 'rolldown';
 
 const NAME = 'embedded-view';
+/** d3 calls these as it loads, for every interval and search that it offers. They only return functions. */
+const D3_FACTORIES = ['bisector', 'ticker', 'timeInterval', 'timeWeekday', 'utcWeekday'];
 const folder = join(import.meta.dirname, '..', '..', 'src', 'view');
 
 interface BundledView {
@@ -22,7 +24,7 @@ async function bundle(entry: string): Promise<OutputChunk> {
     external: /^node:/,
     write: false,
     // The view shares formatting modules with the tools; tree-shaking must remove their Node.js-only parts, and what d3 has besides.
-    treeshake: { moduleSideEffects: false, propertyReadSideEffects: false },
+    treeshake: { moduleSideEffects: false, propertyReadSideEffects: false, manualPureFunctions: D3_FACTORIES },
     output: { format: 'iife', minify: true },
   });
   return output[0];

@@ -79,15 +79,16 @@ test.each([
   expect(toText(drawnAt('metrics/guest/100', { Metrics: { sizes, points: columns(...hourly(2, {})) } }))).toContain(words);
 });
 
+test("a young guest's chart begins with its history", () => {
+  const points = columns(...hourly(6, { cpu_pct: null }), ...hourly(3, { cpu_pct: 5 }, 6));
+  const replies = { Metrics: { percentages: columns({ series: 'cpu' }), points } };
+  expect(toText(drawnAt('guest/100', replies))).toContain(`last ${formatDuration(3 * HOUR)}`);
+});
+
 test.each([
-  [6, 6 * HOUR],
-  [2, HOUR],
-])("a young guest's chart with %d points of the day spans %d seconds", (measured, seconds) => {
-  const percentages = columns({ series: 'cpu' });
-  const day = [...hourly(6, { cpu_pct: null }), ...hourly(measured, { cpu_pct: 5 }, 6)];
-  const replies = {
-    Metrics: { percentages, points: columns(...day) },
-    'Last hour': { percentages, points: columns(...hourly(2, { cpu_pct: 5 })) },
-  };
-  expect(toText(drawnAt('guest/100', replies))).toContain(`last ${formatDuration(seconds)}`);
+  ['guest/100/hour', 'hour'],
+  ['guest/100', undefined],
+])('%s asks once for metrics, with the timeframe %s', (address, timeframe) => {
+  const asked = Object.values(viewAt(address).questions).filter(({ tool }) => tool === 'get_metrics');
+  expect(asked.map(({ args }) => args['timeframe'])).toEqual([timeframe]);
 });

@@ -34,8 +34,7 @@ export function guestQuestions(vmid: number, frame: Frame): Readonly<Record<stri
       tool: 'check_backup_coverage',
       args: { vmid, fields: ['vmid', 'today', ...DAY_FIELDS, 'reason', 'last_backup', 'excluded'] },
     },
-    Metrics: { tool: 'get_metrics', args: { vmid } },
-    'Last hour': { tool: 'get_metrics', args: { vmid, timeframe: 'hour' } },
+    Metrics: { tool: 'get_metrics', args: { vmid, timeframe: frame === 'hour' ? 'hour' : undefined } },
     Incidents: incidentsQuestion(frame, { vmid }),
   };
 }
@@ -57,7 +56,7 @@ export function drawGuest(place: ViewContext, replies: Replies, vmid: number, fr
     h(
       'div.cl',
       backups(place, replies['Backups'], alarms),
-      load(place, historyToDraw(replies, frame), vmid),
+      load(place, replies['Metrics'], vmid),
       guestParts(place, answer, alarms),
     ),
   ];
@@ -141,15 +140,6 @@ function backups(place: ViewContext, reply: Replies[string], alarms: Alarms): Ch
       h('p.days', h('small', 'Last 14 days'), dayCells(row, backupLevel(alarms, row))),
     ]);
   });
-}
-
-/** A day's history has a point for about every half hour, so a guest with no more than this is about an hour old. */
-const FEW_POINTS = 4;
-
-function historyToDraw({ Metrics: day, 'Last hour': hour }: Replies, frame: Frame): Replies[string] {
-  const points = rows(answerOf(day), 'points');
-  const isYoung = points.length > FEW_POINTS && sinceFirstMeasured(points).length <= FEW_POINTS;
-  return frame === 'hour' || isYoung ? hour : day;
 }
 
 function load(place: ViewContext, reply: Replies[string], vmid: number): Child {

@@ -110,8 +110,8 @@ function addressColumns(answer: Answer | undefined): readonly Column[] {
     return values(row).map((value) => h('div', value));
   };
   return [
-    ['Addresses', cell((row) => texts(row, 'ip'))],
-    ['OS', cell((row) => [text(row, 'os') ?? ''])],
+    ['Addresses', cell((row) => texts(row, 'ip')), 'own'],
+    ['OS', cell((row) => [text(row, 'os') ?? '']), 'own'],
   ];
 }
 
