@@ -127,11 +127,14 @@ export function backupsText({ details: { backups }, nowMs }: GuestReview): strin
   return backups && describeBackups({ ...backups, leftOut: NOTHING_LEFT_OUT }, nowMs);
 }
 
-function stateText({ guest, inventory, start }: GuestReview): string {
+function stateText(review: GuestReview): string {
+  const { guest, inventory, start } = review;
+  const state =
+    conditionOf(review) === 'not responding' ? 'not responding, although shown as running' : stateInWords(guest.status);
   // A lock that keeps it from starting is named among those reasons.
   const isLockNamed = start !== undefined && startObstacles(start).some(({ kind }) => kind === 'lock');
   return [
-    isOffline(inventory, guest.node) ? `state unknown (${guest.node} is offline)` : stateInWords(guest.status),
+    isOffline(inventory, guest.node) ? `state unknown (${guest.node} is offline)` : state,
     ...(guest.template ? ['template'] : []),
     ...(guest.lock === undefined || isLockNamed ? [] : [`locked (${guest.lock})`]),
   ].join(', ');
