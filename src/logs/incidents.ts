@@ -42,6 +42,8 @@ const SLOWLY = 15 * MINUTE;
 const LINKS_TRIED = 10;
 /** These speak for many devices and services. */
 const SPEAKS_FOR_MANY = ['kernel', 'systemd'];
+/** A daemon waited in vain, or it crashed. The reason is in another line. */
+const CEPH_EFFECT = /heartbeat_check: no reply|\bslow (?:ops|requests?)\b|\*\*\* Caught signal/;
 
 /** @param symptoms of one node, between two of its boots */
 export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): readonly Symptoms<T>[] {
@@ -124,10 +126,11 @@ function isGuestFault(lines: LineGroup | undefined): boolean {
   return faultTypeOf(lines)?.part === 'guest';
 }
 
-/** HA and systemd say what became of a guest, and Proxmox VE that it gave up waiting. */
+/** HA, systemd and Ceph say what became of a guest or of Ceph's daemons, and Proxmox VE that it gave up waiting. */
 function isEffect(lines: LineGroup): boolean {
   const { family, vmids, example = '' } = lines;
-  if (family === 'systemd') return vmids.length > 0;
+  if (family === 'systemd') return vmids.length > 0 || /^ceph-\w+@/.test(example);
+  if (lines.program.startsWith('ceph-')) return CEPH_EFFECT.test(example);
   return isHaReport(lines) || (family === 'proxmox' && /\btime(?:d )?out\b/.test(example));
 }
 

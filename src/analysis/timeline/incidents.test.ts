@@ -230,10 +230,10 @@ describe('boots', () => {
       [4_900, BOOT],
     );
     expect(tableOf(events).incidents).toMatchObject([
-      { boot: 'abrupt', cause: 'a process killed because the host was out of memory' },
+      { boot: 'abrupt', cause: 'a kill because the host was out of memory' },
       { boot: undefined, fault: 'disk errors' },
       { boot: 'abrupt', cause: 'a crash in the kernel', what: expect.stringContaining('Oops') },
-      { boot: 'abrupt', cause: 'a process killed because the host was out of memory' },
+      { boot: 'abrupt', cause: 'a kill because the host was out of memory' },
     ]);
   });
 
@@ -250,7 +250,7 @@ describe('boots', () => {
       [990, 'systemd-journald[2]: Journal stopped'],
     ];
     const [boot] = tableOf(logged(...shutdown, [500, BOOT])).incidents;
-    expect(boot).toMatchObject({ boot: 'clean', cause: 'a problem with the power supply' });
+    expect(boot).toMatchObject({ boot: 'clean', cause: 'trouble with the power supply' });
   });
 
   test.each([
@@ -330,4 +330,28 @@ test("in one second, the journal's lines keep the digest's order, ahead of other
     event(5, 'task', 'error'),
   ];
   expect(mergeEvents(SPAN, inOrder.toReversed())).toEqual(inOrder);
+});
+
+test("an OSD's own error leads, although its peers missed it first", () => {
+  const events = logged(
+    [900, 'ceph-osd[5]: osd.0 49 heartbeat_check: no reply from 192.0.2.3:6804 osd.3 failed'],
+    [870, 'ceph-osd[4]: *** Caught signal (Aborted) **'],
+    [869, 'systemd[1]: ceph-osd@3.service: Main process exited, code=killed, status=6/ABRT'],
+    [840, 'ceph-osd[6]: osd.3 0 OSD:init: unable to mount object store'],
+  );
+  expect(incidentsIn(events).map(({ lead }) => lead.what)).toEqual([expect.stringContaining('object store')]);
+});
+
+test.each([
+  ['at once on one node', 890, 'n1', 1],
+  ['an hour apart', 4_500, 'n1', 2],
+  ['on two nodes', 890, 'n2', 2],
+])('the same line about two guests, %s, makes as many incidents as causes', (_, ago, node, count) => {
+  const [first] = logged([900, 'pvedaemon[7]: failed to connect to monitor socket: Connection refused']);
+  const lines = first?.lines;
+  const events = [
+    event(900, 'journal', 'error', { lines, vmid: 200 }),
+    event(ago, 'journal', 'error', { lines, node, vmid: 201 }),
+  ];
+  expect(incidentsIn(mergeEvents(SPAN, events))).toHaveLength(count);
 });

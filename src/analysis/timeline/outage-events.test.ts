@@ -44,6 +44,40 @@ describe('a guest that went down', () => {
     expect(await deathsIn({ ...KILLED, tasks }, role)).toEqual([]);
   });
 
+  test.each([
+    ['logs', '6h'],
+    ['auditor', '6h'],
+    ['auditor', '70m'],
+  ] as const)('is none for the role %s in %s if it was off, and ran only for its backup', async (role, since) => {
+    const scene: Scene = {
+      ...KILLED,
+      tasks: [START, { type: 'vzdump', ago: 2 * HOUR, seconds: HOUR + 600 }],
+      journal: [[2 * HOUR - 30, 'systemd[1]: Started 301.scope.', 6], ended(HOUR)],
+      history: { 301: (ago) => (ago > HOUR && ago < 2 * HOUR - 30 ? undefined : 'off') },
+    };
+    expect(await deathsIn(scene, role, { since })).toEqual([]);
+  });
+
+  test.each(['logs', 'auditor'] as const)('is an incident for the role %s if it died during a backup', async (role) => {
+    const tasks = [START, { type: 'vzdump', ago: HOUR + 600, seconds: 900 }];
+    expect(await deathsIn({ ...KILLED, tasks }, role)).toHaveLength(1);
+  });
+
+  test('is none if the period ends while a backup keeps a container stopped', async () => {
+    const scene: Scene = {
+      tasks: [{ type: 'vzdump', ago: HOUR + 100, seconds: 900 }],
+      journal: [
+        [HOUR, 'systemd[1]: pve-container@401.service: Deactivated successfully.', 6],
+        [HOUR - 600, 'systemd[1]: Started pve-container@401.service - PVE LXC Container: 401.', 6],
+      ],
+    };
+    expect(await deathsIn(scene, 'logs', { until: '55m' })).toEqual([]);
+  });
+
+  test('is none without the journal if it went down with its node', async () => {
+    expect(await deathsIn({ ...KILLED, uptime: HOUR - 120, journal: [] }, 'auditor')).toEqual([]);
+  });
+
   test('stands once with each time, although it runs again', async () => {
     const times = [3 * HOUR, HOUR];
     const journal = times.flatMap((ago) => [ended(ago), [ago - 600, 'systemd[1]: Started 301.scope.', 6] as const]);
@@ -56,13 +90,30 @@ describe('a guest that went down', () => {
   });
 });
 
+describe('without the journal', () => {
+  const STOPPED: LiveVm = { copy: { status: 'stopped' } };
+  const node = { uptime: 30 * HOUR };
+
+  test('the stopped guests that are left unchecked are counted', async () => {
+    const { answer } = await askLive({ vms: Array(25).fill(STOPPED), node }, 'get_incident_timeline');
+    expect(answer['coverage_why']).toContain('20 of 25 stopped guests');
+  });
+
+  test('a guest that a task shut down costs no request', async () => {
+    const shutdown = { upid: 'UPID:n1:00000001:00000001:00000001:qmshutdown:100:root@pam:', status: 'OK' };
+    const responses = { '/nodes/{node}/tasks': [{ ...shutdown, starttime: now() - 70, endtime: now() - 60 }] };
+    const { asked } = await askLive({ vms: [STOPPED, STOPPED], node, responses }, 'get_incident_timeline');
+    expect(asked.filter((request) => request.startsWith('rrddata '))).toEqual(['rrddata 101']);
+  });
+});
+
 describe('a VM that hangs', () => {
   const FROZEN: LiveVm = { copy: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
   const PANICKED: LiveVm = { live: quietFor(1300, 1700), agent: 'silent' };
 
   async function hangsIn(...vms: LiveVm[]) {
     const { answer, asked } = await askLive({ vms }, 'get_incident_timeline');
-    return { events: rowsOf(answer['events']).filter(({ source }) => source === 'guest'), asked };
+    return { events: rowsOf(answer['events']).filter(({ source }) => source === 'guest'), asked, why: answer['coverage_why'] };
   }
 
   test.each<[string, LiveVm]>([
@@ -80,6 +131,27 @@ describe('a VM that hangs', () => {
 
   test('is none if the checks find it alive', async () => {
     expect((await hangsIn({ ...PANICKED, agent: 'answers' })).events).toEqual([]);
+  });
+
+  test("get_guest doesn't open by calling it running", async () => {
+    const { answer } = await askLive({ vms: [FROZEN] }, 'get_guest', { vmid: 100 });
+    expect(answer['summary']).toContain('n1: not responding');
+  });
+
+  test('is found behind many VMs that are paused on purpose', async () => {
+    const inState = (status: string): LiveVm => ({ copy: { status }, live: { qmpstatus: status } });
+    const { events } = await hangsIn(...Array(9).fill(inState('paused')), inState('io-error'));
+    expect(events).toContainEqual(expect.objectContaining({ vmid: 109, severity: 'error' }));
+  });
+
+  test.each([
+    [30, FROZEN, 8],
+    [70, {}, 60],
+  ])('of %d VMs like %j, %d are asked, and the answer counts the rest', async (count, vm, most) => {
+    const { asked, why } = await hangsIn(...Array(count).fill(vm));
+    const ofVms = new Set(asked.filter((request) => request.startsWith('current ')));
+    expect(ofVms.size).toBe(most);
+    expect(why).toContain(`${count - most} of ${count} running VMs`);
   });
 
   test("its node's pools aren't listed, which could hang too", async () => {

@@ -6,10 +6,11 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { endedUnasked } from '../../pve/tasks/last-change.ts';
-import { readLastStarts } from '../../pve/tasks/read-last-starts.ts';
-import { hasSucceeded, readTasks, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { readLastStarts, standingStart } from '../../pve/tasks/read-last-starts.ts';
+import { hasSucceeded, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import type { Period } from '../../time/period.ts';
-import { readLastActivity } from './read-last-activity.ts';
+import { type LastActivity, readLastActivity } from './read-last-activity.ts';
 
 export const TASKS_PER_NODE = 1_000;
 /** Without the journal, each stopped guest costs a request. */
@@ -25,6 +26,8 @@ export interface Death {
 interface Scope extends Period {
   readonly guests: readonly Guest[];
   readonly node: string | undefined;
+  /** Those of the period, with the runs of backup jobs. Each guest's newest first. */
+  readonly tasks: readonly Task[];
 }
 
 /** Each guest's oldest first. */
@@ -67,7 +70,7 @@ async function readLoggedDeaths(
   const knownSince = answered === 0 ? to : Math.max(oldestRead, keptSince.get(node) ?? 0);
   const deaths = ends.filter(({ end, guest }) => {
     const tasks = around.filter((task) => taskVmid(task) === guest.vmid);
-    return end.time > knownSince && endedUnasked(end, { guest, tasks, around, now: inventory.readAt, boot: undefined });
+    return end.time > knownSince && endedUnasked(end, { guest, tasks, around, now: inventory.readAt, boot: undefined }, to);
   });
   return withGaps(
     deaths.map(({ guest, end }) => ({ guest, node, time: end.time })),
@@ -83,10 +86,10 @@ async function readLoggedDeaths(
 async function readLastDeaths(
   call: Call,
   inventory: Inventory,
-  { guests, from, to }: Scope,
+  { guests, tasks, from, to }: Scope,
   boots: ReadonlyMap<string, number>,
 ): Promise<Reading<readonly Death[]>> {
-  const stopped = guests.filter(({ status, node }) => status === 'stopped' && boots.has(node));
+  const stopped = guests.filter((guest) => guest.status === 'stopped' && boots.has(guest.node) && !wasShutDown(guest, tasks));
   const histories = await fanOut(
     call,
     stopped.slice(0, MAX_HISTORIES),
@@ -95,6 +98,7 @@ async function readLastDeaths(
   );
   const ends = histories.results.flatMap(({ item: guest, data: last }): Death[] => {
     if (last === undefined || last.from <= (boots.get(guest.node) ?? 0)) return [];
+    if (ranOnlyForBackup(guest, last, tasks)) return [];
     return from <= last.to && last.to <= to ? [{ guest, node: guest.node, time: last.to }] : [];
   });
   const starts = await readLastStarts(
@@ -109,4 +113,15 @@ async function readLastDeaths(
     starts,
     truncationGaps(stopped.length > MAX_HISTORIES, why),
   );
+}
+
+function wasShutDown(guest: Guest, tasks: readonly Task[]): boolean {
+  const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
+  return own.some((task) => does(task, 'stop', 'shutdown')) && standingStart(guest, own) === undefined;
+}
+
+/** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
+function ranOnlyForBackup({ node, vmid }: Guest, last: LastActivity, tasks: readonly Task[]): boolean {
+  const backups = tasks.filter((task) => does(task, 'backup') && task.node === node && (taskVmid(task) ?? vmid) === vmid);
+  return backups.some(({ start = 0, end = last.from }) => start <= last.first.to && last.from <= end);
 }

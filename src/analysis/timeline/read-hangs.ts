@@ -1,11 +1,20 @@
 /** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
 
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, attemptReading, deniedAsHidden, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
 import { withLiveGuests } from '../../pve/guests/live-guests.ts';
-import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { silenceOf } from '../../pve/guests/signs-of-life.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -23,6 +32,8 @@ const CHECKS = healthChecks
   .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
 /** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
 const MAX_SUSPECTS = 8;
+/** Someone, or a backup, may have put a VM into these states, so the other suspects go first. */
+const MAY_BE_MEANT = ['paused', 'prelaunch', 'suspended'];
 /** What only a working guest causes. Its CPU can spin, and broadcasts still reach it. */
 const TRAFFIC = ['diskread', 'diskwrite', 'netout'];
 
@@ -34,6 +45,10 @@ export interface Hang {
   readonly storages: readonly string[];
 }
 
+interface Statuses extends Reading<ReadonlyMap<number, GuestStatus>> {
+  readonly isCut: boolean;
+}
+
 /** Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang. */
 export async function readHangs(
   wholeCall: Call,
@@ -43,26 +58,43 @@ export async function readHangs(
 ): Promise<Reading<readonly Hang[]>> {
   const call = impatient(wholeCall);
   const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
-  const asked = await fanOut(
-    call,
-    vms.slice(0, FULLY_CHECKED),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readGuestStatus(call, guest),
-  );
-  const live = withLiveGuests(inventory, new Map(asked.results.map(({ item, data }) => [item.vmid, data])));
-  const suspects = live.guests.filter(
-    (guest) => vms.some(({ vmid }) => vmid === guest.vmid) && seemsToHang(guest, inventory.clockAhead),
-  );
+  const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
+  const live = withLiveGuests(inventory, statuses.data);
+  const inScope = new Set(vms.map(({ vmid }) => vmid));
+  const suspects = live.guests
+    .filter((guest) => inScope.has(guest.vmid) && seemsToHang(guest, inventory.clockAhead))
+    .sort((a, b) => Number(MAY_BE_MEANT.includes(a.status)) - Number(MAY_BE_MEANT.includes(b.status)));
+  const examined = suspects.slice(0, MAX_SUSPECTS);
   const readings = await Promise.all(
-    suspects.slice(0, MAX_SUSPECTS).map((guest) => attemptReading(() => readHang(call, live, guest, from), { node: guest.node })),
+    examined.map((guest) => attemptReading(() => readHang(call, live, guest, from), { node: guest.node })),
   );
-  const unchecked = Math.max(0, vms.length - FULLY_CHECKED) + Math.max(0, suspects.length - MAX_SUSPECTS);
+  const calm = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
+  const unchecked = vms.length - calm.length - examined.length;
+  const why = `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
   return withGaps(
     readings.flatMap(({ data }) => data ?? []),
-    deniedAsHidden(asked.gaps, 'live states of VMs'),
+    deniedAsHidden(statuses, 'live states of VMs'),
     ...readings,
-    truncationGaps(unchecked > 0, `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`),
+    truncationGaps(unchecked > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut), why),
   );
+}
+
+/** A silent monitor holds a worker of pvedaemon for 3 s, so no more VMs are asked once there are enough of those to examine. */
+async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses> {
+  const data = new Map<number, GuestStatus>();
+  const gaps: Gaps[] = [];
+  const unasked = [...vms];
+  while (unasked.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
+    const asked = await fanOut(
+      call,
+      unasked.splice(0, MAX_SUSPECTS),
+      ({ node, vmid }) => ({ node, vmid }),
+      (guest) => readGuestStatus(call, guest),
+    );
+    for (const result of asked.results) data.set(result.item.vmid, result.data);
+    gaps.push(asked.gaps);
+  }
+  return { ...withGaps(data, ...gaps), isCut: unasked.length > 0 };
 }
 
 /** Only decides which VMs are worth the checks' requests. */

@@ -5,6 +5,11 @@ import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { MINUTE } from '../../time/durations.ts';
 import type { Period } from '../../time/period.ts';
 
+export interface LastActivity extends Period {
+  /** The interval in which that activity began or, if that is too long ago, the history's first. */
+  readonly first: Period;
+}
+
 /**
  * The last interval in which a guest's history shows it at work, from the finest history that holds it.
  *
@@ -17,12 +22,14 @@ export async function readLastActivity(
   { node, vmid, type }: Guest,
   { from, to: now }: Period,
   isAtWork: (values: Point['values']) => boolean,
-): Promise<Period | undefined> {
+): Promise<LastActivity | undefined> {
   const release = await call.release();
-  async function lastIn(timeframe: Timeframe): Promise<Period | undefined> {
-    const points = await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe);
-    const last = intervalsOf(points).findLast(({ point }) => isAtWork(point.values));
-    return last && { from: last.from, to: Math.min(last.to, now) };
+  async function lastIn(timeframe: Timeframe): Promise<LastActivity | undefined> {
+    const intervals = intervalsOf(await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe));
+    const last = intervals.findLast(({ point }) => isAtWork(point.values));
+    if (last === undefined) return undefined;
+    const idle = intervals.findLastIndex(({ from, point }) => from < last.from && !isAtWork(point.values));
+    return { from: last.from, to: Math.min(last.to, now), first: intervals[idle + 1] ?? last };
   }
   const rough = await lastIn(finestTimeframe(release, from, now));
   if (rough === undefined || rough.to - rough.from <= MINUTE) return rough;

@@ -136,7 +136,8 @@ export async function readTimelineSources(
   const { digests, hosts, fencings, wasOn } = whereabouts.data;
   const ofHosts = digests.filter(({ node }) => hosts.includes(node));
   const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
-  const deaths = await readDeaths(call, inventory, { ...query, guests }, guest === undefined ? digests : ofHosts);
+  const scope = { ...query, guests, tasks: [...inPeriod, ...backups.data.map(({ task }) => task)] };
+  const deaths = await readDeaths(call, inventory, scope, guest === undefined ? digests : ofHosts);
   const picked = digests.map((digest) => {
     if (guest === undefined) return digest;
     const subject = inFocus.data?.get(digest.node) ?? { vmid: guest.vmid };

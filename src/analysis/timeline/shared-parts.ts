@@ -47,7 +47,10 @@ export function partsOf({ event, from, to }: Period & { readonly event: Timeline
   // A complaint that the cluster has lived with for days would take in all that happens to it meanwhile.
   const ofDaemons = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
   const ofGuest = leads && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
-  return [...ofStorages, ...ofDaemons, ...ofGuest];
+  // Guests of one node that fail together, in the very same words, do so for one reason.
+  const isOfGuestLine = ofGuest.length > 0 && lines?.example !== undefined;
+  const ofWords = isOfGuestLine ? [{ key: `line on ${node}: ${lines.example}`, from, to: from }] : [];
+  return [...ofStorages, ...ofDaemons, ...ofGuest, ...ofWords];
 }
 
 export function partOfBoot({ node, time }: TimelineEvent): PartInUse {

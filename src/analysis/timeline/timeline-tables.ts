@@ -79,23 +79,29 @@ export function paged(events: readonly TimelineEvent[]) {
 function rowOf(incident: Incident, known: readonly Guest[]): RowOf<typeof output.incidents.columns> {
   const { from, to, grade, lead, boot, events, episodes } = incident;
   const [guests, touched] = [guestsIn(events), devicesIn(events)];
+  const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
   return {
     time: from,
     until: to,
     node: lead.node,
     severity: grade,
-    fault: incidentName(incident),
+    fault: asPublished(incidentName(incident)),
     what: incidentText(incident),
     guests: guests.length === 0 ? undefined : guests.map(String),
     touched: touched.length === 0 ? undefined : touched,
     times: Math.max(episodes.length, lead.runs ?? 1),
     occurrences: episodes.flatMap((episode) => isoTime(episode.from) ?? []),
     boot: boot?.after,
-    cause: boot === undefined || boot === lead ? boot?.name : causeName(incident),
+    cause: asPublished(cause),
     title: incidentTitle(incident),
     reason: incidentReason(incident),
     nodes: unique(events.flatMap(({ node }) => node ?? [])),
     serious: isSerious(incident),
     guest_labels: guests.map((vmid) => labelInSentence(known.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined })),
   };
+}
+
+/** Scripts filter by `fault` and `cause`, so these keep the words of 0.5.0. People read `title`. */
+function asPublished(name: string | undefined): string | undefined {
+  return name?.replace(/^a problem /, 'trouble ').replace(/^a process killed /, 'a kill ');
 }

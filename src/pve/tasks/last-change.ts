@@ -233,9 +233,10 @@ export function wentDownUnasked(change: LastChange | undefined): boolean {
  * Like {@link wentDownUnasked}, for any end that the journal shows, whatever became of the guest later.
  *
  * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
+ * @param readTo up to when the journal was read
  */
-export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts): boolean {
-  const { guest, tasks, around } = facts;
+export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
+  const { guest, tasks, around, now } = facts;
   const isStart = (task: Task): boolean => does(task, 'start') && hasSucceeded(task);
   const canEndRun = (task: Task): boolean => stopsGuest(task) || (does(task, 'start') && !isStart(task));
   if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;
@@ -244,6 +245,9 @@ export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: Power
   const backup = backupAt(time, facts);
   if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER))) return false;
   if (backup?.state === 'running' && guest.lock === 'backup') return false;
+  // It stops a container without a task, and may have started it again after the last line that was read.
+  const outlastsJournal = backup !== undefined && (backup.end ?? now - TOLERANCE) > readTo;
+  if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
   // A container that reboots from inside is started again at once, without a task.
   const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= TOLERANCE;
   if (isBackAtOnce && !tasks.some((task) => does(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
