@@ -6,7 +6,7 @@ import { SLOTS } from '../../api/limiter.ts';
 import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
-import { isFrozen, statusOf } from '../inventory/guest-state.ts';
+import { statusOf } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { agentPrivilege, type OsInfo, pingAgent, readAgentHostName, readAgentInterfaces, readOsInfo } from './read-agent.ts';
 import { agentEnabled, type GuestConfig } from './read-guest-config.ts';
@@ -57,7 +57,6 @@ export function insideReader(call: Call, parts: readonly InsidePart[]): InsideRe
     }
     if (config === undefined) return withGaps({});
     if (!agentEnabled(config.values.get('agent'))) return withGaps({ why: 'no agent' });
-    if (isFrozen(guest)) return withGaps({ why: 'frozen' });
     const { privilege, held } = await agentPrivilege(call);
     if (held === false) return withGaps({ why: "this token can't ask agents" }, deniedGaps(privilege));
     const lane = lanes.get(guest.node) ?? pLimit(SLOTS);

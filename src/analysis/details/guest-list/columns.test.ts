@@ -98,7 +98,7 @@ describe('fields=', () => {
 });
 
 /** Twelve running VMs on one node, whose names sort against their vmids. Each configuration takes `ms` on the call's clock. */
-function smallCluster(ms: number, agent: StubAnswer = () => ({ result: [] })) {
+function smallCluster(ms: number, agent: StubAnswer = () => ({ result: [] }), config = {}) {
   const vmids = Array.from({ length: 12 }, (_, index) => 100 + index);
   const guests = vmids.map((vmid) => ({ type: 'qemu', vmid, name: `vm${999 - vmid}`, node: 'n1', status: 'running' }));
   const resources = [{ type: 'node', node: 'n1', status: 'online' }, ...guests];
@@ -119,6 +119,7 @@ function smallCluster(ms: number, agent: StubAnswer = () => ({ result: [] })) {
       scsi0: 'a:one,size=1G',
       scsi1: 'a:two,size=2G',
       net0: 'virtio=BC:24:11:00:00:01,bridge=office',
+      ...config,
     };
   });
   return (args: Record<string, unknown>) => {
@@ -157,6 +158,12 @@ describe('limits', () => {
     await ask({ fields: ['ip', 'os', 'agent'] });
     expect(atOnce).toEqual([1, 2, ...Array(10).fill(1)]);
   });
+});
+
+test('a total size is blank if a disk has no size', async () => {
+  const sizeWith = async (config: object) =>
+    tableOf((await smallCluster(0, undefined, config)({ fields: ['vmid', 'disk_size'] })).text)[0]?.['disk_size'] ?? '';
+  expect([await sizeWith({}), await sizeWith({ scsi2: '/dev/sdb' })]).toEqual(['3 GiB', '']);
 });
 
 describe('list=', () => {
