@@ -47,7 +47,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--heartbeat <age>', 'with --previous: give a sign of life after this long without a message, e.g. 7d')
     .option('--json', 'print the summary and its changes as JSON')
     .addOption(
-      new Option('--fail-on <what>', 'what gives exit code 4; critical by default').choices([
+      new Option('--fail-on <what>', 'what gives exit code 4; by default critical, if a summary is printed').choices([
         'critical',
         'warning',
         'new',
