@@ -164,6 +164,12 @@ describe('one cause on several nodes', () => {
     expect(rowsOf([...on('n1', [900, line]), ...on('n2', [890, line])])).toMatchObject([{ nodes: ['n1', 'n2'] }]);
   });
 
+  test("a complaint of corosync that is days old doesn't take in a new one", () => {
+    const line = 'corosync[5]: [KNET  ] link: host: 3 link: 0 is down';
+    const old = on('n1', [900, line]).map((one) => ({ ...one, lines: one.lines && { ...one.lines, isOld: true } }));
+    expect(rowsOf([...old, ...on('n2', [890, line])])).toHaveLength(2);
+  });
+
   test("the disks of two nodes aren't one part", () => {
     expect(rowsOf([...on('n1', [900, DISK]), ...on('n2', [900, DISK])])).toHaveLength(2);
   });

@@ -129,6 +129,10 @@ describe('a VM that hangs', () => {
     expect(now() - Date.parse(String(events[0]?.['time'])) / 1000).toBeGreaterThanOrEqual(1300);
   });
 
+  test('is none if it is paused on purpose', async () => {
+    expect((await hangsIn({ copy: { status: 'paused' }, live: { qmpstatus: 'paused' } })).events).toEqual([]);
+  });
+
   test('is none if the checks find it alive', async () => {
     expect((await hangsIn({ ...PANICKED, agent: 'answers' })).events).toEqual([]);
   });
