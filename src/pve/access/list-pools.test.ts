@@ -33,6 +33,13 @@ describe('list_pools', () => {
     ).toEqual(['/cluster/resources', '/pools']);
   });
 
+  test('names the guests of every pool', async () => {
+    const { pools } = JSON.parse((await h.call('list_pools', {}, { form: 'structured' })).text);
+    const members = [...worldOf(h.demo).guests.values()].filter((g) => g.pool === 'prod/web').map((g) => String(g.vmid));
+    expect(members.length).toBeGreaterThan(0);
+    expect(pools.find(({ pool }) => pool === 'prod/web').vmids).toEqual(members.sort());
+  });
+
   test.each(['9.2.11', '8.4'] as const)('on %s, a single pool is read with poolid=, even a nested one', async (release) => {
     const at = await openHarness({ release });
     const { text } = await at.call('list_pools', { pool: 'prod/web' });

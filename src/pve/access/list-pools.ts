@@ -45,6 +45,7 @@ export const listPools = defineTool({
       memory: bytes('assigned'),
       mem_used: bytes(),
       boot_disks: bytes('including root file systems; other disks are not counted'),
+      vmids: list('its direct members'),
     }),
     guests: table({
       vmid: int(),
@@ -129,7 +130,8 @@ function offlineOf(inventory: Inventory, guests: readonly Guest[]) {
 }
 
 function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps: Gaps) {
-  const sums: PoolSums = sumGuests(inventory.guests.filter((g) => g.pool === pool.pool));
+  const members = inventory.guests.filter((g) => g.pool === pool.pool);
+  const sums: PoolSums = sumGuests(members);
   // The pool may have guests that this token can't see, so zeros would be misleading.
   if (sums.guests === 0 && gaps.coverage !== 'complete') return { pool: pool.pool, comment: pool.comment };
   return {
@@ -139,6 +141,7 @@ function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps:
     cpus_used: sums.cpusUsed === undefined ? undefined : Math.round(sums.cpusUsed * 100) / 100,
     mem_used: sums.memoryUsed,
     boot_disks: sums.disk,
+    vmids: members.map((g) => String(g.vmid)),
     guests_including_nested: nestedPools(pools, pool.pool).length === 0 ? undefined : guestsIn(inventory, pool.pool).length,
   };
 }

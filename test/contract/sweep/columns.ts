@@ -54,7 +54,6 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
     'get_sdn subnets.changes',
     'get_task guests.archive_size_bytes',
     'get_task guests.read_in_full',
-    'list_guests nics.link',
     'list_node_disks zfs.expansion',
     'list_node_disks zfs.removal',
     'list_replication jobs.running_for_s',

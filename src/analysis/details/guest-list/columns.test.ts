@@ -188,6 +188,21 @@ describe('list=', () => {
     expect(tableOf(text)).toEqual([{ vmid: '100', vlan: '20' }]);
   });
 
+  test.each([
+    ['', 'connected'],
+    [',link_down=1', 'disconnected'],
+  ])('a card with "%s" is %s', async (option, link) => {
+    const { text } = await smallCluster(0, undefined, { net0: `virtio=BC:24:11:00:00:01,bridge=vmbr0${option}` })({
+      list: 'nics',
+    });
+    expect(tableOf(text)[0]).toMatchObject({ nic: 'net0', link });
+  });
+
+  test("passthrough=true lists a node's disks, with or without list=disks", async () => {
+    const { text } = await smallCluster(0, undefined, { scsi2: '/dev/sdb' })({ list: 'disks', passthrough: true });
+    expect(tableOf(text)[0]).toMatchObject({ vmid: '100', devices: 'scsi2: /dev/sdb' });
+  });
+
   test('storage= selects disks, and sort=disk puts the largest first', async () => {
     const args = { storage: 'local-lvm', sort: 'disk', fields: ['storage', 'size', 'discard'] };
     const { disks } = JSON.parse((await h.call('list_guests', args, { form: 'structured' })).text);
@@ -209,7 +224,7 @@ describe('list=', () => {
   test.each([
     { list: 'nics', sort: 'name' },
     { list: 'nics', storage: 'local' },
-    { list: 'disks', passthrough: true },
+    { storage: 'local', passthrough: true },
   ])('refuses what it would ignore: %j', async (args) =>
     expect((await h.call('list_guests', args)).errorKind).toBe('bad-argument'),
   );

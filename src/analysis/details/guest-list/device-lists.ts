@@ -154,6 +154,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
       ...ownerCells(known.guest),
       position,
       interface: nic.name,
+      link: nic.linkDown ? 'disconnected' : 'connected',
       vlan: vlanOf(nic, known),
       ip: asksGuests || (nic.ip ?? nic.ip6) !== undefined ? addressesOf(known, nic) : undefined,
     })),

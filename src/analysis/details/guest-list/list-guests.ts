@@ -144,10 +144,12 @@ function requireOneTable({ passthrough, devices, storage, sort = 'vmid' }: Table
   const refusal = (why: string, hint: string): ApiError => new ApiError('bad-argument', why, { hint });
   if (storage !== undefined && devices !== 'disks')
     throw refusal('storage= selects disks, not network cards.', 'Omit list= or storage=.');
-  if (passthrough === true && devices !== 'guests')
-    throw refusal('passthrough=true has its own table.', 'Omit list= and storage=.');
-  if (sort === 'vmid' || (sort === 'disk' && devices === 'disks')) return;
+  // The table of passthrough=true has the node's disks and cards, so it answers for any list=.
+  if (passthrough === true && storage !== undefined)
+    throw refusal('A passed-through device is on no storage.', 'Omit storage= or passthrough=.');
+  if (sort === 'vmid') return;
   if (passthrough === true) throw refusal('passthrough=true lists guests by vmid.', 'Omit sort=.');
+  if (sort === 'disk' && devices === 'disks') return;
   if (devices !== 'guests') throw refusal(`list=${devices} can't be sorted by ${sort}.`, 'Omit sort=.');
 }
 
