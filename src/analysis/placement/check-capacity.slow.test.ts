@@ -147,7 +147,8 @@ describe('check_capacity', () => {
         const { text } = await big.call(
           'check_capacity',
           { deep: true, ...(cursor === undefined ? {} : { cursor }) },
-          { maxChars: 40_000 },
+          // A page that runs out of time leaves its last guests to the next one, which reads them again.
+          { maxChars: 40_000, budgetMs: 120_000 },
         );
         const page = big.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
         expect(page.length).toBeLessThanOrEqual(150);
