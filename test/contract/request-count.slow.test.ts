@@ -1,7 +1,7 @@
 /**
  * T26 (test/field-faults.md): the number of requests must not grow with the number of guests. With ten times the guests on the
- * same nodes, a call may send only a few more requests, unless it needs details of each guest. A full health check reads
- * guests within a budget, so its requests stop growing once that is spent.
+ * same nodes, a call may send only a few more requests, unless it needs details of each guest. A full health check and the
+ * timeline read guests within a budget, so their requests stop growing once that is spent.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
@@ -21,6 +21,8 @@ const SLACK = 6;
 const MOST = 60;
 /** Maximum number of requests of a full health check: its budget for guests, plus what it reads about nodes, storages and backups. */
 const MOST_FOR_HEALTH = FULLY_CHECKED * requestsPerGuest(healthChecks) + 280;
+/** The timeline also reads the status of running VMs, because a frozen one looks healthy in the cluster's list. */
+const MOST_FOR_TIMELINE = MOST + FULLY_CHECKED;
 /** The demo has storages in trouble. To grade that, these tools read a limited number of guests' configurations. */
 const GRADE_BY_GUESTS: ReadonlySet<string> = new Set(['get_node_status', 'get_guest', 'get_ha_status', 'list_storage']);
 /** They look further when something is wrong. What a healthy answer costs is tested beside each tool. */
@@ -46,6 +48,12 @@ function isAboutEachGuest(name: string, args: Readonly<Record<string, unknown>>)
 function runsEveryCheck(name: string, args: Readonly<Record<string, unknown>>): boolean {
   const isNarrowed = ['area', 'check', 'vmid'].some((key) => key in args);
   return name === 'get_cluster_overview' || (name === 'check_health' && !isNarrowed);
+}
+
+/** The most that a call may send if it reads guests within a budget. */
+function budgetOf(name: string, args: Readonly<Record<string, unknown>>): number | undefined {
+  if (runsEveryCheck(name, args)) return MOST_FOR_HEALTH;
+  return name === 'get_incident_timeline' && !('vmid' in args) ? MOST_FOR_TIMELINE : undefined;
 }
 
 let small: Harness;
@@ -85,7 +93,8 @@ describe('T26 requests', () => {
     for (const args of typical(examplesOf(tool, examples))) {
       if (isAboutEachGuest(name, args)) continue;
       const usual = GRADE_BY_GUESTS.has(name) ? MOST_IN_TROUBLE : MOST;
-      const [from, to, most] = runsEveryCheck(name, args) ? [large, larger, MOST_FOR_HEALTH] : [small, large, usual];
+      const budget = budgetOf(name, args);
+      const [from, to, most] = budget === undefined ? [small, large, usual] : [large, larger, budget];
       const [few, many] = [await costOf(from, name, args), await costOf(to, name, args)];
       // The guests of one node of the large cluster don't use up the whole budget yet.
       const limit = runsEveryCheck(name, args) && 'node' in args ? most : few.requests - few.configs + SLACK;
