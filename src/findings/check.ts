@@ -67,8 +67,8 @@ export interface CheckInfo extends Advice {
   readonly mayPass?: true;
   /**
    * How a report treats a finding that has gone, if not as resolved:
-   * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was mended
-   * - `with its last fault`: the object is mended only when it has no fault left
+   * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was fixed
+   * - `with its last fault`: the object is fixed only when it has no fault left
    */
   readonly resolves?: 'silently' | 'with its last fault';
   /** The check that takes over when the forecast comes true. A report treats the two findings as one. */

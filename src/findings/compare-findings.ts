@@ -3,20 +3,19 @@
 import { requirementText } from '../api/requirement.ts';
 import { DAY } from '../time/durations.ts';
 import type { CheckInfo } from './check.ts';
-import { resultsFrom } from './check-result.ts';
 import {
   compareVisibility,
   hadPrivilege,
   hasLostVisibility,
-  type Visibility,
+  sureness,
   type VisibilityChange,
   visibilityOf,
 } from './compare-visibility.ts';
+import { statusesFrom } from './finding-status.ts';
 import type { CarriedFinding, CurrentFinding, HealthRun, SavedEntry, SavedFinding } from './health-run.ts';
 import { holdsAfter } from './hold-back.ts';
-import { courseOf, isState } from './lasting-states.ts';
+import { isState } from './lasting-states.ts';
 import { emptiedPlaces, lostBackups } from './lost-backups.ts';
-import { mendedBy } from './mended.ts';
 import { type EarlierRelease, type KeyOf, pairFindings } from './pair-findings.ts';
 import { rankOf, type Severity } from './severity.ts';
 
@@ -26,7 +25,7 @@ import { rankOf, type Severity } from './severity.ts';
  *   the same facts differently
  * - `no_longer_listed`: its disk, pool, storage or node has gone, whether it was removed or has died
  * - `unchecked`: it can't be checked now, and may still apply
- * - `held_back`: it is new or worse, but follows from a known trouble or is being mended
+ * - `held_back`: it is new or worse, but follows from a known trouble or is being fixed
  */
 export const CHANGE_KINDS = [
   'new',
@@ -65,7 +64,7 @@ export interface Comparison extends VisibilityChange {
   /** The open critical findings that aren't news, and how long ago each was last announced, in seconds. */
   readonly unannounced: ReadonlyMap<CurrentFinding, number>;
   /** The findings whose news is held back, and what the reader last heard of each. */
-  readonly untold: ReadonlyMap<CurrentFinding, SavedFinding['toldAs']>;
+  readonly heldBack: ReadonlyMap<CurrentFinding, SavedFinding['toldAs']>;
   readonly lostBackups: readonly string[];
   /** The storages and namespaces that no longer show any backup. */
   readonly emptied: readonly string[];
@@ -88,10 +87,8 @@ export interface ComparisonContext {
 export function compareFindings(before: HealthRun, now: HealthRun, { checks, nodeOf }: ComparisonContext): Comparison {
   const checkById = new Map(checks.map((check) => [check.id, check]));
   const isSameRelease = before.release === now.release;
-  const denied = (now.denied ?? []).map(requirementText);
   const neverHeld = (now.denied ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
-  const [then, today] = [visibilityOf(before, neverHeld), visibilityOf(now)];
-  const [sureThen, sureToday] = [sureness(before), sureness(now)];
+  const [then, sureThen] = [visibilityOf(before, neverHeld), sureness(before)];
   const limitsOf = (finding: SavedFinding): readonly string[] => [...then.limitsOf(finding), ...sureThen.limitsOf(finding)];
   const earlier = [
     ...before.findings.map((finding) => ({ ...asTold(finding), seenAt: before.asOf, despite: limitsOf(finding) })),
@@ -103,16 +100,6 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const newKeys = new Set(newEntries.map(({ key }) => key));
   const isByNewEntry = ({ acceptedBy = '' }: CurrentFinding): boolean => newKeys.has(acceptedBy);
   const applied = new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key)));
-  // The API leaves out what a token can't see without saying so.
-  const lacksMore = ({ despite }: CarriedFinding): boolean => denied.some((privilege) => !despite.includes(privilege));
-  const isInDoubt = (old: CarriedFinding): boolean => !sureToday.wouldFind(old, nodeOf(old));
-  const resultOf = resultsFrom(now.readings ?? [], checkById);
-  const isOfSilentNode = ({ node = '', vmid, accepted }: CarriedFinding): boolean =>
-    vmid === undefined && accepted !== true && now.notReporting?.includes(node) === true;
-  const isUnknown = (old: CarriedFinding): boolean =>
-    resultOf(old) === 'unknown' || isOfSilentNode(old) || (isState(old) && courseOf(old, now) !== 'ended');
-  const isUnchecked = (old: CarriedFinding): boolean =>
-    lacksMore(old) || !today.wouldFind(old, nodeOf(old)) || isInDoubt(old) || isUnknown(old);
   const lost = lostBackups(before, now);
   const isEvent = (finding: SavedFinding): boolean => checkById.get(finding.check)?.resolves === 'silently' && !isState(finding);
 
@@ -124,7 +111,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
 
   function kindOfKept(old: CarriedFinding, finding: CurrentFinding): ChangeKind | undefined {
     if (old.toldAs === 'nothing') return kindOfAppeared(finding);
-    const isBetter = isWorse(old, finding) && isSameRelease && !isUnchecked(old) && !isEvent(old);
+    const isBetter = isWorse(old, finding) && isSameRelease && !isEvent(old);
     if (finding.accepted === true) return kindOfAccepted(old, finding, isBetter);
     if (isWorse(finding, old)) return isSameRelease ? 'worse' : 'regraded';
     if (old.accepted === true || hasRecurred(old, finding)) return 'new';
@@ -141,11 +128,12 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     return wasTagged || before.entries === undefined ? 'accepted' : undefined;
   }
 
-  function kindOfGone(old: CarriedFinding, isMended: boolean): ChangeKind | undefined {
+  function kindOfGone(old: CarriedFinding): ChangeKind | undefined {
     if (old.accepted === true || old.toldAs === 'nothing' || isEvent(old)) return undefined;
-    if (isUnchecked(old)) return 'unchecked';
-    if (closed.has(old)) return 'no_longer_listed';
-    if (!isMended) return undefined;
+    const { state } = statusOf(old);
+    if (state === 'not checked') return 'unchecked';
+    if (state === 'no longer listed') return 'no_longer_listed';
+    if (state === 'open') return undefined;
     return isSameRelease ? 'resolved' : 'no_longer_reported';
   }
 
@@ -155,24 +143,28 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     ...kept.flatMap(([old, finding]) => changeOf(kindOfKept(old, finding), finding, toldSeverity(old))),
   ];
   const alarms = found.filter(isAlarm);
+  const today = { run: now, appeared, alarms: alarms.map(({ finding }) => finding), hasLostBackups: lost.length > 0, nodeOf };
+  const statusOf = statusesFrom(today, checkById);
+  const isUnchecked = (old: CarriedFinding): boolean => statusOf(old).state === 'not checked';
+  const isInDoubt = (old: CarriedFinding): boolean => statusOf(old).why === 'in doubt';
   // An effect that was accepted with its cause is open again when that cause can't be read.
   const known = earlier.filter((old) => old.toldAs !== 'nothing' && (old.accepted !== true || isUnchecked(old)));
   // A finding that is closed today mustn't hold back the news of what depended on its object.
-  const closed = new Set(gone.filter((old) => !isUnchecked(old) && resultOf(old) === 'unlisted'));
+  const closed = new Set(gone.filter((old) => statusOf(old).state === 'no longer listed'));
   const holdOf = holdsAfter({ known: known.filter((old) => !closed.has(old)), gone, isInDoubt });
   const olds = new Map(kept.map(([old, finding]) => [finding, old]));
   const holds = new Map(alarms.map(({ finding }) => [finding, holdOf(finding, olds.get(finding))]));
   // An event is told when it is first seen, or never.
-  const untold = alarms.filter(({ finding }) => holds.get(finding) === 'unchecked' || (holds.get(finding) && !isEvent(finding)));
-  const isMended = mendedBy(
-    { findings: now.findings, appeared, alarms: [...holds.keys()], hasLostBackups: lost.length > 0 },
-    checkById,
+  const heldBack = alarms.filter(
+    ({ finding }) => holds.get(finding) === 'unchecked' || (holds.get(finding) && !isEvent(finding)),
   );
-  const changes = [
-    ...found.map((change) => ({ ...change, kind: holds.get(change.finding) ?? change.kind })),
-    ...gone.flatMap((old) => changeOf(kindOfGone(old, isMended(old)), old)),
-  ];
   // A finding that seems milder may only have lost some of its evidence.
+  const unproven = new Set(kept.flatMap(([old, finding]) => (isWorse(old, finding) && isUnchecked(old) ? finding : [])));
+  const proven = found.filter(({ kind, finding }) => kind !== 'better' || !unproven.has(finding));
+  const changes = [
+    ...proven.map((change) => ({ ...change, kind: holds.get(change.finding) ?? change.kind })),
+    ...gone.flatMap((old) => changeOf(kindOfGone(old), old)),
+  ];
   const milder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
   // Another release may have graded a finding differently, or have had checks that this one lacks.
   const comparable = isSameRelease ? [...gone, ...milder] : gone.filter(({ check }) => checkById.has(check));
@@ -186,7 +178,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     idleEntries: newEntries.filter(({ key }) => !usedKeys.has(key)),
     ...compareVisibility(before, now, isSameRelease, [...closed]),
     unannounced: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
-    untold: new Map(untold.map(({ finding, was }) => [finding, was ?? 'nothing'])),
+    heldBack: new Map(heldBack.map(({ finding, was }) => [finding, was ?? 'nothing'])),
     lostBackups: lost,
     emptied: emptiedPlaces(before, now),
     carried: carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED),
@@ -207,11 +199,6 @@ function mayPredate({ state, at }: CurrentFinding, time: number): boolean {
 /** A state that began after it was last seen has ended in between, and is a new fault. */
 function hasRecurred({ seenAt }: CarriedFinding, { state }: CurrentFinding): boolean {
   return state?.isOnset === true && state.since > seenAt;
-}
-
-/** What a run could see of the data that only names, grades or excuses findings. */
-function sureness(run: HealthRun): Visibility {
-  return visibilityOf({ ...run, incomplete: run.unsure ?? [] });
 }
 
 /** A finding whose worsening was held back is compared as the reader knows it. */

@@ -96,6 +96,11 @@ export function visibilityOf(run: HealthRun, lacked: readonly string[] = []): Vi
   };
 }
 
+/** What a run could see of the data that only names, grades or excuses findings. */
+export function sureness(run: HealthRun): Visibility {
+  return visibilityOf({ ...run, incomplete: run.unsure ?? [] });
+}
+
 /** Another release may have dropped a check, or may read more for it, without anything having changed. */
 function seesLess(check: string, then: Visibility, today: Visibility, isSameRelease: boolean): boolean {
   const [old, gap] = [then.gapOf(check), today.gapOf(check)];

@@ -73,7 +73,7 @@ export interface CurrentFinding extends SavedFinding {
   readonly at?: number | undefined;
   /** True if it often ends within minutes, and nothing in its trouble has lasted longer. */
   readonly mayPass?: boolean | undefined;
-  /** True if it, or the first cause of its trouble, is being mended. */
+  /** True if it, or the first cause of its trouble, is being fixed. */
   readonly isBeingMended?: boolean | undefined;
 }
 

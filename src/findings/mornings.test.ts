@@ -1,4 +1,4 @@
-/** What a series of reports tells: effects, what is being mended, what may pass, and what has only vanished. */
+/** What a series of reports tells: effects, what is being fixed, what may pass, and what has only vanished. */
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import { DAY, HOUR, MINUTE } from '../time/durations.ts';
@@ -99,16 +99,16 @@ describe('an effect of a known trouble', () => {
   });
 });
 
-describe('what is being mended', () => {
-  const mending = found('B14', 'warning', { isBeingMended: true });
+describe('what is being fixed', () => {
+  const fixing = found('B14', 'warning', { isBeingMended: true });
   const task = found('T01', 'warning', { causedBy: [{ check: 'PVE-B14' }] });
 
   test('is never told if that works, and neither are its effects', () => {
-    expect(mails([], [mending, task], [])).toEqual(['', '']);
+    expect(mails([], [fixing, task], [])).toEqual(['', '']);
   });
 
   test('waits only once', () => {
-    expect(mails([], [mending], [mending], [mending])).toEqual(['', 'new B14', '']);
+    expect(mails([], [fixing], [fixing], [fixing])).toEqual(['', 'new B14', '']);
   });
 });
 

@@ -80,12 +80,12 @@ describe('entries', () => {
     expect(speaking([idle, busy, busy, idle, busy])).toEqual([0, 1]);
   });
 
-  test('a skipped one is announced again if it was mended in between', () => {
+  test('a skipped one is announced again if it was fixed in between', () => {
     const skipped = { notices: [{ kind: 'skipped', key: 'x', text: '' } as const] };
     expect(speaking([{}, skipped, skipped, {}, skipped])).toEqual([0, 1, 4]);
   });
 
-  test('nobody has accepted anything when a broken file has been mended', () => {
+  test('nobody has accepted anything when a broken file has been fixed', () => {
     const broken = { notices: [{ kind: 'broken', key: 'file', text: '' } as const] };
     const tagged = { entries: [entry], findings: [{ ...critical('a'), accepted: true, acceptedBy: entry.key, isByTag: true }] };
     expect(speaking([{ entries: [entry] }, broken, { entries: [entry] }])).toEqual([0, 1]);

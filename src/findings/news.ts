@@ -68,7 +68,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
       findings: run.findings.map((finding) => ({
         ...finding,
         untoldFor: isDue ? undefined : unannounced.get(finding),
-        toldAs: comparison?.untold.get(finding),
+        toldAs: comparison?.heldBack.get(finding),
       })),
       carried: comparison?.carried ?? [],
       unansweredUntoldFor: isDue ? undefined : outageAge,
@@ -84,7 +84,7 @@ export function hasPassed(period: number, age: number): boolean {
   return age >= period - Math.min(period / 20, 30 * MINUTE);
 }
 
-/** The entries of a file that is broken today aren't new when it has been mended. */
+/** The entries of a file that is broken today aren't new when it has been fixed. */
 function entriesToKeep({ entries = [], notices = [] }: NamedRun, before: SavedRun | undefined): readonly SavedEntry[] {
   if (notices.every(({ kind }) => kind !== 'broken')) return entries;
   const suspended = (before?.entries ?? []).map((entry) => ({ ...entry, isSuspended: true }));

@@ -1,0 +1,69 @@
+/** Decides whether an earlier finding that today's run lacks, or grades lower, is open, resolved or not checked, and why. */
+
+import { requirementText } from '../api/requirement.ts';
+import { groupBy } from '../collections/group-by.ts';
+import type { CheckInfo } from './check.ts';
+import { resultsFrom } from './check-result.ts';
+import { sureness, visibilityOf } from './compare-visibility.ts';
+import { type CarriedFinding, type HealthRun, objectKey, type SavedFinding } from './health-run.ts';
+import { courseOf, isState } from './lasting-states.ts';
+
+type WhyNotChecked = 'in doubt' | 'privilege lost' | 'data unread' | 'no reading' | 'node silent' | 'end not logged';
+type WhyOpen = 'faults left' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
+
+export type FindingStatus =
+  | { readonly state: 'not checked'; readonly why: WhyNotChecked }
+  | { readonly state: 'open'; readonly why: WhyOpen }
+  | { readonly state: 'no longer listed'; readonly why: 'object gone' }
+  | { readonly state: 'resolved'; readonly why: 'passed' };
+
+interface Today {
+  readonly run: HealthRun;
+  readonly appeared: readonly SavedFinding[];
+  /** The new and worse ones among the open findings. */
+  readonly alarms: readonly SavedFinding[];
+  readonly hasLostBackups: boolean;
+  nodeOf(finding: SavedFinding): string | undefined;
+}
+
+export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo>): (old: CarriedFinding) => FindingStatus {
+  const { run, nodeOf } = today;
+  const [visible, sure] = [visibilityOf(run), sureness(run)];
+  const denied = (run.denied ?? []).map(requirementText);
+  const resultOf = resultsFrom(run.readings ?? [], checks);
+  const placeOf = ({ check, vmid, node, on }: SavedFinding): string => `${checks.get(check)?.area} ${vmid ?? node ?? on}`;
+  const alarmsAt = groupBy(today.alarms, placeOf);
+  const open = run.findings.filter(({ accepted }) => accepted !== true);
+  const objects = new Set(run.findings.map(objectKey));
+  const openObjects = new Set(open.map(objectKey));
+  const withNewFault = new Set(today.appeared.filter(({ severity }) => severity !== 'info').map(objectKey));
+  const openChecks = new Set<string | undefined>(open.map(({ check }) => check));
+
+  return (old) => {
+    // Doubt comes first, because it also holds back bad news of the same object.
+    if (!sure.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'in doubt' };
+    // The API leaves out what a token can't see without saying so.
+    if (denied.some((privilege) => !old.despite.includes(privilege))) return { state: 'not checked', why: 'privilege lost' };
+    if (!visible.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'data unread' };
+    const result = resultOf(old);
+    if (result === 'unknown') return { state: 'not checked', why: 'no reading' };
+    if (isOfSilentNode(old, run)) return { state: 'not checked', why: 'node silent' };
+    if (isState(old) && courseOf(old, run) !== 'ended') return { state: 'not checked', why: 'end not logged' };
+    if (result === 'unlisted') return { state: 'no longer listed', why: 'object gone' };
+
+    const { area, resolves, agesInto } = checks.get(old.check) ?? {};
+    if (resolves === 'with its last fault' && openObjects.has(objectKey(old))) return { state: 'open', why: 'faults left' };
+    if (agesInto !== undefined && objects.has(objectKey({ ...old, check: agesInto }))) return { state: 'open', why: 'aged' };
+    if (area === 'backups' && today.hasLostBackups) return { state: 'open', why: 'backups lost' };
+    // As when a degraded pool is suspended.
+    if (withNewFault.has(objectKey(old))) return { state: 'open', why: 'another fault' };
+    if (openChecks.has(old.under)) return { state: 'open', why: 'cause open' };
+    // As when a disk with errors dies and degrades its pool.
+    if (alarmsAt.get(placeOf(old))?.some(({ check }) => check !== old.check)) return { state: 'open', why: 'taken over' };
+    return { state: 'resolved', why: 'passed' };
+  };
+}
+
+function isOfSilentNode({ node = '', vmid, accepted }: SavedFinding, { notReporting = [] }: HealthRun): boolean {
+  return vmid === undefined && accepted !== true && notReporting.includes(node);
+}
