@@ -54,5 +54,7 @@ async function importFacts(release: DemoRelease): Promise<unknown> {
       return (await import('./facts-9-0.ts')).unparsedFacts;
     case '9.2.11':
       return (await import('./facts-9-2.ts')).unparsedFacts;
+    case '9.3':
+      return (await import('./facts-9-3.ts')).unparsedFacts;
   }
 }

@@ -1,6 +1,7 @@
 import { Agent, request } from 'undici';
 import { afterAll, describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import { RELEASES } from './releases.ts';
 import { type DemoCluster, startDemoCluster } from './start-demo-cluster.ts';
 import type { DemoOptions, DemoRole } from './types.ts';
 
@@ -86,7 +87,7 @@ describe('the hand-made cluster', async () => {
   });
 });
 
-test.each(['7.4', '8.4', '9.0', '9.2.11'] as const)('simulates release %s', async (release) => {
+test.each(RELEASES)('simulates release %s', async (release) => {
   const { get } = await start({ release });
   const version = z.object({ version: z.string() }).parse((await get('/version')).data).version;
   expect(version.startsWith(release)).toBe(true);

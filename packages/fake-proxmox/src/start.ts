@@ -2,10 +2,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { isOutageName, outageLines } from './outages/outages.ts';
+import { DEFAULT_RELEASE, RELEASES } from './releases.ts';
 import { type DemoCluster, startDemoCluster } from './start-demo-cluster.ts';
-import type { DemoRelease, DemoRole } from './types.ts';
-
-const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11'];
+import type { DemoRole } from './types.ts';
 
 const ROLES: Readonly<Record<DemoRole, string>> = {
   auditor: 'PVEAuditor on /',
@@ -20,7 +19,7 @@ const ROLES: Readonly<Record<DemoRole, string>> = {
 export const USAGE = `Usage: npm start --workspace fake-proxmox -- [flags]
 
   --port N         of pve1, default 8006; pve2 gets the next one
-  --release R      ${RELEASES.join(', ')} (default)
+  --release R      ${RELEASES.join(', ')}; default ${DEFAULT_RELEASE}
   --nodes N, --guests N
                    a generated cluster of this size instead of the hand-made one
   --fault NAME     an outage, from the start on:
@@ -37,7 +36,7 @@ export async function start(
     args: [...argv],
     options: {
       port: { type: 'string', default: '8006' },
-      release: { type: 'string', default: '9.2.11' },
+      release: { type: 'string', default: DEFAULT_RELEASE },
       nodes: { type: 'string' },
       guests: { type: 'string' },
       fault: { type: 'string' },

@@ -4,7 +4,7 @@
  */
 
 /** The releases with API schema data in `facts/`. The engine validates requests against the selected release's schema. */
-export type DemoRelease = '7.4' | '8.4' | '9.0' | '9.2.11';
+export type DemoRelease = '7.4' | '8.4' | '9.0' | '9.2.11' | '9.3';
 
 /**
  * The tokens that every cluster has.

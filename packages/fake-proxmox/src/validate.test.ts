@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { compileEndpoints } from './endpoints.ts';
 import { loadFacts } from './facts.ts';
+import { RELEASES } from './releases.ts';
 import { parseForm } from './request-target.ts';
 import { compileParameters } from './validate.ts';
 
@@ -12,14 +13,11 @@ function errorsOf(template: string, values: string) {
   return compileParameters(endpoint.params)(parseForm(values));
 }
 
-test.each(['7.4', '8.4', '9.0', '9.2.11'] as const)(
-  'every permission and pattern in the %s schema facts compiles',
-  async (release) => {
-    const release_ = await loadFacts(release);
-    expect(Object.keys(release_).length).toBeGreaterThan(270);
-    expect(() => compileEndpoints(release_)).not.toThrow();
-  },
-);
+test.each(RELEASES)('every permission and pattern in the %s schema facts compiles', async (release) => {
+  const release_ = await loadFacts(release);
+  expect(Object.keys(release_).length).toBeGreaterThan(270);
+  expect(() => compileEndpoints(release_)).not.toThrow();
+});
 
 describe('errors have the same text as in the real API', () => {
   test.each([

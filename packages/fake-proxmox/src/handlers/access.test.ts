@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { permissionsAnswer } from '../permissions-answer.ts';
+import { RELEASES } from '../releases.ts';
 import { rightsOf } from '../rights.ts';
-import type { DemoRelease, DemoRole } from '../types.ts';
+import type { DemoRole } from '../types.ts';
 import { demoTokens } from '../world/access-data.ts';
 import { createHandlerClient } from './area-request.fixture.ts';
 
-const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11'];
 const asker = createHandlerClient();
 const { ask, rows, row, world } = asker;
 const idOf = (role: DemoRole) => demoTokens(world)[role].id;

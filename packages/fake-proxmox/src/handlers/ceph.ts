@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { CephArea, CephOsd, CephPool, Row } from '../world/area-types.ts';
 import type { DemoWorld } from '../world/types.ts';
@@ -33,7 +34,7 @@ export function cephHandlers(world: DemoWorld): HandlerTable {
   });
   return {
     '/cluster/ceph': (request) =>
-      directory('name', ['flags', 'metadata', ...(request.release === '9.2.11' ? ['restart-bulk'] : []), 'status'])(request),
+      directory('name', ['flags', 'metadata', ...(isAtLeast(request, '9.2.11') ? ['restart-bulk'] : []), 'status'])(request),
     '/cluster/ceph/status': () => status(world, ready()),
     '/cluster/ceph/metadata': ({ query }) => metadata(world, ready(), query['scope']),
     '/cluster/ceph/flags': () => ready().flags,

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isAtLeast } from '../releases.ts';
 import type { HandlerRequest } from '../types.ts';
 import { textOf } from '../world/guest-builder.ts';
 import type { DemoGuest, GuestConfig } from '../world/types.ts';
@@ -31,7 +32,7 @@ export function cloudinitDump(request: HandlerRequest, guest: DemoGuest): string
         .update(userDocument(guest, config, false))
         .digest('hex')}\n`;
     default: {
-      const masked = request.release === '9.2.11' && !request.may(`/vms/${guest.vmid}`, 'VM.Config.Cloudinit');
+      const masked = isAtLeast(request, '9.2.11') && !request.may(`/vms/${guest.vmid}`, 'VM.Config.Cloudinit');
       return userDocument(guest, config, masked);
     }
   }

@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest } from '../types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { ConfigValue, DemoGuest, DemoSnapshot, GuestConfig, PendingChange } from '../world/types.ts';
@@ -69,15 +70,15 @@ export function vmValues(request: HandlerRequest): ValueRule {
   };
 }
 
-/** Reproduces a bug in 9.2.11: if a container has `env` set, the whole request fails unless the caller has VM.Config.Options. */
+/** A bug in 9.2.11, with no known fix: if a container has `env` set, the whole request fails unless the caller has VM.Config.Options. */
 export function requireEnvPrivilege(request: HandlerRequest, guest: DemoGuest, config: GuestConfig): void {
-  if (config.env !== undefined && request.release === '9.2.11')
+  if (config.env !== undefined && isAtLeast(request, '9.2.11'))
     requirePrivilege(request, `/vms/${guest.vmid}`, 'VM.Config.Options');
 }
 
 /** Omits the OCI container keys (`env` and `entrypoint`) when simulating a release older than 9.1. */
 export function containerValues(request: HandlerRequest): ValueRule {
-  return (key, value) => ((key === 'env' || key === 'entrypoint') && request.release !== '9.2.11' ? undefined : value);
+  return (key, value) => ((key === 'env' || key === 'entrypoint') && !isAtLeast(request, '9.2.11') ? undefined : value);
 }
 
 export function mapConfig(config: GuestConfig, rule: ValueRule): Row {

@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { HaArea, HaGroup, HaResource, HaRule, LrmState, Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
@@ -15,7 +16,7 @@ export function haHandlers(world: DemoWorld): HandlerTable {
   return {
     '/cluster/ha': (request) => (isPve9(request) ? indexNine : indexNine.slice(0, 3)).map((id) => ({ id })),
     '/cluster/ha/status': (request) =>
-      directory('name', ['current', 'manager_status', ...(request.release === '9.2.11' ? ['disarm-ha', 'arm-ha'] : [])])(request),
+      directory('name', ['current', 'manager_status', ...(isAtLeast(request, '9.2.11') ? ['disarm-ha', 'arm-ha'] : [])])(request),
 
     '/cluster/ha/resources': (request) =>
       ha.resources
@@ -99,7 +100,7 @@ function lrmText(world: DemoWorld, lrm: LrmState, request: HandlerRequest): stri
   const timestamp = lastSeen(world, lrm, request);
   const alive = seconds(request) - timestamp <= DEAD_AFTER;
   const state = !alive ? 'old timestamp - dead?' : lrm.state === 'active' ? 'active' : 'idle';
-  const watchdog = request.release === '9.2.11' ? `, watchdog ${state === 'active' ? 'active' : 'standby'}` : '';
+  const watchdog = isAtLeast(request, '9.2.11') ? `, watchdog ${state === 'active' ? 'active' : 'standby'}` : '';
   return `${lrm.node} (${state}${watchdog}, ${ctime(timestamp)})`;
 }
 
@@ -122,11 +123,11 @@ function currentStatus(world: DemoWorld, request: HandlerRequest): Row[] {
     {
       id: 'master',
       node: ha.master,
-      status: `${ha.master} (active, ${ctime(timestamp)})${request.release === '9.2.11' ? crs : ''}`,
+      status: `${ha.master} (active, ${ctime(timestamp)})${isAtLeast(request, '9.2.11') ? crs : ''}`,
       timestamp,
       type: 'master',
     },
-    ...(request.release === '9.2.11'
+    ...(isAtLeast(request, '9.2.11')
       ? [{ 'armed-state': 'armed', id: 'fencing', node: ha.master, status: 'armed (CRM watchdog active)', type: 'fencing' }]
       : []),
     ...ha.lrms.map((lrm) => ({

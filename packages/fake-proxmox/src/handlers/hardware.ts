@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { Row } from '../world/area-types.ts';
 import type { DemoWorld } from '../world/types.ts';
@@ -37,7 +38,7 @@ export function hardwareHandlers(world: DemoWorld): HandlerTable {
     '/nodes/{node}/capabilities/qemu': (request) =>
       directory('name', [
         'cpu',
-        ...(request.release === '9.2.11' ? ['cpu-flags'] : []),
+        ...(isAtLeast(request, '9.2.11') ? ['cpu-flags'] : []),
         'machines',
         ...(isPve9(request) ? ['migration'] : []),
       ])(request),
@@ -91,7 +92,7 @@ function cpuModels(world: DemoWorld, request: HandlerRequest): Row[] {
 }
 
 function machines(request: HandlerRequest): Row[] {
-  const newest = { '7.4': '7.2', '8.4': '9.2+pve1', '9.0': '10.0+pve1', '9.2.11': '10.2' }[request.release];
+  const newest = { '7.4': '7.2', '8.4': '9.2+pve1', '9.0': '10.0+pve1', '9.2.11': '10.2', '9.3': '11.1' }[request.release];
   const versions = [newest, '7.1', '6.2'];
   return [...versions.map((version) => machine('i440fx', version)), ...versions.map((version) => machine('q35', version))];
 }

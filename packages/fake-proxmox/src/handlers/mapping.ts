@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { Row } from '../world/area-types.ts';
 import { digestOf } from '../world/digests.ts';
@@ -36,5 +37,5 @@ function checksFor(row: Row, kind: (typeof KINDS)[number], request: HandlerReque
   const mapped = maps.some((entry) => entry.split(',').includes(`node=${node}`));
   const checks = mapped ? [] : [{ message: `No mapping for node ${node}.`, severity: 'warning' }];
   // Before 9.2, responses for PCI and USB mappings also included `error`.
-  return kind === 'dir' || request.release === '9.2.11' ? { checks } : { checks, error: null };
+  return kind === 'dir' || isAtLeast(request, '9.2.11') ? { checks } : { checks, error: null };
 }

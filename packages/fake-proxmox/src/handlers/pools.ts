@@ -1,6 +1,7 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { DemoPool, DemoWorld } from '../world/types.ts';
-import { parameter, seconds } from './answers.ts';
+import { parameter, requirePrivilege, seconds } from './answers.ts';
 import { guestMetricsTime, unordered } from './guest-lookup.ts';
 import { guestResource, nodesOfStorage, type Row, storageResource } from './resource-rows.ts';
 
@@ -9,7 +10,8 @@ export function poolsHandlers(world: DemoWorld): HandlerTable {
   return {
     '/pools': (request) => {
       const { poolid, type } = request.query;
-      // With `poolid`, the API checks only that the pool exists, not the caller's privileges.
+      // With `poolid`, older releases check only that the pool exists, not the caller's privileges.
+      if (poolid !== undefined && isAtLeast(request, '9.3')) requirePrivilege(request, `/pool/${poolid}`, 'Pool.Audit');
       if (poolid !== undefined) return [{ poolid, ...poolDetail(world, request, poolOf(world, poolid), type) }];
       const rows = world.pools
         .filter((pool) => !(request.release === '7.4' && pool.poolid.includes('/')))

@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import type { HandlerRequest } from '../types.ts';
 import type { DemoGuest, DemoNode, DemoStorage, DemoWorld } from '../world/types.ts';
 import { isPve9, seconds } from './answers.ts';
@@ -116,7 +117,7 @@ export function poolResource(world: DemoWorld, request: HandlerRequest, poolid: 
 export function networkResources(world: DemoWorld, request: HandlerRequest): Row[] {
   if (request.release === '7.4') return [];
   const { zones, fabrics, zoneState } = world.areas.sdn;
-  const modern = request.release === '9.2.11';
+  const modern = isAtLeast(request, '9.2.11');
   const reporting = world.nodes.filter((node) => metricsTime(node, seconds(request)) !== undefined);
   const zoneRow = (node: DemoNode, zone: string, status: string, extra: Row): Row =>
     modern

@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { Row, SdnObject, SdnSubnet, SdnVnet } from '../world/area-types.ts';
 import { digestOf, longDigestOf } from '../world/digests.ts';
@@ -221,7 +222,7 @@ function nodeHandlers(world: DemoWorld): HandlerTable {
   };
   return {
     '/nodes/{node}/sdn': (request) =>
-      directory('name', request.release === '9.2.11' ? ['fabrics', 'vnets', 'zones'] : ['zones'])(request),
+      directory('name', isAtLeast(request, '9.2.11') ? ['fabrics', 'vnets', 'zones'] : ['zones'])(request),
     '/nodes/{node}/sdn/zones': (request) => {
       const { node } = nodeOf(world, request);
       return sdn.zones
@@ -229,7 +230,7 @@ function nodeHandlers(world: DemoWorld): HandlerTable {
         .map((zone) => ({ status: sdn.zoneState(zone.id, node).status, zone: zone.id }));
     },
     '/nodes/{node}/sdn/zones/{zone}': (request) =>
-      directory('subdir', request.release === '9.2.11' ? ['content', 'bridges', 'ip-vrf'] : ['content'])(request),
+      directory('subdir', isAtLeast(request, '9.2.11') ? ['content', 'bridges', 'ip-vrf'] : ['content'])(request),
     '/nodes/{node}/sdn/zones/{zone}/content': (request) => {
       const { node } = nodeOf(world, request);
       const zone = parameter(request, 'zone');

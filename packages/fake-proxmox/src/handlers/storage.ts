@@ -1,7 +1,8 @@
+import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import { digestOf } from '../world/digests.ts';
 import type { DemoBackup, DemoStorage, DemoVolume, DemoWorld } from '../world/types.ts';
-import { badParameter, directory, isSet, nodeOf, parameter, requirePrivilege } from './answers.ts';
+import { badParameter, directory, forbidden, isSet, nodeOf, parameter, requirePrivilege } from './answers.ts';
 import { unordered } from './guest-lookup.ts';
 import { type GuestVolume, guestVolumes } from './guest-volumes.ts';
 import type { Row } from './resource-rows.ts';
@@ -282,8 +283,18 @@ function volumeDetail(world: DemoWorld, request: HandlerRequest): Row {
   throw new DemoHttpError(500, `volume '${volid}' does not exist`);
 }
 
-/** Previews a prune. There is no per-backup permission check, so anyone who can audit the storage sees every backup. */
+function requirePruning(request: HandlerRequest): void {
+  const path = `/storage/${parameter(request, 'storage')}`;
+  if (request.may(path, 'Datastore.Allocate')) return;
+  const { vmid } = request.query;
+  if (vmid === undefined) throw forbidden(path, 'Datastore.Allocate');
+  requirePrivilege(request, path, 'Datastore.AllocateSpace');
+  requirePrivilege(request, `/vms/${vmid}`, 'VM.Backup');
+}
+
+/** Previews a prune. Up to 9.2.11, anyone who can audit the storage sees every backup. */
 function pruneDryRun(world: DemoWorld, request: HandlerRequest): Row[] {
+  if (isAtLeast(request, '9.3')) requirePruning(request);
   const named = knownStorage(world, parameter(request, 'storage'));
   if (!named.content.includes('backup')) throw new DemoHttpError(500, `storage '${named.storage}' does not support backups`);
   const text = request.query['prune-backups'] ?? named.section['prune-backups'];

@@ -1,3 +1,4 @@
+import { DEFAULT_RELEASE } from '../releases.ts';
 import type { DemoRelease, Handler, HandlerRequest, HandlerTable, Rights } from '../types.ts';
 import { HandlerReply } from '../types.ts';
 
@@ -69,7 +70,7 @@ export function call(
     template,
     params,
     query: options.query ?? {},
-    release: options.release ?? '9.2.11',
+    release: options.release ?? DEFAULT_RELEASE,
     identity: options.identity ?? 'tester@pve!test',
     rights: () => NONE,
     may: (acl, ...anyOf) => anyOf.some((privilege) => allowed(rights, acl, privilege)),

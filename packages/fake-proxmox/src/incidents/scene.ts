@@ -1,6 +1,7 @@
 /** A small, healthy node, and the changes that turn it into the scene of one incident. It shares no guests or faults with the demo. */
 
 import { giveHistories, type Histories } from '../handlers/given-history.ts';
+import { DEFAULT_RELEASE } from '../releases.ts';
 import type { DemoRelease } from '../types.ts';
 import { createAreas } from '../world/create-areas.ts';
 import { createCore } from '../world/create-core.ts';
@@ -71,7 +72,7 @@ const GUESTS: readonly (readonly [number, DemoGuest['type'], GuestConfig])[] = [
 ];
 
 export function createScene(scene: Scene): DemoWorld {
-  const demo = createCore({ now: NOW * 1000, standalone: true, release: scene.release ?? '9.2.11' });
+  const demo = createCore({ now: NOW * 1000, standalone: true, release: scene.release ?? DEFAULT_RELEASE });
   const nodes = demo.nodes.map((node) => nodeOf(node, scene));
   const guests = guestsOf(scene);
   const storages = storagesOf(scene);

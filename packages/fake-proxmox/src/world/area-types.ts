@@ -318,6 +318,8 @@ export interface Certificate {
 export interface NodeMaintenance {
   readonly versions: readonly Row[];
   readonly updates: readonly Row[];
+  /** Newest first. */
+  readonly history: readonly AptRun[];
   readonly repositories: Row;
   readonly certificates: readonly Certificate[];
   readonly pci: readonly Row[];
@@ -353,6 +355,9 @@ export interface MaintenanceArea {
   journal(node: string): readonly JournalEntry[];
   setJournal(node: string, entries: readonly JournalEntry[]): void;
 }
+
+/** A row of /nodes/{node}/apt/history. */
+export type AptRun = Row & { readonly 'start-time': number; readonly packages: readonly Row[] };
 
 export interface DemoAreas {
   readonly access: AccessArea;

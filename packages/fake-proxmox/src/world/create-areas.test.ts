@@ -23,6 +23,7 @@ function everythingLeaky(asker: HandlerClient): string {
     ...['pve1', 'pve2', 'pve3'].flatMap((node) => [
       get(`/nodes/${node}/report`),
       get(`/nodes/${node}/apt/repositories`),
+      get(`/nodes/${node}/apt/history`),
       get(`/nodes/${node}/journal`),
       get(`/nodes/${node}/syslog`, { limit: '1000' }),
     ]),

@@ -1,3 +1,4 @@
+import { DEFAULT_RELEASE } from '../releases.ts';
 import type { DemoOptions } from '../types.ts';
 import { generatedBackups, handMadeBackups, handMadeVolumes } from './backups-data.ts';
 import { plant } from './canaries.ts';
@@ -43,7 +44,7 @@ export function createCore(options: DemoOptions): WorldCore {
   return {
     canaries: sink.canaries,
     now: nowMs,
-    release: options.release ?? '9.2.11',
+    release: options.release ?? DEFAULT_RELEASE,
     standalone,
     generated,
     clusterName: 'demo',

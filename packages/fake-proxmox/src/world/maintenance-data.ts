@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Certificate, JournalEntry, MaintenanceArea, NodeMaintenance, Row } from './area-types.ts';
 import { plant } from './canaries.ts';
 import { createJournal } from './journal-data.ts';
-import { packageUpdates, packageVersions, repositories } from './package-data.ts';
+import { packageHistory, packageUpdates, packageVersions, repositories } from './package-data.ts';
 import { fingerprintOf, hex, uuidOf } from './random.ts';
 import type { DemoNode, WorldCore } from './types.ts';
 
@@ -42,6 +42,7 @@ interface NodeSecrets {
   readonly commandPassword: string;
   readonly logKey: string;
   readonly mirrorPassword: string;
+  readonly proxyPassword: string;
   readonly kernelArgument: string;
 }
 
@@ -50,6 +51,7 @@ function plantSecrets(core: WorldCore, node: string): NodeSecrets {
     commandPassword: plant(core, `/nodes/${node}/journal`, `Jn${hex(`demo journal ${node}`, 18)}`),
     logKey: plant(core, `/nodes/${node}/syslog`, `sk-live-${hex(`demo syslog ${node}`, 24)}`),
     mirrorPassword: plant(core, `/nodes/${node}/apt/repositories URIs`, `mir-${hex(`demo apt mirror ${node}`, 20)}`),
+    proxyPassword: plant(core, `/nodes/${node}/apt/history command-line`, `prx-${hex(`demo apt proxy ${node}`, 20)}`),
     kernelArgument: plant(core, `/nodes/${node}/report`, `luks-${hex(`demo report ${node}`, 22)}`),
   };
 }
@@ -58,6 +60,7 @@ function createUpkeep(core: WorldCore, node: DemoNode, secrets: NodeSecrets): No
   return {
     versions: packageVersions(core.release, node),
     updates: packageUpdates(core.release, node),
+    history: packageHistory(core, node, secrets.proxyPassword),
     repositories: repositories(core.release, node, secrets.mirrorPassword),
     certificates: createCertificates(core, node),
     pci: createPci(node),

@@ -1,7 +1,8 @@
 import type { DemoRelease } from '../types.ts';
-import type { Row } from './area-types.ts';
+import type { AptRun, Row } from './area-types.ts';
 import { hex } from './random.ts';
-import type { DemoNode } from './types.ts';
+import type { DemoNode, WorldCore } from './types.ts';
+import { DAY, MINUTE } from './units.ts';
 
 interface PackageLine {
   readonly manager: string;
@@ -98,6 +99,26 @@ const LINES: Readonly<Record<DemoRelease, PackageLine>> = {
     zfs: '2.4.1-pve1',
     lxc: '6.0.6-2',
     corosync: '3.1.10-pve1',
+    suite: 'trixie',
+  },
+  // pve-manager 9.2.41 already has every feature of 9.3 that is simulated. The libraries' versions are made up.
+  '9.3': {
+    manager: '9.3.1',
+    managerOld: '9.2.41',
+    meta: '9.3.0',
+    kernelPrefix: 'proxmox-kernel',
+    kernels: ['7.0.14-30-pve', '6.17.4-2-pve'],
+    qemu: '11.1.3-3',
+    qemuOld: '11.0.3-3',
+    qemuServer: '9.2.24',
+    container: '6.1.20',
+    haManager: '5.2.8',
+    firewall: '6.0.9',
+    common: '9.2.6',
+    storage: '9.1.18',
+    zfs: '2.4.4-pve1',
+    lxc: '7.0.0-2',
+    corosync: '3.1.10-pve3',
     suite: 'trixie',
   },
 };
@@ -204,6 +225,47 @@ export function packageUpdates(release: DemoRelease, node: DemoNode): Row[] {
     update('openssl', '3.5.1-1', '3.5.4-1~deb13u1', 'Debian', 'Secure Sockets Layer toolkit', 'utils'),
     update('openssh-server', '1:10.0p1-7', '1:10.0p1-7+deb13u1', 'Debian', 'secure shell (SSH) server', 'net'),
   ];
+}
+
+/** Rows of /nodes/{node}/apt/history. Each node was upgraded before it booted, except `pve2`, which still awaits its reboot. */
+export function packageHistory({ release, now }: WorldCore, node: DemoNode, proxyPassword: string): AptRun[] {
+  const line = LINES[release];
+  const daysAgo = (days: number): number => Math.floor(now / 1000) - days * DAY;
+  const upgrade = (name: string, old: string, version: string): Row => ({
+    action: 'upgrade',
+    package: name,
+    arch: 'amd64',
+    'old-version': old,
+    'new-version': version,
+  });
+  const run = (start: number, command: string, packages: readonly Row[]): AptRun => ({
+    'start-time': start,
+    'end-time': start + 25 * packages.length,
+    'command-line': command,
+    packages,
+  });
+  const [kernel] = line.kernels;
+  const image: Row = {
+    action: 'install',
+    package: `${line.kernelPrefix}-${kernel}-signed`,
+    arch: 'amd64',
+    'new-version': kernel.replace(/-pve$/, ''),
+    automatic: 1,
+  };
+  const small = run(
+    daysAgo(5) + 10 * MINUTE,
+    `apt -o Acquire::http::Proxy=http://apt:${proxyPassword}@proxy.demo.example:3128 install ifupdown2`,
+    [upgrade('ifupdown2', '3.3.0-1+pmx6', '3.3.0-1+pmx7')],
+  );
+  const large =
+    node.node === 'pve2'
+      ? run(daysAgo(12), 'apt full-upgrade', [upgrade('pve-manager', LINES['9.2.11'].manager, line.managerOld), image])
+      : run(Math.min(node.bootedAt - 15 * MINUTE, daysAgo(12)), 'apt full-upgrade', [
+          upgrade('pve-manager', line.managerOld, line.manager),
+          upgrade('pve-qemu-kvm', line.qemuOld, line.qemu),
+          image,
+        ]);
+  return [{ ...small, 'requested-by': 'anna', 'requested-by-uid': 1000 }, large];
 }
 
 /**
