@@ -13,7 +13,7 @@ import {
   readHa,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import { ruleStatus } from '../../pve/ha/rule-status.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
@@ -81,7 +81,7 @@ export const getHaStatus = defineTool({
       rule: text(),
       type: text(),
       resources: list(),
-      affinity: text(),
+      affinity: text('together, apart or avoid nodes'),
       nodes: list('node:priority'),
       strict: bool(),
       enabled: bool(),
@@ -317,11 +317,9 @@ function managerRow(manager: HaManager, status: HaStatus, nowMs: number) {
 }
 
 function ruleRow(rule: HaRule) {
-  return {
-    ...rule,
-    nodes: nonEmpty(rule.nodes),
-    problem: rule.errors.length === 0 ? undefined : rule.errors.join('; '),
-  };
+  const problem = isUnknownRule(rule) ? unknownRuleText(rule) : nonEmpty(rule.errors)?.join('; ');
+  if (rule.type !== 'node-affinity') return { ...rule, problem };
+  return { ...rule, problem, nodes: nonEmpty(rule.nodes), affinity: rule.isNegative ? 'avoid nodes' : undefined };
 }
 
 /** Sorts rules with errors first and disabled rules last. */

@@ -15,7 +15,7 @@ import type { FactName, HealthFacts } from './facts/catalog.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
 import type { Unchecked } from './missing-data.ts';
 import { readingsOf } from './readings.ts';
-import { uncheckedOf, unsureOf } from './unchecked.ts';
+import { uncheckedOf, undecidedOf, unsureOf } from './unchecked.ts';
 
 /** What the findings are limited to. */
 export interface Focus {
@@ -80,7 +80,11 @@ export function judgeHealth(
       why: error.message,
     }),
   );
-  const unchecked = [...tripped, ...uncheckedOf(checks, facts)];
+  const unchecked = [
+    ...tripped,
+    ...uncheckedOf(checks, facts),
+    ...undecidedOf(judgement.run, facts, (on) => isInFocus(on, focus)),
+  ];
   // An entry's finding may be among what this call didn't read.
   const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
   const isWhole = focus.node === undefined && focus.vmid === undefined;

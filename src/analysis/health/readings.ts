@@ -45,6 +45,7 @@ function isMissing(value: unknown): boolean {
 }
 
 function unknownTo(check: Check, facts: HealthFacts, by: CheckContext): readonly FactReadings[] {
-  const objects = check.unknown(facts, by).map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
+  const targets = [...check.unknown(facts, by), ...check.undecided(facts).map(({ on }) => on)];
+  const objects = targets.map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
   return objects.length === 0 ? [] : [{ checks: [check.id], objects }];
 }

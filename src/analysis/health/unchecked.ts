@@ -5,6 +5,7 @@ import { privilegesText, requirementText } from '../../api/requirement.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { unique } from '../../collections/unique.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import type { Check } from './checks/define-check.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts/catalog.ts';
@@ -37,6 +38,20 @@ export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): reado
           isUnread: !read.has(what),
         }));
     });
+  });
+}
+
+/** The administrator can't fix these, so a report doesn't take them for lost visibility. */
+export function undecidedOf(
+  checks: readonly Check[],
+  facts: HealthFacts,
+  isInFocus: (on: FindingTarget) => boolean,
+): readonly Unchecked[] {
+  return checks.flatMap((check) => {
+    const reasons = check.undecided(facts).flatMap(({ on, why }) => (isInFocus(on) ? why : []));
+    return unique(reasons).map(
+      (why): Unchecked => ({ check, why, what: 'rules with unknown settings', skipped: 'unable', whole: false, isUnread: true }),
+    );
   });
 }
 

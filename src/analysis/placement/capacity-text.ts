@@ -1,4 +1,5 @@
 import { counted, FORECAST_REACH, formatForecast, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { type Forecast, type StorageForecast, soonest } from '../../pve/metrics/forecast.ts';
 import type { ThinPoolUse } from '../../pve/metrics/read-thin-pool-use.ts';
 import { sizeChangeText } from '../../pve/metrics/size-change.ts';
@@ -59,6 +60,8 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
     // Free memory is irrelevant if quorum is lost.
     else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${subject}`);
   }
+  const [unknownRule] = online.flatMap((n) => n.down?.unknownRules ?? []);
+  if (unknownRule !== undefined) words.push(unknownRuleText(unknownRule));
   const pinned = online.flatMap((n) => n.down?.pinned.map(({ vmid }) => vmid) ?? []);
   // The headline is short, so this only qualifies good news.
   if (pinned.length > 0 && bad.length === 0 && fatal.length === 0)

@@ -1,8 +1,10 @@
 import { sum } from '../../answer/units.ts';
+import type { HaRule } from '../../pve/ha/read-ha.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { CephStall } from './ceph-loss.ts';
 import type { QuorumOutcome } from './fencing.ts';
+import { constraintsOf } from './ha-rules.ts';
 import { type Model, otherHosts } from './model.ts';
 import { clusterWithout } from './move-options.ts';
 import { assignedMemory, type Move, spread } from './spread.ts';
@@ -61,7 +63,7 @@ export function outlooksOf(model: Model): readonly NodeOutlook[] {
  * - `does-not-fit`
  * - `nothing-runs`: the lost node has no running guests
  * - `no-other-node`
- * - `unknown`: some metrics or guests aren't visible
+ * - `unknown`: some metrics or guests aren't visible, or an HA rule can't be evaluated
  */
 export type FailoverVerdict = 'fits' | 'fits-by-use' | 'does-not-fit' | 'nothing-runs' | 'no-other-node' | 'unknown';
 
@@ -73,10 +75,12 @@ export interface Failover {
   readonly leftOut: readonly Guest[];
   /** HA guests for which HA's rules leave no other node. */
   readonly pinned: readonly Guest[];
+  readonly unknownRules: readonly HaRule[];
 }
 
 export function failoverOf(model: Model, node: string, moves: readonly Move[] = [...spread(model, node).values()]): Failover {
-  const { allGuests } = model.facts;
+  const unknownRules = moves.flatMap(({ guest }) => constraintsOf(model.ha, guest.vmid)?.unknownRule ?? []);
+  const isComplete = model.facts.allGuests && unknownRules.length === 0;
   const others = otherHosts(model, node);
   const leftOut = moves.flatMap(({ guest, onlyFree }) => (onlyFree === undefined ? [] : [guest]));
   const pinned = others.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));
@@ -85,14 +89,15 @@ export function failoverOf(model: Model, node: string, moves: readonly Move[] = 
     verdict,
     leftOut: without,
     pinned,
+    unknownRules,
   });
   if (others.length === 0) return result('no-other-node');
   const isSilent = model.hosts.get(node)?.guests.some(({ status }) => status === 'unknown') === true;
   if (isSilent || others.some(({ freeMemory }) => freeMemory === undefined)) return result('unknown');
   if (moves.some(({ guest }) => guest.maxMem === undefined)) return result('unknown');
-  // Guests that the token can't see would need memory too, so only "does not fit" is certain without them.
-  if (leftOut.length === 0) return result(!allGuests ? 'unknown' : moves.length === 0 ? 'nothing-runs' : 'fits');
+  // Guests that are hidden or can't be placed would need memory too, so only "does not fit" is certain without them.
+  if (leftOut.length === 0) return result(!isComplete ? 'unknown' : moves.length === 0 ? 'nothing-runs' : 'fits');
   const byUse = [...spread(model, node, (guest) => guest.mem ?? assignedMemory(guest)).values()];
   if (byUse.some(({ onlyFree }) => onlyFree !== undefined)) return result('does-not-fit', leftOut);
-  return allGuests ? result('fits-by-use', leftOut) : result('unknown');
+  return isComplete ? result('fits-by-use', leftOut) : result('unknown');
 }

@@ -7,7 +7,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { onlyWith, textFor } from '../../words/phrase.ts';
-import { betterNodes, failsBack } from './ha-rules.ts';
+import { betterNodes, constraintsOf, failsBack, hostsOf, plainNode } from './ha-rules.ts';
 import type { Model } from './model.ts';
 import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
 import { disregarding, predictRecovery, type Recovery } from './node-loss.ts';
@@ -60,8 +60,11 @@ export function ownRecovery(recovery: Recovery): Recovery {
 }
 
 /** Whether a strict rule or a restricted group allows the guest only the node that it is on. */
-export function isPinned({ ha }: Model, { vmid, node }: Guest): boolean {
-  const rule = ha?.constraints?.get(ha.resources.get(vmid)?.sid ?? '')?.nodeRule;
+export function isPinned({ ha, facts }: Model, { vmid, node }: Guest): boolean {
+  const { nodeRule: rule, unknownRule } = constraintsOf(ha, vmid) ?? {};
+  // Even a rule that can't be evaluated shows the administrator's intention.
+  if (unknownRule?.type === 'node-affinity')
+    return unknownRule.strict && hostsOf(unknownRule, facts.inventory.nodes).every((host) => plainNode(host) === node);
   return rule?.strict === true && [...rule.priorities.keys()].every((allowed) => allowed === node);
 }
 
@@ -128,6 +131,6 @@ export interface Unmoved {
 export function unmovedOf({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
   return recoveries.flatMap(({ guest, obstacles }) => {
     if (ha?.resting.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
-    return [{ guest, byRule: obstacles.find(({ what }) => what === 'HA rule')?.detail }];
+    return [{ guest, byRule: obstacles.find(({ what, recovery }) => what === 'HA rule' && recovery === 'no')?.detail }];
   });
 }

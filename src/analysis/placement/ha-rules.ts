@@ -1,11 +1,18 @@
 /** How HA's manager chooses nodes. Groups (before 9.0) and node affinity rules mean the same, so both become a `NodeRule`. */
 
 import { byText } from '../../api/lenient.ts';
-import { type HaOverview, type HaResource, type HaRule, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
-import { ruleStatus } from '../../pve/ha/rule-status.ts';
+import {
+  type HaOverview,
+  type HaResource,
+  type HaRule,
+  type HaStatus,
+  type NodeAffinityRule,
+  silentFor,
+} from '../../pve/ha/read-ha.ts';
+import { isUnknownRule, ruleStatus } from '../../pve/ha/rule-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 
 export interface NodeRule {
   /** `rule web` or `group prod`. */
@@ -23,6 +30,8 @@ export interface HaConstraints {
   readonly together: readonly string[];
   /** The resources to keep away from, each with the rule that says so. */
   readonly apart: ReadonlyMap<string, string>;
+  /** A further rule that binds it, and that can't be evaluated. */
+  readonly unknownRule: HaRule | undefined;
 }
 
 export interface HaModel {
@@ -62,7 +71,7 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   return {
     status,
     resources: new Map(managed.flatMap((resource) => (resource.vmid === undefined ? [] : [[resource.vmid, resource]]))),
-    constraints: isKnown ? bondsOf(ha, managed) : undefined,
+    constraints: isKnown ? bondsOf(ha, managed, nodes) : undefined,
     active: new Map(
       managed.flatMap(({ sid, node, state, managerState = state }) =>
         node === undefined || INACTIVE.has(managerState) ? [] : [[sid, node]],
@@ -75,8 +84,13 @@ export function compileHa(ha: HaOverview | undefined, { nodes, readAt, clockAhea
   };
 }
 
-function bondsOf({ rules = [], groups = [] }: HaOverview, resources: readonly HaResource[]): ReadonlyMap<string, HaConstraints> {
-  const inForce = rules.filter((rule) => ruleStatus(rule) === 'enabled');
+function bondsOf(
+  { rules = [], groups = [] }: HaOverview,
+  resources: readonly HaResource[],
+  nodes: readonly Node[],
+): ReadonlyMap<string, HaConstraints> {
+  const inForce = rules.filter((rule) => ruleStatus(rule) === 'enabled' && !isUnknownRule(rule));
+  const unknown = rules.filter(isUnknownRule);
   const nodeRules = new Map<string, NodeRule>();
   const ofGroups = new Map(
     groups.map((g) => [g.group, { ...nodeRule(`group ${g.group}`, g.nodes, g.restricted), failback: !g.noFailback }]),
@@ -85,14 +99,15 @@ function bondsOf({ rules = [], groups = [] }: HaOverview, resources: readonly Ha
     const rule = ofGroups.get(group);
     if (rule !== undefined) nodeRules.set(sid, rule);
   }
-  for (const { rule, nodes, strict, resources: named } of inForce.filter(({ type }) => type === 'node-affinity')) {
-    const compiled = nodeRule(`rule ${rule}`, nodes, strict === true);
-    for (const sid of named) nodeRules.set(sid, compiled);
+  for (const rule of inForce.filter((one) => one.type === 'node-affinity')) {
+    const compiled = nodeRule(`rule ${rule.rule}`, hostsOf(rule, nodes), rule.strict);
+    for (const sid of rule.resources) nodeRules.set(sid, compiled);
   }
-  const bundles = bundlesOf(inForce.filter(({ affinity }) => affinity === 'together'));
+  const resourceRules = inForce.filter((rule) => rule.type === 'resource-affinity');
+  const bundles = bundlesOf(resourceRules.filter(({ affinity }) => affinity === 'together'));
   const bundleOf = (sid: string): readonly string[] => bundles.get(sid) ?? [sid];
   const apart = new Map<string, Map<string, string>>();
-  for (const { rule, resources: named } of inForce.filter(({ affinity }) => affinity === 'apart')) {
+  for (const { rule, resources: named } of resourceRules.filter(({ affinity }) => affinity === 'apart')) {
     for (const [one, other] of named.flatMap((a) => named.flatMap((b) => (a === b ? [] : [[a, b] as const])))) {
       for (const sid of bundleOf(one)) {
         const avoided = apart.get(sid) ?? new Map<string, string>();
@@ -108,9 +123,26 @@ function bondsOf({ rules = [], groups = [] }: HaOverview, resources: readonly Ha
         nodeRule: bundleOf(sid).flatMap((member) => nodeRules.get(member) ?? [])[0],
         together: bundleOf(sid),
         apart: apart.get(sid) ?? new Map(),
+        unknownRule: unknown.find((rule) => mayBind(rule, bundleOf(sid))),
       },
     ]),
   );
+}
+
+/** The nodes on which a rule wants its resources, with priority where given. */
+export function hostsOf({ nodes, isNegative }: NodeAffinityRule, all: readonly Node[]): readonly string[] {
+  if (!isNegative) return nodes;
+  const avoided = nodes.map(plainNode);
+  return all.map(({ node }) => node).filter((node) => !avoided.includes(node));
+}
+
+/** A rule that names no resources must select them in a way that we don't know. */
+function mayBind({ resources }: HaRule, bundle: readonly string[]): boolean {
+  return resources.length === 0 || resources.some((sid) => bundle.includes(sid));
+}
+
+export function constraintsOf(ha: HaModel | undefined, vmid: number): HaConstraints | undefined {
+  return ha?.constraints?.get(ha.resources.get(vmid)?.sid ?? '');
 }
 
 /** Merges rules that share a resource, and returns each resource's bundle. */
@@ -188,5 +220,6 @@ export function failsBack(rule: NodeRule, resource: HaResource): boolean {
 export function betterNodes({ constraints, usable, active }: HaModel, { sid, node }: HaResource): readonly string[] {
   const own = constraints?.get(sid);
   if (own?.nodeRule === undefined || node === undefined || !usable.includes(node)) return [];
+  if (own.unknownRule !== undefined) return [];
   return preferredNodes(own.nodeRule, usable).includes(node) ? [] : allowedNodes(own, usable, (other) => active.get(other));
 }

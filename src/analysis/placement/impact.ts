@@ -2,16 +2,15 @@ import { inSentence } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { backupJobTitle, targetsOf } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
-import type { HaGroup, HaRule } from '../../pve/ha/read-ha.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
-import { ruleStatus } from '../../pve/ha/rule-status.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { describeServer } from '../../pve/storage-map/map-text.ts';
 import { addressesByNode, servedStorages } from '../../pve/storage-map/storage-servers.ts';
 import { see, type Words } from '../../words/phrase.ts';
-import { plainNode } from './ha-rules.ts';
+import { hostsOf, plainNode } from './ha-rules.ts';
 import { describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { memoryNote } from './model.ts';
@@ -94,8 +93,8 @@ function servedFromNode({ loss, storages }: ImpactFacts): Dependent[] {
   });
 }
 
-function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
-  const hits = (r: HaRule | HaGroup) => r.nodes.some((n) => plainNode(n) === target.id);
+function rulesOf({ ha, target, inventory }: ImpactFacts): Dependent[] {
+  const hits = (nodes: readonly string[]): boolean => nodes.some((n) => plainNode(n) === target.id);
   const effectOn = (nodes: readonly string[], strict: boolean): string => {
     if (onlyNode(nodes, target.id))
       return strict ? 'its resources would have no node to run on' : 'would lose its preferred node';
@@ -103,26 +102,32 @@ function rulesOf({ ha, target }: ImpactFacts): Dependent[] {
     return `would lose one of its nodes, leaving ${inSentence(left)}`;
   };
   return [
-    ...(ha?.rules ?? []).filter(hits).map((rule): Dependent => {
+    ...(ha?.rules ?? []).flatMap((rule): Dependent | [] => {
+      if (rule.type !== 'node-affinity') return [];
+      const hosts = hostsOf(rule, inventory.nodes);
+      if (!hits(hosts)) return [];
+      const effect = isUnknownRule(rule) ? `can't tell: ${unknownRuleText(rule)}` : effectOn(hosts, rule.strict);
       const status = ruleStatus(rule);
       return {
         ...bare,
         kind: 'HA rule',
         id: rule.rule,
         status,
-        why: [`lists this node as a host for ${rule.resources.join(', ')}`],
-        effect: status === 'enabled' ? effectOn(rule.nodes, rule.strict === true) : `no effect: the rule is ${status}`,
+        why: [`${rule.isNegative ? 'leaves' : 'lists'} this node as a host for ${rule.resources.join(', ')}`],
+        effect: status === 'enabled' ? effect : `no effect: the rule is ${status}`,
       };
     }),
-    ...(ha?.groups ?? []).filter(hits).map(
-      (group): Dependent => ({
-        ...bare,
-        kind: 'HA group',
-        id: group.group,
-        why: ['includes this node'],
-        effect: effectOn(group.nodes, group.restricted),
-      }),
-    ),
+    ...(ha?.groups ?? [])
+      .filter(({ nodes }) => hits(nodes))
+      .map(
+        (group): Dependent => ({
+          ...bare,
+          kind: 'HA group',
+          id: group.group,
+          why: ['includes this node'],
+          effect: effectOn(group.nodes, group.restricted),
+        }),
+      ),
   ];
 }
 

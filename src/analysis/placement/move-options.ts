@@ -194,7 +194,13 @@ const RELOCATABLE: ReadonlySet<Topic> = new Set(['bridge', 'mapped devices', 'CP
  * What HA's choice leads to. HA doesn't look at disks, devices or networks, and the load decides among the nodes that its rules
  * leave, so the guest must work on all of them.
  */
-export function haDestination({ model, move, resource, at }: MoveOptions, way: Way): Destination {
+export function haDestination(options: MoveOptions, way: Way): Destination {
+  const { model, move, resource, constraints, at } = options;
+  if (constraints?.unknownRule !== undefined) {
+    // The rule may exclude any of these nodes, so only what hinders the guest on the best one is certain.
+    const hosts = model.online.filter(({ node }) => move?.options?.includes(node));
+    return { host: undefined, obstacles: hosts.length === 0 ? [] : bestDestination(options, hosts, way).obstacles };
+  }
   const failing: { readonly host: Host; readonly obstacles: readonly Obstacle[] }[] = [];
   let worst: Destination | undefined;
   // Today's choice comes first, so that it wins a tie.

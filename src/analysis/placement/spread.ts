@@ -10,7 +10,7 @@ export interface Move {
   readonly guest: Guest;
   /** The nodes that HA chooses from, by their load at the time; undefined unless HA keeps the guest running. */
   readonly options: readonly string[] | undefined;
-  /** The node that it would go to today; undefined if there is none. */
+  /** The node that it would go to today; undefined if there is none, or if that is unknown. */
   readonly node: string | undefined;
   /** If the guest doesn't fit, the memory that would be left for it, in bytes. */
   readonly onlyFree: number | undefined;
@@ -56,7 +56,8 @@ export function spread(model: Model, lost: string, need = assignedMemory): Reado
       const constraints = ha.constraints?.get(resource.sid);
       const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
       const choices = withBundle(constraints, options, nodeOf).map((node) => receivers.get(node));
-      const receiver = first(choices, order);
+      // Under an unknown rule it could go anywhere, so no node is charged with its memory.
+      const receiver = constraints?.unknownRule === undefined ? first(choices, order) : undefined;
       if (receiver !== undefined) recovered.set(resource.sid, receiver.host.node);
       send(guest, receiver, options);
     }

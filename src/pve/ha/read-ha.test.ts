@@ -75,14 +75,14 @@ test('rules: reads resource lists, disabled rules and errors', () => {
       strict: false,
       enabled: true,
       errors: ['x', 'y'],
-      affinity: undefined,
+      isNegative: false,
     }),
     expect.objectContaining({
       rule: 'b',
       affinity: 'apart',
       resources: ['ct:200', 'vm:101'],
       enabled: false,
-      strict: undefined,
+      type: 'resource-affinity',
       errors: [],
     }),
   ]);

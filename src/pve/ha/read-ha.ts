@@ -3,6 +3,7 @@ import { boolOf, byText, commaList, intOf, listOf, type Raw, rawOf, textOf, time
 import { attempt, errorOf, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
+import { unknownSettings } from '../inventory/unknown-settings.ts';
 
 /**
  * HA managers send a heartbeat every few seconds. If the last one is older than this, the manager is considered dead, regardless of
@@ -60,16 +61,29 @@ export function isArmed(status: HaStatus | undefined): boolean {
 }
 
 /** A placement rule (9.0 and later). */
-export interface HaRule {
-  readonly rule: string;
-  readonly type: string;
-  readonly resources: readonly string[];
-  /** Preferred nodes, with priority where given: `pve1:2`. */
+export type HaRule = NodeAffinityRule | ResourceAffinityRule | (AnyRule & { readonly type: 'unknown' });
+
+export interface NodeAffinityRule extends AnyRule {
+  readonly type: 'node-affinity';
+  /** With priority where given: `pve1:2`. */
   readonly nodes: readonly string[];
-  /** `together` or `apart`, for resource affinity rules. */
-  readonly affinity: string | undefined;
-  /** For node affinity rules: true if the resources are restricted to the listed nodes. */
-  readonly strict: boolean | undefined;
+  /** True if the resources belong on all nodes but those listed. */
+  readonly isNegative: boolean;
+  /** False if the rule only states a preference. */
+  readonly strict: boolean;
+}
+
+interface ResourceAffinityRule extends AnyRule {
+  readonly type: 'resource-affinity';
+  /** Undefined for a value that we don't know. */
+  readonly affinity: 'together' | 'apart' | undefined;
+}
+
+interface AnyRule {
+  readonly rule: string;
+  readonly resources: readonly string[];
+  /** The settings that keep us from evaluating it. */
+  readonly unknown: readonly string[];
   readonly enabled: boolean;
   readonly comment: string | undefined;
   /** The API's error messages explaining why the manager ignores the rule. */
@@ -228,23 +242,33 @@ function managerStatusText(status: string, node: string): string {
 export function parseHaRules(data: unknown): readonly HaRule[] {
   const rules = listOf(data, 'HA rules').flatMap((row): HaRule[] => {
     const rule = textOf(row['rule']);
-    if (rule === undefined) return [];
-    const affinity = textOf(row['affinity']);
-    return [
-      {
-        rule,
-        type: textOf(row['type']) ?? 'unknown',
-        resources: [...commaList(row['resources'])].sort(byText),
-        nodes: [...commaList(row['nodes'])].sort(byText),
-        affinity: affinity === 'positive' ? 'together' : affinity === 'negative' ? 'apart' : affinity,
-        strict: boolOf(row['strict']) ?? (row['type'] === 'node-affinity' ? false : undefined),
-        enabled: boolOf(row['disable']) !== true,
-        comment: cleaned(row['comment']),
-        errors: errorTexts(row['errors']),
-      },
-    ];
+    return rule === undefined ? [] : [ruleOf(rule, row)];
   });
   return rules.sort((a, b) => byText(a.rule, b.rule));
+}
+
+const RULE_KEYS: readonly string[] = ['rule', 'resources', 'disable', 'order'];
+const RULE_CHOICES = { type: ['node-affinity', 'resource-affinity'], affinity: ['positive', 'negative'] };
+const RESOURCE_AFFINITIES: ReadonlyMap<unknown, 'together' | 'apart'> = new Map([
+  ['positive', 'together'],
+  ['negative', 'apart'],
+]);
+
+function ruleOf(rule: string, row: Raw): HaRule {
+  const { type, affinity } = row;
+  const keys = type === 'resource-affinity' ? RULE_KEYS : [...RULE_KEYS, 'nodes', 'strict'];
+  const common: AnyRule = {
+    rule,
+    resources: commaList(row['resources']).toSorted(byText),
+    unknown: unknownSettings(row, { keys, choices: RULE_CHOICES }),
+    enabled: boolOf(row['disable']) !== true,
+    comment: cleaned(row['comment']),
+    errors: errorTexts(row['errors']),
+  };
+  if (type === 'resource-affinity') return { ...common, type, affinity: RESOURCE_AFFINITIES.get(affinity) };
+  if (type !== 'node-affinity') return { ...common, type: 'unknown' };
+  const nodes = commaList(row['nodes']).toSorted(byText);
+  return { ...common, type, nodes, isNegative: affinity === 'negative', strict: boolOf(row['strict']) ?? false };
 }
 
 /** Extracts the error messages from `{resources: ["message", ...]}`. A value may also be a single string. */

@@ -108,7 +108,7 @@ export const cases: Cases = {
               haRule('off', { nodes: ['n9'], enabled: false }),
               haRule('soft', { nodes: ['n9'], strict: false }),
               haRule('one up', { nodes: ['n9', 'n1:1'] }),
-              haRule('two apart', { affinity: 'apart', nodes: [], resources: ['vm:100', 'vm:101'] }),
+              haRule('two apart', { type: 'resource-affinity', affinity: 'apart', resources: ['vm:100', 'vm:101'] }),
               haRule('unmanaged', { nodes: ['n9'], resources: ['vm:999'] }),
             ],
           },

@@ -35,6 +35,13 @@ const USUAL_STAKE: Partial<Record<Area, Stake>> = {
 type RequiredFacts<N extends FactName> = { readonly [K in N]: FactData[K] };
 type OptionalFacts<U extends FactName> = { readonly [K in U]: FactData[K] | undefined };
 
+/** An object whose result depends on a rule of Proxmox VE that we can't evaluate. */
+export interface Undecided {
+  readonly on: FindingTarget;
+  /** Names the rule and its unknown settings. */
+  readonly why: string;
+}
+
 interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName>
   extends Omit<CheckInfo, 'stake' | 'about' | 'thresholds'> {
   /** Defaults to the usual stake of the area. */
@@ -51,6 +58,8 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
   /** The objects that it can't judge, besides those that lack a reading in facts/readings.ts. They don't pass. */
   unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly FindingTarget[];
+  /** These don't pass either, and the answer says why. */
+  undecided?(facts: RequiredFacts<N> & OptionalFacts<A | U>): readonly Undecided[];
 }
 
 /** A check of a cluster, which names the facts that must be read for it. */
@@ -58,6 +67,7 @@ export interface Check extends CheckOn<HealthFacts> {
   readonly needs: readonly FactName[];
   readonly also: readonly FactName[];
   readonly uses: readonly FactName[];
+  undecided(facts: HealthFacts): readonly Undecided[];
   unknown(facts: HealthFacts, by: CheckContext): readonly FindingTarget[];
 }
 
@@ -81,6 +91,7 @@ export function defineCheck<const N extends FactName, const A extends FactName =
     thresholds: definition.thresholds ?? [],
     quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => entryOf(name).quotesNothing),
     judge: (facts, by) => (canRun(facts) ? definition.judge(dataIn(facts), by) : undefined),
+    undecided: (facts) => (canRun(facts) ? (definition.undecided?.(dataIn(facts)) ?? []) : []),
     unknown: (facts, by) => (canRun(facts) ? (definition.unknown?.(dataIn(facts), by) ?? []) : []),
   };
 }

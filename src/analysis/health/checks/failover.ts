@@ -1,7 +1,8 @@
 /** Checks that ask the placement model what would happen if a node failed. */
 
 import { groupBy } from '../../../collections/group-by.ts';
-import { type Finding, onGuest, onNode } from '../../../findings/finding.ts';
+import { type Finding, type FindingTarget, onGuest, onNode } from '../../../findings/finding.ts';
+import { unknownRuleText } from '../../../pve/ha/rule-status.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
 import { maintenanceText } from '../../../pve/inventory/node-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
@@ -15,10 +16,11 @@ import {
   shortagesOf,
   straysOf,
 } from '../../placement/ha-review.ts';
+import { constraintsOf } from '../../placement/ha-rules.ts';
 import { missingVlansOf } from '../../placement/missing-vlans.ts';
 import type { Recovery } from '../../placement/node-loss.ts';
 import type { Obstacle, Topic } from '../../placement/verdict.ts';
-import { type Check, defineCheck } from './define-check.ts';
+import { type Check, defineCheck, type Undecided } from './define-check.ts';
 
 const HARDWARE: readonly Topic[] = ['host devices', 'devices', 'host drive'];
 const LOCAL_DISKS: readonly Topic[] = ['local disks', 'linked clone'];
@@ -34,6 +36,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'give another node the storage, network and devices that the guest needs, and let its HA rules allow that node',
     next: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) =>
       findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
@@ -53,6 +56,7 @@ export const failoverChecks: readonly Check[] = [
     remark: "get the guest's replication running again, and don't power off its node until the replica is current",
     next: see('get_guest', 'vmid=<vmid> sections=replication'),
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) =>
       findings(placement, risks('replica')).map((finding) => ({
         ...finding,
@@ -69,6 +73,7 @@ export const failoverChecks: readonly Check[] = [
     next: see('get_guest', 'vmid=<vmid> sections=migration'),
     remark: 'restrict the guest to the nodes that can run it, with a strict rule or a restricted group',
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) => findings(placement, risks('HA choice', 'bridge')),
   }),
   defineCheck({
@@ -81,6 +86,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'add memory to the other nodes, give the guests less, or take the less important ones out of HA',
     next: see('check_capacity', 'node=<node>'),
     needs: ['placement'],
+    undecided: (facts) => underUnknownRules(facts, ({ node }) => onNode(node)),
     judge: ({ placement }) =>
       shortagesOf(placement).map((shortage) => ({ on: onNode(shortage.node), evidence: describeShortage(shortage) })),
   }),
@@ -94,6 +100,7 @@ export const failoverChecks: readonly Check[] = [
     remark: 'migrate the guest back once its preferred node can take it, or change its HA rule',
     next: see('get_guest', 'vmid=<vmid> sections=migration'),
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) => straysOf(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
   }),
   defineCheck({
@@ -106,6 +113,7 @@ export const failoverChecks: readonly Check[] = [
     command: 'ssh <node> <qm> config <vmid>',
     remark: 'use a mapping or a shared storage that other nodes have too, or pin the guest to its node with a strict HA rule',
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, HARDWARE, 'lxc')),
   }),
   defineCheck({
@@ -118,6 +126,7 @@ export const failoverChecks: readonly Check[] = [
     command: 'ssh <node> <qm> config <vmid>',
     remark: 'replicate its ZFS disks or move them to shared storage; a container must be stopped for the move',
     needs: ['placement'],
+    undecided: underUnknownRules,
     judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, LOCAL_DISKS, 'qemu')),
   }),
   defineCheck({
@@ -139,10 +148,20 @@ export const failoverChecks: readonly Check[] = [
   }),
 ];
 
+function underUnknownRules(
+  { placement }: { readonly placement: HaReview },
+  targetOf: (guest: Guest) => FindingTarget = onGuest,
+): readonly Undecided[] {
+  return placement.recoveries.flatMap(({ guest }) => {
+    const rule = constraintsOf(placement.model.ha, guest.vmid)?.unknownRule;
+    return rule === undefined ? [] : [{ on: targetOf(guest), why: unknownRuleText(rule) }];
+  });
+}
+
 /** Names the nodes in maintenance mode that the guest's rule would allow. */
 function restingClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
   const resource = ha?.resources.get(vmid);
-  const rule = ha?.constraints?.get(resource?.sid ?? '')?.nodeRule;
+  const rule = constraintsOf(ha, vmid)?.nodeRule;
   const nodes = [...(ha?.resting ?? [])].filter(
     (node) => node !== resource?.node && (rule?.strict !== true || rule.priorities.has(node)),
   );

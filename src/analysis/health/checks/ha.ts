@@ -12,14 +12,14 @@ import {
   related,
 } from '../../../findings/finding.ts';
 import { type HaGroup, type HaManager, type HaResource, type HaRule, type HaStatus, silentFor } from '../../../pve/ha/read-ha.ts';
-import { ruleStatus } from '../../../pve/ha/rule-status.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../../pve/ha/rule-status.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import { inMaintenance } from '../../../pve/inventory/node-state.ts';
 import { isOnline } from '../../../pve/inventory/read-inventory.ts';
 import { serviceVerdict } from '../../../pve/inventory/read-services.ts';
 import { taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { see } from '../../../words/phrase.ts';
-import { plainNode } from '../../placement/ha-rules.ts';
+import { hostsOf, plainNode } from '../../placement/ha-rules.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
 
@@ -157,6 +157,8 @@ export const haChecks: readonly Check[] = [
     remark: RELAX,
     command: RULES,
     needs: ['ha', 'nodes'],
+    undecided: ({ ha: { rules = [] } }) =>
+      rules.filter(isUnknownRule).map((rule) => ({ on: onObject(`rule ${rule.rule}`), why: unknownRuleText(rule) })),
     judge: ({ ha, nodes }) => unmetRules(ha, nodes),
   }),
   defineCheck({
@@ -316,7 +318,7 @@ function unmetRules({ rules, groups, status }: FactData['ha'], nodes: FactData['
   const known = new Set(wanted.map((r) => r.sid));
   const online = nodes.filter((n) => n.status === 'online').map((n) => n.node);
   return [
-    ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes.length)),
+    ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes)),
     ...(groups ?? []).flatMap((group) => strandedGroup(group, wanted, online)),
   ];
 }
@@ -332,21 +334,22 @@ function unsatisfiable(
   rule: HaRule,
   known: ReadonlySet<string>,
   online: readonly string[],
-  nodeCount: number,
+  all: FactData['nodes'],
 ): readonly Finding[] {
-  if (ruleStatus(rule) !== 'enabled') return [];
+  if (ruleStatus(rule) !== 'enabled' || isUnknownRule(rule)) return [];
   const on = onObject(`rule ${rule.rule}`);
   const managed = rule.resources.filter((sid) => known.has(sid));
-  if (rule.affinity === 'apart' && managed.length > online.length)
+  if (rule.type === 'resource-affinity' && rule.affinity === 'apart' && managed.length > online.length)
     return [
       {
         on,
         evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
-        causedBy: managed.length <= nodeCount ? [{ check: 'PVE-Q02' }] : undefined,
+        causedBy: managed.length <= all.length ? [{ check: 'PVE-Q02' }] : undefined,
       },
     ];
-  const nodes = rule.nodes.map(plainNode);
-  if (rule.strict === true && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
+  if (rule.type !== 'node-affinity') return [];
+  const nodes = hostsOf(rule, all).map(plainNode);
+  if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
     return [
       {
         on,

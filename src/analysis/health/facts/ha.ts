@@ -4,6 +4,7 @@ import { shortList } from '../../../answer/units.ts';
 import { truncationGaps, withGaps } from '../../../api/reading.ts';
 import { readHa } from '../../../pve/ha/read-ha.ts';
 import { ownRecovery, readHaReview } from '../../placement/ha-review.ts';
+import type { Recovery } from '../../placement/node-loss.ts';
 import { audited, type Facts, RECENT_S } from '../read/define-fact.ts';
 import { membership } from './cluster.ts';
 
@@ -28,13 +29,15 @@ export const haFacts = {
       );
       const review = await readHaReview(call, inventory, guests, deep || node !== undefined ? guests.length : undefined);
       // If everything was read and a verdict is still open, the checks must not pass for complete.
-      const open =
-        review.coverage === 'complete'
-          ? review.data.recoveries.map(ownRecovery).filter((recovery) => recovery.verdict === 'unknown')
-          : [];
+      const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];
       const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
       return withGaps(review.data, review, truncationGaps(open.length > 0, why));
     },
     { node: 3, from: [membership], keep: RECENT_S, quotesNothing: true },
   ),
 } as const satisfies Facts;
+
+/** The checks themselves name an HA rule that can't be evaluated. */
+function isOpen({ verdict, obstacles }: Recovery): boolean {
+  return verdict === 'unknown' && obstacles.some(({ what, recovery }) => recovery === 'unknown' && what !== 'HA rule');
+}

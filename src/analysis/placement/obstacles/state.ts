@@ -2,6 +2,7 @@
 
 import { formatBytes, inSentence, shortList } from '../../../answer/units.ts';
 import type { HaResource } from '../../../pve/ha/read-ha.ts';
+import { unknownRuleText } from '../../../pve/ha/rule-status.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { QuorumOutcome } from '../fencing.ts';
@@ -68,6 +69,7 @@ export const STATE_RULES: readonly Rule<Situation>[] = [
   ['HA', 'yes', 'yes', 'no', ({ resource: r }) => r && when(!isWanted(r), `its requested state is ${r.requested ?? r.state}`)],
   ['node', 'yes', 'yes', 'no', noOtherNode],
   ['node', 'no', 'no', 'yes', noOtherNode, ['HA evacuation']],
+  ['HA rule', 'unknown', 'unknown', 'unknown', (s) => s.constraints?.unknownRule && unknownRuleText(s.constraints.unknownRule)],
   ['HA rule', 'yes', 'yes', 'no', noNodeLeft],
   ['HA rule', 'no', 'no', 'yes', noNodeLeft, ['HA evacuation']],
 ];

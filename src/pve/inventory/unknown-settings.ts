@@ -1,0 +1,31 @@
+/** A later release can add a key or a value that reverses a rule's meaning, so a rule that has one is not evaluated. */
+
+import { lineOf } from '../../answer/shown-text.ts';
+import { shortList } from '../../answer/units.ts';
+import { byText, type Raw, textOf } from '../../api/lenient.ts';
+
+export interface KnownSettings {
+  /** The keys that can have any value. */
+  readonly keys: readonly string[];
+  readonly choices?: Readonly<Record<string, readonly string[]>>;
+}
+
+const IN_ANY_RULE: readonly string[] = ['comment', 'digest', 'errors'];
+const MAX_LENGTH = 60;
+
+/** Returns `key` or `key=value` for each. The value of an unknown key is left out, because it could be a secret. */
+export function unknownSettings(row: Raw, { keys, choices = {} }: KnownSettings): readonly string[] {
+  const unknown = Object.entries(row).flatMap(([key, value]) => {
+    const isSet = (value ?? '') !== '';
+    if (!isSet || keys.includes(key) || IN_ANY_RULE.includes(key)) return [];
+    const text = textOf(value);
+    if (text === undefined || !Object.hasOwn(choices, key)) return [key];
+    return choices[key]?.includes(text) ? [] : [`${key}=${text}`];
+  });
+  return unknown.map((setting) => lineOf(setting, MAX_LENGTH)).sort(byText);
+}
+
+/** @param rule such as `HA rule web` */
+export function unknownText(rule: string, unknown: readonly string[]): string {
+  return `${rule} has ${unknown.length === 1 ? 'a setting' : 'settings'} unknown to this server (${shortList(unknown, 3)})`;
+}
