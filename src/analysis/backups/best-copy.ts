@@ -39,6 +39,7 @@ const VERIFICATION_TEXT: Readonly<Record<Verification, string>> = {
  */
 export function bestCopyText(best: BackupCopy, now: number): string {
   const age = best.time === undefined ? 'of unknown age' : `${formatDuration(Math.max(0, now - best.time))} old`;
+  if (best.source === 'log') return `the last logged backup is ${age}, on ${best.storage}`;
   const verification = verificationOf(best);
   const isPassed = verification === 'unseen' && best.verification === 'ok';
   const verified = isPassed ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];

@@ -47,7 +47,8 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
     if (end === now) return TODAY[today];
     if (end - last <= allowed) return 'f';
     if (known > end - allowed || isUnread(begin, c.good) || madeOn(begin, unconfirmed).length > 0) return '?';
-    return Number.isFinite(last) ? 'o' : 'n';
+    if (Number.isFinite(last)) return 'o';
+    return c.isByLogs ? '?' : 'n';
   });
 }
 

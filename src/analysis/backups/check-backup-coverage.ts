@@ -16,10 +16,11 @@ import { secondsIn } from '../../time/typed-times.ts';
 import { see, type Words } from '../../words/phrase.ts';
 import { failedNewest } from './backup-flaws.ts';
 import { bestCopyText } from './best-copy.ts';
-import type { GuestCoverage } from './coverage.ts';
+import { type GuestCoverage, restsOnLogs } from './coverage.ts';
 import { betterCopyText } from './coverage-issues.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
 import { guestsWithoutJob } from './guests-without-job.ts';
+import { BY_LOGS_NOTE } from './logs/log-evidence.ts';
 import { type OrphanGroup, orphansOf, REUSED } from './orphans.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
@@ -243,6 +244,7 @@ function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, unsear
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(({ judged, best }) => judged?.source === 'dry-run' || best?.source === 'dry-run'))
     notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
+  if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
   if (unsearched > 0) notes.push(`The last backup's log of ${counted(unsearched, 'guest')} was not searched for errors.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued && covered.length > 1)

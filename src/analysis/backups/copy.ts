@@ -3,12 +3,14 @@
 import { groupBy } from '../../collections/group-by.ts';
 
 export interface BackupCopy {
-  /** The list that it comes from: the cluster's (`content`, or the bare `dry-run`) or a backup server's (`snapshot`, `group`). */
-  readonly source: 'content' | 'dry-run' | 'snapshot' | 'group';
+  /** What shows it: the cluster's list (`content`, the bare `dry-run`), a backup server's (`snapshot`, `group`), or a task's `log`. */
+  readonly source: 'content' | 'dry-run' | 'snapshot' | 'group' | 'log';
   /** Set if only its group was read: it is the newest of this many. */
   readonly standsFor?: number | undefined;
   /** Where it lies: a storage's id, or a place on a backup server. */
   readonly storage: string;
+  /** The node of a local storage, if a log shows the backup. */
+  readonly node?: string | undefined;
   /** Identifies its datastore, if known. Copies on the same one are lost together. */
   readonly site?: string | undefined;
   /** The node on whose root file system it lies, because its shared storage isn't mounted there. */
@@ -44,6 +46,16 @@ export interface BackupCopy {
   readonly isVerifiedHere?: boolean | undefined;
   /** First line of the notes. */
   readonly notes: string | undefined;
+}
+
+/** What a verdict rests on, as answers name it. */
+export type BackupSource = 'backup-server' | 'storage-list' | 'task-logs';
+
+export const SOURCE_ABOUT = 'backup-server, storage-list, or task-logs: made, but not known to still exist';
+
+export function sourceOf({ source }: BackupCopy): BackupSource {
+  if (source === 'log') return 'task-logs';
+  return source === 'snapshot' || source === 'group' ? 'backup-server' : 'storage-list';
 }
 
 /** Whether a configured backup server knows if this backup failed verification, and that wasn't read. */

@@ -43,11 +43,19 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     ...c.lateJobs.map(lateJobText),
     ...c.lostCopies.map(lostCopyText),
     c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
-    state === 'no-usable-backup-found' && !c.isAllRead && "there may be a backup on a storage that couldn't be read",
+    state === 'no-usable-backup-found' && c.isByLogs && unloggedText(c),
+    state === 'no-usable-backup-found' &&
+      !c.isByLogs &&
+      !c.isAllRead &&
+      "there may be a backup on a storage that couldn't be read",
     state === 'stale' && c.judged !== c.good[0] && `the last scheduled backup is ${formatDuration(c.age ?? 0)} old`,
     !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+export function unloggedText({ allowed = 0 }: GuestCoverage): string {
+  return `no run has backed it up for over ${formatDuration(allowed)}; an older backup may exist`;
 }
 
 /** A guest's latest runs, as far as they failed. Only the last days' runs are read, so the count can be cut off. */
@@ -125,8 +133,9 @@ export function otherOwnerText(copies: readonly BackupCopy[]): string | undefine
   );
 }
 
-function lateJobText({ job, storage, age }: LateJob): string {
-  return `job ${backupJobTitle(job)} has made no backup of it on ${storage}${age === undefined ? '' : ` for ${formatDuration(age)}`}`;
+function lateJobText({ job, storage, age, isByLogs }: LateJob): string {
+  const backup = isByLogs && age === undefined ? 'recent backup' : 'backup';
+  return `job ${backupJobTitle(job)} has made no ${backup} of it on ${storage}${age === undefined ? '' : ` for ${formatDuration(age)}`}`;
 }
 
 function lostCopyText({ job, storage, age }: LostCopy): string {
@@ -138,6 +147,8 @@ function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): rea
   if (state === 'hidden')
     return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`];
   if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
+  if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read`];
+  if (state === 'not-logged') return [`no task log shows a backup to ${storage}, but none may have been due yet`];
   if (state === 'unasked') return [`${storage} was not checked`];
   if (state === 'disabled') return [`backup storage ${storage} is disabled`];
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];

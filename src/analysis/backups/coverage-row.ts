@@ -6,7 +6,7 @@ import { retentionOf } from '../../pve/backups/retention.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { verificationOf } from './best-copy.ts';
 import { DAYS_ABOUT, DAYS_COPIES_ABOUT, DAYS_VERIFIED_ABOUT, daysCopiesOf, daysOf, daysVerifiedOf, reasonOf } from './by-day.ts';
-import { countOfCopies } from './copy.ts';
+import { countOfCopies, SOURCE_ABOUT } from './copy.ts';
 import type { GuestCoverage } from './coverage.ts';
 import { issuesOf } from './coverage-issues.ts';
 import { safetyColumns, safetyRow } from './safety-answer.ts';
@@ -44,6 +44,7 @@ export const guestColumns = {
   excluded: list('volumes excluded from its backups'),
   retention: extra(text()),
   issues: whole(list()),
+  source: detail(text(SOURCE_ABOUT)),
 };
 
 /**
@@ -58,11 +59,13 @@ export function guestRow(
 ): RowOf<typeof guestColumns> {
   const { guest, copies, best, restorable: today, targets = [] } = c;
   const [last] = c.good;
+  const isUncounted = (copies.length === 0 && !c.isAllRead) || copies.some(({ source }) => source === 'log');
   const rules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
   return {
     // Spread `guest` last, because Node 20 is slow to add properties after a spread.
     state: c.state,
     today,
+    source: c.source,
     days: runs && daysOf(c, today, runs, now),
     days_verified: runs && daysVerifiedOf(c, now),
     days_copies: runs && daysCopiesOf(c, now),
@@ -76,7 +79,7 @@ export function guestRow(
     best_copy: best?.time,
     best_copy_on: best?.storage,
     best_copy_verified: best && verificationOf(best),
-    backups: copies.length === 0 && !c.isAllRead ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
+    backups: isUncounted ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
     protected: copies.filter((copy) => copy.protected === true).length || undefined,
     jobs: nonEmpty(targets.map(({ job }) => job.id)),
     job_titles: nonEmpty(targets.map(({ job }) => backupJobTitle(job))),

@@ -10,12 +10,14 @@ import { MINUTE } from '../../time/durations.ts';
 import { allowedAge } from '../../time/schedule.ts';
 import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
-import { type BackupCopy, type CreationTimes, copiesByGuest, otherNameOn } from './copy.ts';
+import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
-import { type BackupSearch, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
+import { type BackupSearch, goesByLogs, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
 import { isScratchPath, type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
+import { logStateOf } from './logs/log-evidence.ts';
 import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
 import { type NearMiss, nearMissOf } from './near-miss.ts';
+import { isJoined } from './read-locations.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
 import { type BackupEvidence, type BackupVerdict, type CoverageOptions, verdictOn } from './verdict.ts';
@@ -40,9 +42,12 @@ export interface LateJob {
   readonly storage: string;
   /** Age in seconds of the newest good backup there, if there is one. */
   readonly age: number | undefined;
+  readonly isByLogs: boolean;
 }
 
 export interface GuestCoverage extends BackupEvidence, BackupVerdict {
+  /** What its state rests on; undefined if nothing could be read. */
+  readonly source: BackupSource | undefined;
   /** The guest's own backups, newest first. */
   readonly copies: readonly BackupCopy[];
   /** The backups of other guests that had its VMID, newest first. */
@@ -82,15 +87,18 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
   const copiesOf = copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes);
   const enabled = facts.jobs?.filter((job) => job.enabled);
   return (guest) => {
-    const targets = enabled?.filter((job) => jobSelects(job, guest) === true).map((job) => targetOfJob(job, guest, facts));
     const { own, others } = copiesOf(guest);
     const copies = withServerFacts(own, listing, facts.definitions);
     const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+    const targets = enabled
+      ?.filter((job) => jobSelects(job, guest) === true)
+      .map((job) => withLogState(targetOfJob(job, guest, facts), guest, good, facts, options));
     const read = isAllRead(guest, facts);
     const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
     const judged = decisiveBackup(good, targets ?? [], options);
     const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
     const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
+    const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
     const hasNoJob = targets?.length === 0;
     const evidence: BackupEvidence = {
       guest,
@@ -105,11 +113,13 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       errors: errorsOfNewest(runs, good, guest, now),
       leftOut: facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
       mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
+      isByLogs: source === 'task-logs',
       wasSkipped: wasSkipped(guest, facts),
       isNodeOnline: isOnline(facts.nodes, guest.node),
     };
     const verdict = verdictOn(evidence, options);
     return {
+      source,
       copies,
       others,
       isAllRead: read,
@@ -130,6 +140,39 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       ...verdict,
     };
   };
+}
+
+/** Whether anything that is said of a guest's backups comes from the tasks' logs. */
+export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): boolean {
+  return isByLogs || good[0]?.source === 'log' || targets.some(goesByLogs);
+}
+
+function withLogState(
+  target: JobTarget,
+  guest: Guest,
+  good: readonly BackupCopy[],
+  { everywhere: { history }, creationTimes }: BackupFacts,
+  { now, maxAge }: CoverageOptions,
+): JobTarget {
+  if (history === undefined || !goesByLogs(target)) return target;
+  const { job, storage } = target;
+  const newest = good.find((copy) => copy.storage === storage)?.time;
+  const dueSince = now - (maxAge ?? allowedAge(job));
+  return { ...target, state: logStateOf(history, { guest, job, created: creationTimes.get(guest.vmid), newest, dueSince, now }) };
+}
+
+/** Where a guest's backups were looked for in vain. The weakest source counts. */
+function sourceWithoutBackup(
+  targets: readonly JobTarget[],
+  isRead: boolean,
+  { everywhere }: BackupFacts,
+): BackupSource | undefined {
+  if (targets.some(goesByLogs)) return 'task-logs';
+  const listed = targets.filter(({ state }) => state === 'read');
+  if (listed.length > 0)
+    return listed.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
+  if (isRead) return 'storage-list';
+  return everywhere.history === undefined ? undefined : 'task-logs';
 }
 
 /** A manual backup doesn't prove that a job works, so it counts only if the jobs made none, or with an explicit max_age. */
@@ -159,7 +202,8 @@ function lateJobsOf(targets: readonly JobTarget[], good: readonly BackupCopy[], 
   const late = targets.flatMap(({ job, storage, state }): LateJob[] => {
     const time = good.find((copy) => copy.storage === storage)?.time;
     const age = time === undefined ? undefined : now - time;
-    return state === 'read' && (age ?? lived) > allowedAge(job) ? [{ job, storage, age }] : [];
+    const isKnown = state === 'read' || state === 'logged';
+    return isKnown && (age ?? lived) > allowedAge(job) ? [{ job, storage, age, isByLogs: state === 'logged' }] : [];
   });
   return [...groupBy(late, ({ storage }) => storage).values()].map(([first]) => first);
 }

@@ -1,11 +1,13 @@
 /** What get_guest says about a guest's backups. */
 
-import { bool, bytes, int, type RowOf, text, time } from '../../answer/spec.ts';
+import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { capitalise } from '../../words/capitalise.ts';
 import { bestCopyText } from './best-copy.ts';
+import { SOURCE_ABOUT, sourceOf } from './copy.ts';
 import { doubtsOn, otherNameText, otherOwnerText, othersText } from './coverage-issues.ts';
 import { lossText } from './left-out.ts';
+import { BY_LOGS_NOTE } from './logs/log-evidence.ts';
 import { type GuestBackups, type StorageBackups, summarize } from './read-guest-backups.ts';
 import { describeSafety, NO_SECOND_COPY_NOTE, type safetyColumns, safetyIssues, safetyRow } from './safety-answer.ts';
 
@@ -19,6 +21,7 @@ export const backupColumns = {
   newest_size: bytes(),
   verified: text('verification state of the newest backup'),
   verified_elsewhere: bool('that state was synced from another copy'),
+  source: detail(text(SOURCE_ABOUT)),
 };
 
 export function backupRows(backups: GuestBackups | undefined, nowMs: number): readonly RowOf<typeof backupColumns>[] | undefined {
@@ -29,9 +32,10 @@ export function backupRows(backups: GuestBackups | undefined, nowMs: number): re
     .filter((s) => s.count > 0)
     .map((s) => ({
       ...s,
-      backups: s.count,
+      backups: s.isByLogs ? undefined : s.count,
+      source: s.newest && sourceOf(s.newest),
       newest: s.newest?.time,
-      oldest: s.count > 1 ? s.oldest : undefined,
+      oldest: s.count > 1 && !s.isByLogs ? s.oldest : undefined,
       protected: s.protectedCount === 0 ? undefined : s.protectedCount,
       newest_size: s.newest?.size,
       verified: s.newest?.isDoubtful && !s.newest.mayBeUnfinished ? 'doubtful' : s.newest?.verification,
@@ -81,8 +85,9 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
     const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
-    return `newest ${good}backup is ${age} old, on ${newest.storage}${unread}`;
+    return `newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
   }
+  if (backups.storages.some(({ isByLogs }) => isByLogs)) return `no ${good}backup found, but not all can be listed`;
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
     const read =
@@ -101,9 +106,12 @@ function placeOf({ storage, node }: StorageBackups): string {
 }
 
 export function backupNotes(backups: GuestBackups | undefined, thorough: boolean): readonly string[] {
-  const without = backups?.storages.filter((s) => s.count === 0).map(placeOf) ?? [];
+  const without = backups?.storages.filter((s) => s.count === 0 && !s.isByLogs).map(placeOf) ?? [];
   const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
+  const hasBackup = backups?.best !== undefined;
+  const isByLogs = backups?.storages.some((s) => s.isByLogs && (s.count > 0 || !hasBackup));
   const flaws = [
+    ...(isByLogs ? [BY_LOGS_NOTE] : []),
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];

@@ -4,11 +4,12 @@ import type { Requirement } from '../../api/requirement.ts';
 import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { LOG_STATES, type LogState } from './logs/log-evidence.ts';
 import type { ClusterBackups, LocationReading, ServerBackups } from './read-coverage.ts';
 
 /** The backups that were found, and the places that were searched. */
 export interface BackupSearch {
-  readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing'>;
+  readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing' | 'history'>;
   /** Backups from backup servers that this token has to query one guest at a time. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
@@ -24,9 +25,13 @@ export interface JobTarget {
   /**
    * State of the storage. `missing`, `disabled`: it can't hold new backups. `unasked`: it could have been read, but was skipped.
    */
-  readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked';
+  readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked' | LogState;
   /** The missing privilege, if any, e.g. `Datastore.Audit on /storage/x`. */
   readonly needs?: Requirement | undefined;
+}
+
+export function goesByLogs({ state }: JobTarget): boolean {
+  return LOG_STATES.some((one) => one === state);
 }
 
 /** Whether a storage that is off now may be on when the job runs. Many servers and disks are there only for the night. */
@@ -57,14 +62,18 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
     if (facts.allStorages || definition !== undefined) return { job, storage, state: 'missing' };
     return { job, storage, state: 'hidden', needs: { privilege: 'Datastore.Audit', path: `/storage/${storage}` } };
   }
+  if (place.state === 'logs') return { job, storage, state: place.listed?.has(guest.vmid) ? 'read' : 'logs-unread' };
   if (place.state === 'guests') return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
   return { job, storage, state: place.state, needs: place.needs };
 }
 
 /** Whether every storage that may hold the guest's backups was read. `only` limits the check to one storage. */
 export function isAllRead(guest: Guest, { allStorages, server, everywhere }: BackupSearch, only?: string): boolean {
-  const isRead = ({ state, node }: LocationReading): boolean =>
-    state === 'read' || (state === 'guests' && server.asked.has(guest.vmid)) || (node !== undefined && node !== guest.node);
+  const isRead = ({ state, node, listed }: LocationReading): boolean =>
+    state === 'read' ||
+    listed?.has(guest.vmid) === true ||
+    (state === 'guests' && server.asked.has(guest.vmid)) ||
+    (node !== undefined && node !== guest.node);
   if (server.failed.has(guest.vmid)) return false;
   if (only === undefined) return allStorages && everywhere.places.every(isRead);
   const places = everywhere.places.filter(({ storage, node }) => storage === only && (node === undefined || node === guest.node));

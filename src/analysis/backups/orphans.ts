@@ -26,6 +26,8 @@ export function orphansOf(
 ): readonly OrphanGroup[] {
   const owners = new Map<number | undefined, GuestId>(guests.map((guest) => [guest.vmid, guest]));
   const orphans = copies.filter((copy) => {
+    // It may have been removed with its guest.
+    if (copy.source === 'log') return false;
     const owner = owners.get(copy.vmid);
     return owner === undefined || !isCopyOf(copy, owner, creationTimes);
   });

@@ -23,7 +23,7 @@ import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from './copy.t
 import { backupJudge, type GuestCoverage } from './coverage.ts';
 import { coverageRank } from './coverage-issues.ts';
 import { gapsAbout } from './guest-gaps.ts';
-import { type ClusterBackups, readClusterBackups } from './read-coverage.ts';
+import { type ClusterBackups, readClusterBackups, withLogs } from './read-coverage.ts';
 import { readCreationTimes, undatedAmong } from './read-creation-times.ts';
 import { readLeftOut } from './read-left-out.ts';
 import { readServers, SCAN, type ServerScan, unscanned } from './scan-servers.ts';
@@ -120,6 +120,7 @@ async function readPageFacts(
   ]);
   const scan = await readServers(call, guests, listed.data, page.after, page.limit);
   const wanted = guests.filter(({ vmid }) => scan.looksAt(vmid));
+  const logged = await withLogs(call, inventory, listed.data, scan.server, wanted);
   const known = {
     jobs: jobs.data,
     server: scan.server,
@@ -128,11 +129,11 @@ async function readPageFacts(
     leftOut: leftOut.data,
     nodes: inventory.nodes,
   };
-  const byGroups = { ...known, everywhere: { ...listed.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
+  const byGroups = { ...known, everywhere: { ...logged.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
   const keysByGroups = () => keysOf(wanted.map(backupJudge(byGroups, options)), scan);
   const { data: read, ...unread } = await readPageSnapshots(
     call,
-    listed.data,
+    logged.data,
     wanted,
     page,
     scan.byNumber ? undefined : keysByGroups,
@@ -143,7 +144,7 @@ async function readPageFacts(
   const undated = undatedAmong(wanted, creationTimes);
   return withGaps(
     { facts: { ...known, everywhere, creationTimes: creationTimes.data, undated }, wanted, part, scan, everywhere, found },
-    ...[jobs, leftOut, creationTimes, listed, unread, definitions, storages, scan.server.gaps],
+    ...[jobs, leftOut, creationTimes, listed, logged, unread, definitions, storages, scan.server.gaps],
   );
 }
 

@@ -1,26 +1,27 @@
-import { ApiError } from '../../api/errors.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import type { ServerGroup } from '../../pbs/survey/read-survey.ts';
+import { withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
-import { type Backup, readDryRun } from '../../pve/storage/read-backups.ts';
+import { type Backup, listedGuests, readDryRun } from '../../pve/storage/read-backups.ts';
 import { readByGuest } from '../../pve/tool/guest-by-guest.ts';
 import { phrase, variable } from '../../words/phrase.ts';
 import { backupLocations } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
+import type { LogHistory } from './logs/log-evidence.ts';
+import type { UnlistedPlace } from './logs/logged-copies.ts';
+import { readLoggedBackups } from './logs/read-logged-backups.ts';
 import { readLocations } from './read-locations.ts';
 import { listedCopies, type ServerListing } from './servers/listing.ts';
 import { readGuestSnapshots } from './servers/read-guest-snapshots.ts';
 
-/** Whether the backups on a storage could be read. `guests` means that they can only be read guest by guest. */
-export interface LocationReading {
-  readonly storage: string;
-  /** Only set if the storage is local. */
-  readonly node: string | undefined;
-  readonly state: 'read' | 'guests' | 'hidden' | 'unreachable';
+/** Whether the backups on a storage could be read. `guests`: only guest by guest. `logs`: only the tasks' logs show them. */
+export interface LocationReading extends UnlistedPlace {
+  readonly state: 'read' | 'guests' | 'logs' | 'unreachable';
   readonly needs: Requirement | undefined;
 }
 
@@ -29,6 +30,8 @@ export interface ClusterBackups {
   /** What the configured backup servers hold. Their backups are in `backups` too. */
   readonly listing?: ServerListing | undefined;
   readonly places: readonly LocationReading[];
+  /** Set once the logs have been searched for the storages that can't be listed. */
+  readonly history?: LogHistory | undefined;
   /** Backup servers that this token must query one guest at a time, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
 }
@@ -58,22 +61,21 @@ export async function readClusterBackups(call: Call, inventory: Inventory, only?
   const gaps: Gaps[] = [unread];
   const byGuest: { storage: string; nodes: readonly string[] }[] = [];
   for (const { place, reading } of data.readings) {
-    const { storage, plugin, shared } = place;
+    const { storage, shared, isUnmounted } = place;
     const at = { storage, node: shared ? undefined : place.node };
     backups.push(reading?.data ?? []);
-    if (reading === undefined || reading.problems.length > 0) {
+    if (reading?.isRefused) {
+      // A list that was itself refused is complete for no guest.
+      const listed = reading.problems.length > 0 ? new Set<number>() : undefined;
+      readings.push({ ...at, isUnmounted, listed, state: 'logs', needs: reading.hidden[0] });
+    } else if (reading === undefined || reading.problems.length > 0) {
       if (reading !== undefined) gaps.push(reading);
-      const forbidden = reading?.problems.find((p) => p.kind === 'forbidden');
-      readings.push({ ...at, state: forbidden === undefined ? 'unreachable' : 'hidden', needs: forbidden?.needs });
+      readings.push({ ...at, state: 'unreachable', needs: undefined });
     } else if (reading.hidden.length === 0) {
       readings.push({ ...at, state: 'read', needs: undefined });
-    } else if (plugin === 'pbs') {
+    } else {
       readings.push({ ...at, state: 'guests', needs: reading.hidden[0] });
       byGuest.push({ storage, nodes: nodesOf(inventory, storage) });
-    } else {
-      gaps.push(reading);
-      const [first] = reading.hidden;
-      readings.push({ ...at, state: 'hidden', needs: first });
     }
   }
   for (const problem of unreachable) {
@@ -97,6 +99,27 @@ export async function withSnapshots(
   return withGaps({ ...found, listing, backups }, gaps);
 }
 
+/** Adds what the tasks' logs show of these guests' backups on the storages whose lists were refused. */
+export async function withLogs(
+  call: Call,
+  inventory: Inventory,
+  found: ClusterBackups,
+  server: ServerBackups,
+  guests: readonly Guest[],
+): Promise<Reading<ClusterBackups>> {
+  const places = await Promise.all(
+    found.places.map(async (place): Promise<LocationReading> => {
+      if (place.state !== 'logs' && !server.refused.has(place.storage)) return place;
+      return { ...place, state: 'logs', listed: place.listed ?? (await listedGuests(call, place.storage, guests)) };
+    }),
+  );
+  const unlisted = places.filter(({ state }) => state === 'logs');
+  if (unlisted.length === 0) return withGaps(found);
+  const { data, ...gaps } = await readLoggedBackups(call, inventory, unlisted, guests, [...found.backups, ...server.backups]);
+  const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
+  return withGaps({ ...found, places, byGuest, backups: [...found.backups, ...data.copies], history: data.history }, gaps);
+}
+
 function nodesOf(inventory: Inventory, storage: string): readonly string[] {
   return queryableStorages(inventory)
     .filter((s) => s.storage === storage)
@@ -109,6 +132,8 @@ export interface ServerBackups {
   readonly asked: ReadonlySet<number>;
   /** Servers from which a guest's backups could not be read, by vmid. */
   readonly failed: ReadonlyMap<number, readonly string[]>;
+  /** The storages whose dry run was refused. */
+  readonly refused: ReadonlySet<string>;
   /** Set if the scan stopped early: guests up to this vmid were read. */
   readonly stoppedAfter: number | undefined;
   readonly gaps: Gaps;
@@ -119,9 +144,13 @@ export const NO_SERVER: ServerBackups = {
   backups: [],
   asked: new Set(),
   failed: new Map(),
+  refused: new Set(),
   stoppedAfter: undefined,
   gaps: NO_GAPS,
 };
+
+/** A refusal comes at once, so a slow first answer needn't hold up the other guests. */
+const REFUSAL_MS = 500;
 
 /**
  * Queries backup servers one guest at a time. Each request starts a client process on a node, so the requests are spread across the
@@ -137,6 +166,20 @@ export async function readServerBackups(
   most: number,
 ): Promise<ServerBackups> {
   const quiet: Call = { ...call, progress: () => undefined };
+  const refused = new Set<string>();
+  const firstReads = new Map<string, Promise<unknown>>();
+  const readUnlessRefused = async (place: { node: string; storage: string; vmid: number }): Promise<readonly Backup[]> => {
+    const first = firstReads.get(place.storage);
+    if (first !== undefined) await first;
+    if (refused.has(place.storage)) return [];
+    const read = readDryRun(call, place).catch((thrown: unknown) => {
+      if (toApiError(thrown).kind !== 'forbidden') throw thrown;
+      refused.add(place.storage);
+      return [];
+    });
+    if (first === undefined) firstReads.set(place.storage, withTimeout(REFUSAL_MS, Promise.allSettled([read])));
+    return read;
+  };
   const { results, gaps, stoppedAfter } = await readByGuest(
     call,
     guests,
@@ -149,13 +192,14 @@ export async function readServerBackups(
         quiet,
         places,
         (place) => place,
-        async (place) => withCompletion(quiet, await readDryRun(call, place)),
+        async (place) => withCompletion(quiet, await readUnlessRefused(place)),
       );
       if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
       return out;
     },
     { most },
   );
+  if (refused.size > 0 && refused.size === servers.length) return { ...NO_SERVER, refused };
   const unread = mergeGaps(gaps, ...results.map(({ data }) => data.gaps));
   const failed = new Map<number, readonly string[]>();
   for (const { where } of unread.problems) {
@@ -165,7 +209,9 @@ export async function readServerBackups(
     failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
   }
   return {
-    backups: results.flatMap(({ data }) => data.results.flatMap((r) => r.data)),
+    // While nodes are updated one by one, only some of them refuse.
+    backups: results.flatMap(({ data }) => data.results.flatMap((r) => r.data)).filter(({ storage }) => !refused.has(storage)),
+    refused,
     asked: new Set(results.map(({ guest }) => guest.vmid)),
     failed,
     stoppedAfter,

@@ -22,6 +22,7 @@ import { backupLocations } from './backup-locations.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, copiesByGuest, countOfCopies, otherNameOn } from './copy.ts';
 import { type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
+import { readLoggedBackups } from './logs/read-logged-backups.ts';
 import { readCreationTimes } from './read-creation-times.ts';
 import { readLeftOutOf } from './read-left-out.ts';
 import { isJoined, readLocations, type SearchedStorages } from './read-locations.ts';
@@ -35,6 +36,8 @@ export interface StorageBackups {
   readonly storage: string;
   /** The node that a local storage is on; undefined for a shared storage. */
   readonly node: string | undefined;
+  /** True if only the tasks' logs show them. `count` is then of those that were come across. */
+  readonly isByLogs?: boolean | undefined;
   readonly count: number;
   /** The newest backup with no known defects. */
   readonly newest: BackupCopy | undefined;
@@ -101,7 +104,9 @@ export async function readGuestBackups(
   const { data: listing, ...snapshots } = searched.listing
     ? await readGuestSnapshots(call, searched.listing, [guest])
     : withGaps(undefined);
-  const read = [...placesRead(searched), ...placesListed(listing, guest)].map((place) => ({
+  const listed = [...placesRead(searched), ...placesListed(listing, guest)];
+  const logged = await readPlacesLogged(call, inventory, guest, searched, listed);
+  const read = [...listed, ...logged.data].map((place) => ({
     ...place,
     copies: withServerFacts(place.copies, listing, []),
   }));
@@ -133,10 +138,10 @@ export async function readGuestBackups(
   // Finding no backups is inconclusive unless the other nodes' local storages were also read.
   const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((s) => s.count === 0);
   const left = searchGaps(unreachable, notAsked, isInconclusive);
-  const failed = unreachable.length + searched.readings.length - placesRead(searched).length;
+  const failed = unreachable.length + searched.readings.length - placesRead(searched).length - logged.data.length;
   // As in the coverage, what another node keeps on its own disks is no second copy to count on.
   const offNode = unreachable.filter(({ where }) => (where.node ?? guest.node) !== guest.node).length;
-  const isAllRead = failed - offNode + notAsked.length + coverage.hidden.length === 0;
+  const isAllRead = failed - offNode + notAsked.length + coverage.hidden.length + logged.data.length === 0;
   const safety = listing && safetyOf(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
     {
@@ -154,7 +159,8 @@ export async function readGuestBackups(
     mergeGaps(
       left,
       unread,
-      ...searched.readings.flatMap(({ reading }) => reading ?? []),
+      ...searched.readings.flatMap(({ reading }) => (reading === undefined || reading.isRefused ? [] : reading)),
+      logged,
       listing?.gaps ?? NO_GAPS,
       snapshots,
       coverage,
@@ -196,17 +202,38 @@ async function storageAuditGaps(call: Call): Promise<Gaps> {
   return { problems: [], coverage: 'partial', hidden: [{ what: 'storages', privilege, path }] };
 }
 
-interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node'> {
+interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node' | 'isByLogs'> {
   readonly copies: readonly BackupCopy[];
 }
 
 /** Leaves out storages that couldn't be read, which would otherwise appear to have no backups. */
 function placesRead({ readings }: SearchedStorages): readonly PlacedCopies[] {
   return readings.flatMap(({ place: { storage, shared, node }, reading }) =>
-    reading !== undefined && (reading.data.length > 0 || reading.problems.length === 0)
+    reading !== undefined && !reading.isRefused && (reading.data.length > 0 || reading.problems.length === 0)
       ? [{ storage, node: shared ? undefined : node, copies: reading.data }]
       : [],
   );
+}
+
+async function readPlacesLogged(
+  call: Call,
+  inventory: Inventory,
+  guest: Guest,
+  { readings }: SearchedStorages,
+  listed: readonly PlacedCopies[],
+): Promise<Reading<readonly PlacedCopies[]>> {
+  const refused = readings.filter(({ reading }) => reading?.isRefused);
+  const places = refused.map(({ place }) => ({ ...place, node: place.shared ? undefined : place.node }));
+  if (places.length === 0) return withGaps([]);
+  const known = listed.flatMap(({ copies }) => copies);
+  const { data, ...gaps } = await readLoggedBackups(call, inventory, places, [guest], known);
+  const logged = places.map(({ storage, node }) => ({
+    storage,
+    node,
+    isByLogs: true,
+    copies: data.copies.filter((copy) => copy.storage === storage && copy.node === node),
+  }));
+  return withGaps(logged, gaps);
 }
 
 function placesListed(listing: ServerListing | undefined, { vmid }: Guest): readonly PlacedCopies[] {
@@ -219,11 +246,12 @@ function placesListed(listing: ServerListing | undefined, { vmid }: Guest): read
 }
 
 /** Expects the newest copy first. */
-export function summarize({ storage, node, copies }: PlacedCopies, now: number): StorageBackups {
+export function summarize({ storage, node, isByLogs, copies }: PlacedCopies, now: number): StorageBackups {
   const finished = copies.filter(({ unfinished }) => unfinished !== true);
   return {
     storage,
     node,
+    isByLogs,
     count: countOfCopies(finished),
     newest: copies.find((copy) => flawOf(copy, now) === undefined),
     oldest: finished.findLast(({ time, standsFor = 1 }) => time !== undefined && standsFor === 1)?.time,

@@ -4,18 +4,20 @@ import { attemptReading, type Problem, type Reading, withGaps } from '../../api/
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
-import { readStorageBackups } from '../../pve/storage/read-backups.ts';
+import { type BackupList, readStorageBackups } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageLocation } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
 import type { ServerListing } from './servers/listing.ts';
 import { readServerListing } from './servers/read-listing.ts';
 
+type ListedCopies = Reading<readonly BackupCopy[]> & Pick<BackupList, 'isRefused'>;
+
 export interface SearchedStorages {
   /** What the configured backup servers hold. The storages that they list are in neither of the lists below. */
   readonly listing: ServerListing | undefined;
   /** The storages that the cluster was asked about; `reading` is undefined if it didn't answer. */
-  readonly readings: readonly { readonly place: StorageLocation; readonly reading: Reading<readonly BackupCopy[]> | undefined }[];
+  readonly readings: readonly { readonly place: StorageLocation; readonly reading: ListedCopies | undefined }[];
   /** The storages that the cluster can't reach. */
   readonly unreachable: readonly Problem[];
 }
@@ -47,7 +49,7 @@ export async function readLocations(
   return withGaps(searched, gaps, out.gaps);
 }
 
-async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<Reading<readonly BackupCopy[]>> {
+async function readLocation(call: Call, place: StorageLocation, guest?: GuestId): Promise<ListedCopies> {
   const listed = await readStorageBackups(call, { ...place, vmid: guest?.vmid, type: guest?.type });
   const reading = { ...listed, data: await withCompletion(call, listed.data) };
   if (reading.data.some(({ verification }) => verification === 'failed')) return withInheritedResults(call, place, reading);
@@ -56,11 +58,7 @@ async function readLocation(call: Call, place: StorageLocation, guest?: GuestId)
 }
 
 /** The cluster lists a failure that came with a sync like a copy's own. If the storage's datastore is unknown, it counts as that. */
-async function withInheritedResults(
-  call: Call,
-  { storage }: StorageLocation,
-  reading: Reading<readonly BackupCopy[]>,
-): Promise<Reading<readonly BackupCopy[]>> {
+async function withInheritedResults(call: Call, { storage }: StorageLocation, reading: ListedCopies): Promise<ListedCopies> {
   const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
   const datastore = definitions?.find((one) => one.storage === storage)?.backupServer?.datastore;
   const stateOf = ({ verification, verifyTask }: BackupCopy): string | undefined =>

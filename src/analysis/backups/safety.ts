@@ -98,7 +98,9 @@ export function safetyOf(guest: GuestId, good: readonly BackupCopy[], facts: Saf
     mayHaveMore: isBlind,
     seesCopyJobs: listing.seesCopyJobs,
     maybeOn: [...maybeOn],
-    oldest: everywhere.some(({ standsFor = 1 }) => standsFor > 1) ? undefined : everywhere.findLast(({ time }) => time)?.time,
+    oldest: everywhere.some(({ source, standsFor = 1 }) => standsFor > 1 || source === 'log')
+      ? undefined
+      : everywhere.findLast(({ time }) => time)?.time,
     mirrors,
     everywhere,
   };

@@ -19,6 +19,8 @@ export interface ServerScan {
   looksAt(vmid: number): boolean;
 }
 
+const NO_SCAN: ServerScan = { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
+
 /** The guests that the earlier pages of a scan haven't covered. */
 export function unscanned(guests: readonly Guest[], after: SortKey | undefined): readonly Guest[] {
   return remainingGuests(guests, after, SCAN) ?? [];
@@ -37,14 +39,14 @@ export async function readServers(
   limit: number | undefined,
 ): Promise<ServerScan> {
   const servers = everywhere.byGuest;
-  if (servers.length === 0)
-    return { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
+  if (servers.length === 0) return NO_SCAN;
   const continued = after?.[0] === SCAN;
   const rest = unscanned(guests, after);
   const most = guestsPerCall(everywhere);
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const several = continued || rest.length > most;
   const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);
+  if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
   const { stoppedAfter = Number.POSITIVE_INFINITY } = server;
   const from = continued ? Number(after?.[1] ?? 0) : 0;
   return {

@@ -20,7 +20,7 @@ export function withServerFacts(
   const doubtful = new Set([...groupBy(copies, ({ storage }) => storage).values()].flatMap(doubtfulInGroup));
   return copies.map((copy) => {
     if (doubtful.has(copy)) return { ...copy, isDoubtful: true };
-    if (copy.source !== 'dry-run') return copy;
+    if (copy.source !== 'dry-run' && copy.source !== 'log') return copy;
     const site = listing?.unjoined.get(copy.storage);
     if (site !== undefined && listing?.gaps.problems.some((problem) => silences(problem, site)))
       return { ...copy, server: 'silent' };

@@ -61,6 +61,8 @@ export interface BackupEvidence {
   /** True if a backup server that must be asked guest by guest wasn't asked about this one. */
   readonly wasSkipped: boolean;
   readonly isNodeOnline: boolean;
+  /** True if only the tasks' logs show its backups, so it may have older ones. */
+  readonly isByLogs: boolean;
 }
 
 export interface CoverageOptions {
@@ -97,6 +99,7 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   if (allowed === undefined || (targets === undefined && age === undefined)) return unknown('hidden', allowed);
   if (overdue.length > 0 && mayHaveNewer(evidence, overdue, maxAge)) return unknown('hidden', strictest(overdue));
   if (overdue.length > 0 && failed.length === 0) return unknown('unreachable', strictest(overdue));
+  if (judged === undefined && failed.every(({ state }) => state === 'not-logged')) return unknown('hidden', allowed);
   if (judged === undefined) return notRecent('no-usable-backup-found', evidence, strictest(failed));
   if (age === undefined || age > allowed) return notRecent('stale', evidence, strictest(failed));
 
@@ -116,11 +119,15 @@ function unknown(state: CoverageState, allowed: number | undefined): BackupVerdi
   return { state, allowed, isRecent: false, restorable: 'unseen' };
 }
 
-function notRecent(state: CoverageState, { best, isNodeOnline }: BackupEvidence, allowed: number | undefined): BackupVerdict {
+function notRecent(
+  state: CoverageState,
+  { best, isNodeOnline, isByLogs }: BackupEvidence,
+  allowed: number | undefined,
+): BackupVerdict {
   const verdict = { state, allowed, isRecent: false };
   if (best !== undefined) return { ...verdict, restorable: 'old' };
   // If the guest's node is down, its local storages may hold backups that can't be seen.
-  return { ...verdict, restorable: isNodeOnline ? 'none' : 'unseen' };
+  return { ...verdict, restorable: isNodeOnline && !isByLogs ? 'none' : 'unseen' };
 }
 
 function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
@@ -149,7 +156,7 @@ function mayHaveNewer(
   overdue: readonly JobTarget[],
   maxAge: number | undefined,
 ): boolean {
-  if (overdue.some(({ state }) => state === 'hidden')) return true;
+  if (overdue.some(({ state }) => state === 'hidden' || state === 'logs-unread')) return true;
   if (targets.some(({ state }) => state === 'unasked')) return true;
   // A group whose newest backup can't be dated may hold a recent one.
   if (judged?.source === 'group' && age === undefined) return true;

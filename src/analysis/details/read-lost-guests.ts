@@ -1,4 +1,4 @@
-import { attemptReading, deniedAsHidden, mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
+import { attemptReading, deniedAsHidden, mergeGaps, type Reading, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
@@ -7,14 +7,14 @@ import { type GuestVolumes, readGuestVolumes } from '../../pve/storage/read-gues
 import { flawOf } from '../backups/backup-flaws.ts';
 import { bestCopy } from '../backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../backups/copy.ts';
-import { readClusterBackups, readServerBackups, withSnapshots } from '../backups/read-coverage.ts';
+import { readClusterBackups, readServerBackups, withLogs, withSnapshots } from '../backups/read-coverage.ts';
 
 /** Recovery options for a guest whose node is down. */
 export interface LostGuest {
   readonly guest: Guest;
   /** The newest good backup that is currently reachable. */
   readonly backup: BackupCopy | undefined;
-  /** True if a backup server was skipped for this guest. That server may hold a backup newer than `backup`. */
+  /** True if a storage wasn't listed for this guest. It may hold a backup newer than `backup`. */
   readonly unasked: boolean;
   /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
   readonly disks: ReturnType<GuestVolumes['of']> | undefined;
@@ -43,13 +43,18 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     readServerBackups(call, guests, everywhere.data.byGuest, MAX_SERVER_READS),
     withSnapshots(call, everywhere.data, guests),
   ]);
+  const logged = await withLogs(call, inventory, listed.data, server, guests);
+  const { backups, byGuest, places } = logged.data;
+  const isSkipped = ({ vmid }: Guest): boolean => byGuest.length > 0 && (!server.asked.has(vmid) || server.failed.has(vmid));
+  // The logs of a guest's last backups are on the node that is down.
+  const isUnlisted = ({ vmid }: Guest): boolean => places.some(({ state, listed }) => state === 'logs' && !listed?.has(vmid));
   // When the guests were created can't be read while their node is down.
-  const copiesOf = copiesByGuest([...listed.data.backups, ...server.backups], NO_CREATION_TIMES);
+  const copiesOf = copiesByGuest([...backups, ...server.backups], NO_CREATION_TIMES);
   const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
   const data = guests.map((guest) => ({
     guest,
     backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
-    unasked: everywhere.data.byGuest.length > 0 && (!server.asked.has(guest.vmid) || server.failed.has(guest.vmid)),
+    unasked: isSkipped(guest) || isUnlisted(guest),
     disks: volumes.data?.of(guest.vmid),
     replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
   }));
@@ -63,6 +68,8 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
       storages,
       everywhere,
       listed,
+      logged,
+      unreadGaps(guests.some(isUnlisted), `this token can't list all backups, and the logs of the last ones are on ${node}`),
       server.gaps,
       details,
       truncationGaps(

@@ -7,6 +7,7 @@ import { type LogLine, readTaskLogForSearch, readTaskLogPage } from '../tasks/re
 import { hasSucceeded, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { type SurvivedError, survivedErrors } from '../tasks/survived-errors.ts';
 import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
+import { type SavedGuest, savedGuests } from './saved-guests.ts';
 
 const HEAD_LINES = 10;
 
@@ -15,11 +16,14 @@ export interface BackupLog {
   /** Its first lines, which hold the command. */
   readonly head: readonly LogLine[];
   readonly guests: readonly GuestOutcome[];
+  readonly saved: readonly SavedGuest[];
   readonly errors: readonly SurvivedError[];
   readonly storage: string | undefined;
   /** True if it wrote to a directory or to another program, and not to a storage. */
   readonly isOutside: boolean;
   readonly isWhole: boolean;
+  /** The number of lines that were read. */
+  readonly length: number;
 }
 
 /** The result of a backup run for one guest. */
@@ -41,22 +45,28 @@ export interface GuestRun {
 export type RunsByGuest = ReadonlyMap<number, readonly GuestRun[]>;
 
 /** Source: GET /nodes/{node}/tasks/{upid}/log; one request, and up to five for a job of hundreds of guests. */
-export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> {
-  const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid);
+export async function readBackupLog(call: Call, task: Task, maxLines?: number): Promise<BackupLog> {
+  const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid, maxLines);
   const isWhole = lines.length >= total;
   // The search of a very long log leaves out its beginning, which the session has cached.
   const head = (isWhole ? lines : (await readTaskLogPage(call, task.node, task.upid)).lines).slice(0, HEAD_LINES);
   const option = (name: string) => new RegExp(` --${name} (\\S+)`).exec(commandIn(head))?.[1];
+  // Where the reading stopped, a guest only seems unfinished.
+  const guests = backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished');
   return {
     task,
     head,
-    // Where the reading stopped, a guest only seems unfinished.
-    guests: backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished'),
+    guests,
+    saved: savedGuests(task, lines, guests),
     errors: survivedErrors(lines),
     storage: option('storage'),
-    // The command that is logged leaves out --stdout.
-    isOutside: option('dumpdir') !== undefined || lines.some(({ text }) => text === 'INFO: sending archive to stdout'),
+    // The command that is logged can leave out --stdout.
+    isOutside:
+      option('dumpdir') !== undefined ||
+      option('stdout') === '1' ||
+      lines.some(({ text }) => text === 'INFO: sending archive to stdout'),
     isWhole,
+    length: lines.length,
   };
 }
 

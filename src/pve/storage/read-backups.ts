@@ -4,7 +4,7 @@ import { attempt, type Gaps, type Hidden, NO_GAPS, type Reading } from '../../ap
 import { cleanText } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { Call } from '../api/call.ts';
-import type { GuestType } from '../inventory/read-inventory.ts';
+import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import { askStorage, readContent } from './ask-storage.ts';
 
 export interface Backup {
@@ -38,6 +38,11 @@ export interface Backup {
   readonly source: 'content' | 'dry-run';
 }
 
+export interface BackupList extends Reading<readonly Backup[]> {
+  /** True if the list is incomplete, and the dry run was refused. */
+  readonly isRefused?: boolean;
+}
+
 export interface BackupQuery {
   readonly node: string;
   readonly storage: string;
@@ -49,13 +54,13 @@ export interface BackupQuery {
 
 /**
  * Lists the backups on one storage and reports whether the list is complete. The content list silently omits backups that the token
- * can't see: a PVEAuditor gets none at all, and renamed backups require Datastore.Allocate. The prune dry run needs only
- * Datastore.Audit and lists every backup, so each source fills the other's gaps. Anything missing from both is reported as hidden.
+ * can't see: a PVEAuditor gets none at all, and renamed backups require Datastore.Allocate. Until late 9.2, the prune dry run
+ * lists every backup with only Datastore.Audit. Anything missing from both is reported as hidden.
  *
  * Source: GET /nodes/{node}/storage/{storage}/content and .../prunebackups?prune-backups=keep-all=1 (a dry run: the GET never
  * deletes).
  */
-export async function readStorageBackups(call: Call, query: BackupQuery): Promise<Reading<readonly Backup[]>> {
+export async function readStorageBackups(call: Call, query: BackupQuery): Promise<BackupList> {
   const { node, storage, vmid } = query;
   const where = { node, storage };
   const rights = await backupRights(call, query);
@@ -65,23 +70,25 @@ export async function readStorageBackups(call: Call, query: BackupQuery): Promis
       )
     : undefined;
   const fromContent = listed?.data ?? [];
+  if (listed?.problems.some(({ kind }) => kind === 'forbidden')) return { ...listed, data: [], isRefused: true };
   if (rights.listedAll) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
   // If the storage didn't respond, don't fall back to listing backups with a prune dry run, which would fail too.
   if (listed !== undefined && listed.data === undefined) return { ...listed, data: [] };
 
-  if (query.plugin === 'pbs' && vmid === undefined) {
-    // On PBS, every backup belongs to a vmid, so a token with the backup privileges for the guests sees the complete list.
-    if (rights.missing.length === 0) return { ...(listed ?? NO_GAPS), data: newestFirst(fromContent) };
-    // Don't fall back to the prune dry run: without a vmid, it would run the PBS client on the node once per backup group.
-    return { data: newestFirst(fromContent), problems: [], coverage: 'partial', hidden: rights.missing };
-  }
+  // With the backup privileges for all guests, the list lacks only renamed files, which are no guest's.
+  const isEnough = rights.missing.length === 0;
+  const coverage = isEnough ? 'complete' : 'partial';
+  const withoutDryRun: BackupList = { data: newestFirst(fromContent), problems: [], coverage, hidden: rights.missing };
+  // Without a vmid, the dry run would run the PBS client on the node once per backup group.
+  if (query.plugin === 'pbs' && vmid === undefined) return withoutDryRun;
   const dryRun = await attempt(where, () => readDryRun(call, { ...where, vmid }));
+  if (dryRun.problems.some(({ kind }) => kind === 'forbidden')) return { ...withoutDryRun, isRefused: !isEnough };
   if (dryRun.data === undefined) return { ...dryRun, data: newestFirst(fromContent) };
   return { data: newestFirst(mergeByVolid(fromContent, dryRun.data)), ...NO_GAPS };
 }
 
 /**
- * Lists the backups with one VMID, or all, using a prune dry run. This GET never deletes anything and needs only Datastore.Audit.
+ * Lists the backups with one VMID, or all, using a prune dry run. This GET never deletes anything.
  * The guest's type isn't sent: with it, the request fails on PBS if the guest has no backup there.
  */
 export async function readDryRun(
@@ -141,7 +148,15 @@ interface BackupRights {
   readonly missing: readonly Hidden[];
 }
 
-async function backupRights(call: Call, { storage, vmid, type }: BackupQuery): Promise<BackupRights> {
+/** The vmids of the guests whose backups are all in a storage's content list, if the token's privileges reach only some guests. */
+export async function listedGuests(call: Call, storage: string, guests: readonly Guest[]): Promise<ReadonlySet<number>> {
+  const { some, missing } = await backupRights(call, { storage });
+  if (!some || missing.length === 0) return new Set();
+  const rights = await Promise.all(guests.map(({ vmid, type }) => backupRights(call, { storage, vmid, type })));
+  return new Set(guests.filter((_, at) => rights[at]?.listedAll).map(({ vmid }) => vmid));
+}
+
+async function backupRights(call: Call, { storage, vmid, type }: Omit<BackupQuery, 'node' | 'plugin'>): Promise<BackupRights> {
   const path = `/storage/${storage}`;
   const [held, guests] = await Promise.all([call.rights.atVisible(path), backupOfGuests(call, vmid, type)]);
   if (held.has('Datastore.Allocate')) return { listedAll: true, some: true, missing: [] };

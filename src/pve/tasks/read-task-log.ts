@@ -40,12 +40,12 @@ export function readTaskLogPage(call: Call, node: string, upid: string): Promise
   return readPage(call, node, upid, 0, PAGE);
 }
 
-/** The lines to search: the whole log, or the last 20,000 lines if it has more than 25,000. */
-export async function readTaskLogForSearch(call: Call, node: string, upid: string): Promise<TaskLog> {
+/** The lines to search: the whole log, or its last `most` lines if it is more than a page longer. */
+export async function readTaskLogForSearch(call: Call, node: string, upid: string, most = MAX_SEARCHED): Promise<TaskLog> {
   const first = await readPage(call, node, upid, 0, PAGE);
   if (first.total <= first.lines.length) return first;
-  const from = Math.max(first.lines.length, first.total - MAX_SEARCHED);
-  const lines = first.total - MAX_SEARCHED > first.lines.length ? [] : [...first.lines];
+  const from = Math.max(first.lines.length, first.total - most);
+  const lines = first.total - most > first.lines.length ? [] : [...first.lines];
   for (let start = from; start < first.total && call.remaining() > 0; start += PAGE) {
     lines.push(...(await readPage(call, node, upid, start, PAGE)).lines);
   }

@@ -9,7 +9,8 @@ import { type Flaw, flawOf, flawsIn } from '../../backups/backup-flaws.ts';
 import { bestCopyText } from '../../backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, isSound } from '../../backups/copy.ts';
 import type { GuestCoverage, LateJob } from '../../backups/coverage.ts';
-import { issuesOf } from '../../backups/coverage-issues.ts';
+import { issuesOf, unloggedText } from '../../backups/coverage-issues.ts';
+import { goesByLogs } from '../../backups/job-targets.ts';
 import { orphansOf, REUSED } from '../../backups/orphans.ts';
 import { backupNow } from './backup-advice.ts';
 import { causedByJob, isBackingUp } from './backup-causes.ts';
@@ -184,17 +185,18 @@ export const backupChecks: readonly Check[] = [
 type Missed = LateJob & { readonly vmid: number };
 
 function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding {
-  const [{ job, storage }] = missed;
+  const [{ job, storage, isByLogs }] = missed;
   const vmids = missed.map(({ vmid }) => vmid);
   const ages = missed.flatMap(({ age }) => age ?? []);
-  const since = ages.length === 0 ? '' : ` for ${formatDuration(Math.min(...ages))}`;
+  const undated = isByLogs ? ' lately' : '';
+  const since = ages.length === 0 ? undated : ` for ${formatDuration(Math.min(...ages))}`;
   return {
     on: { ...onStorage(storage), vmids },
     fault,
     faultTitle: `${shortList(vmids)} in job ${backupJobTitle(job)}`,
     evidence: `job ${backupJobTitle(job)} has made no backup of ${shortList(vmids)}${since}`,
     // A job that has made no backup at all may have been added since its last scheduled time.
-    severity: ages.length === 0 ? 'info' : undefined,
+    severity: ages.length === 0 && !isByLogs ? 'info' : undefined,
     causedBy: causedByJob(job, 'PVE-B04', 'PVE-B14'),
   };
 }
@@ -218,6 +220,8 @@ function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number):
     const evidence = `none on the cluster's storages; ${bestCopyText(best, now)}`;
     return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
   }
+  if (newFor === undefined && targets.some(goesByLogs))
+    return { ...finding, evidence: unloggedText(coverage), severity: 'warning' };
   if (newFor === undefined) return finding;
   const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
   return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };

@@ -1,7 +1,16 @@
 /** Facts about backup jobs and backups. */
 
 import { shortList } from '../../../answer/units.ts';
-import { attemptReading, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import {
+  attemptReading,
+  type Gaps,
+  mergeGaps,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from '../../../api/reading.ts';
 import { backupServersOf } from '../../../pbs/api/call.ts';
 import { jobCoverage, jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { RunsByGuest } from '../../../pve/backups/read-backup-log.ts';
@@ -15,15 +24,19 @@ import { hiddenDetails } from '../../../pve/storage/read-backups.ts';
 import { MINUTE } from '../../../time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../backups/copy.ts';
+import { backupJudge } from '../../backups/coverage.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../backups/former-schedule.ts';
+import { goesByLogs } from '../../backups/job-targets.ts';
 import {
   type ClusterBackups,
   readClusterBackups,
   readServerBackups,
   type ServerBackups,
+  withLogs,
   withSnapshots,
 } from '../../backups/read-coverage.ts';
 import { MAX_LOOKUPS, readCreationTimes } from '../../backups/read-creation-times.ts';
+import type { Omission } from '../missing-data.ts';
 import {
   ABSENT,
   audited,
@@ -90,8 +103,9 @@ export const backupFacts = {
         ...omission,
         why: "backup sizes and verification state can't be read",
       }));
-      const hasNoData = missing.length > 0 && all.every(({ source }) => source === 'dry-run');
-      return { data: hasNoData ? undefined : true, omissions: missing };
+      const unseen = [...missing, ...unlistedOmissions(data)];
+      const hasNoData = unseen.length > 0 && all.every(({ source }) => source === 'dry-run' || source === 'log');
+      return { data: hasNoData ? undefined : true, omissions: unseen };
     },
   },
   /** Only set if every storage listed all its backups, those of deleted guests too. */
@@ -100,7 +114,8 @@ export const backupFacts = {
     from: [backups],
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
-      const omissions = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
+      const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
+      const omissions = [...byGuest, ...unlistedOmissions(data)];
       return { data: omissions.length === 0 || undefined, omissions };
     },
   },
@@ -118,6 +133,13 @@ export const backupFacts = {
   },
 } as const satisfies Facts;
 
+/** It names no privilege, because those that list backups can also delete them. */
+function unlistedOmissions(found: ClusterBackups | undefined): readonly Omission[] {
+  const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
+  const why = "this token can't list them, and task logs only show that they were made";
+  return places.length === 0 ? [] : [{ what: 'whether backups still exist', why, places, skipped: 'unable', isByDesign: true }];
+}
+
 interface FoundBackups extends ClusterBackups {
   readonly server: ServerBackups;
   readonly creationTimes: CreationTimes;
@@ -132,11 +154,13 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const guests = base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
   const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
   const asked = wanted.slice(0, MAX_ASKED).sort((a, b) => a.vmid - b.vmid);
-  const [server, listed] = await Promise.all([
+  const [server, opened] = await Promise.all([
     readServerBackups(call, asked, data.byGuest, MAX_ASKED),
     readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
   ]);
-  const unasked = new Set(wanted.filter((guest) => !server.asked.has(guest.vmid)));
+  const listed = await withLogs(call, base.inventory, opened.data, server, guests);
+  const { byGuest } = listed.data;
+  const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));
   const settled = guests.filter((guest) => !unasked.has(guest));
   const creationTimes = await readCreationTimes(
     call,
@@ -145,13 +169,30 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
     [...listed.data.backups, ...server.backups],
     listed.data.listing,
   );
-  const servers = data.byGuest.map((s) => s.storage).join(', ');
+  const servers = byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
+  const found = { ...listed.data, server, creationTimes: creationTimes.data };
+  const unlogged = unloggedGaps(context, guests, found, known.data);
   const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
-    data: { ...listed.data, server, creationTimes: creationTimes.data },
-    ...mergeGaps(gaps, listed, server.gaps, creationTimes, doubts, truncationGaps(server.asked.size < wanted.length, why)),
+    data: found,
+    ...mergeGaps(gaps, opened, listed, server.gaps, creationTimes, doubts, unlogged, truncationGaps(unasked.size > 0, why)),
   };
+}
+
+/** Names the guests in a job that the logs leave without a verdict. One that is known to be new lacks nothing yet. */
+function unloggedGaps(
+  { call, base }: ReadContext,
+  guests: readonly Guest[],
+  found: FoundBackups,
+  all: readonly BackupJob[] | undefined,
+): Gaps {
+  if (found.history === undefined) return NO_GAPS;
+  const facts = { ...found, everywhere: found, jobs: all, nodes: base.inventory.nodes, definitions: [], allStorages: false };
+  const judged = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
+  const unknown = judged.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
+  const vmids = unknown.filter(({ targets }) => targets?.some(goesByLogs)).map(({ guest }) => guest.vmid);
+  return unreadGaps(vmids.length > 0, `the task logs don't show whether there is a recent backup of ${shortList(vmids)}`);
 }
 
 /** A log that can't be read is no reason for an alarm, but the checks on such a guest's backups haven't passed either. */
