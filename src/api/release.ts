@@ -13,9 +13,15 @@ export function parseRelease(text: string): Release | undefined {
   return { major: Number(match[1]), minor: Number(match[2]), text };
 }
 
-/** True if the release is `wanted` (`"8.1"`) or newer. */
+/** True if the release is `wanted` (`"8.1"` or `"9.2.33"`) or newer. */
 export function atLeast(release: Release, wanted: string): boolean {
   const w = parseRelease(wanted);
   if (w === undefined) throw new Error(`not a release: ${wanted}`);
-  return release.major > w.major || (release.major === w.major && release.minor >= w.minor);
+  if (release.major !== w.major) return release.major > w.major;
+  if (release.minor !== w.minor) return release.minor > w.minor;
+  return patchOf(release) >= patchOf(w);
+}
+
+function patchOf({ text }: Release): number {
+  return Number(/\d+\.\d+(?:\.(\d+))?/.exec(text)?.[1] ?? 0);
 }

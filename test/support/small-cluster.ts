@@ -25,6 +25,8 @@ export interface SmallNode {
   cpu?: string;
   flags?: string;
   offline?: boolean;
+  /** Of pve-manager. */
+  version?: string;
   /** The LRM's status: `active` if the node has HA guests, otherwise `idle`. */
   lrm?: string;
   /** Settings of vmbr0, which is VLAN-aware and carries every VLAN unless they say otherwise. */
@@ -159,7 +161,7 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
     '/storage': storages,
   };
   for (const kind of ['pci', 'usb', 'dir'] as const) responses[`/cluster/mapping/${kind}`] = cluster.mappings?.[kind] ?? [];
-  for (const [node, { vmbr0, cpu = 'AMD EPYC 7302P', flags }] of nodes) {
+  for (const [node, { vmbr0, cpu = 'AMD EPYC 7302P', flags, version }] of nodes) {
     const bridge = {
       iface: 'vmbr0',
       type: 'bridge',
@@ -170,6 +172,7 @@ export function responsesOf(cluster: SmallCluster, now: number): Record<string, 
       bridge_vids: '2-4094',
     };
     responses[`/nodes/${node}/network`] = [{ ...bridge, ...vmbr0 }];
+    responses[`/nodes/${node}/version`] = { version };
     responses[`/nodes/${node}/status`] = { cpuinfo: { model: cpu, flags } };
     responses[`/nodes/${node}/replication`] = jobs.filter(({ source }) => source === node);
     responses[`/nodes/${node}/storage`] = storages.filter((s) => on(s, node)).map((s) => ({ ...s, active: 1, avail: 500 * GIB }));

@@ -62,6 +62,10 @@ export interface PlacementFacts {
   readonly allBridges?: boolean | undefined;
   readonly mappings?: readonly MappingEntry[] | undefined;
   readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
+  /** By node. Only read if a guest that is to migrate has a uid, or would get one. */
+  readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
+  /** The running containers that are to migrate and have pending changes. */
+  readonly changedContainers?: ReadonlySet<number> | undefined;
   /** Free bytes by node and storage. */
   readonly freeSpace?: ReadonlyMap<string, ReadonlyMap<string, number>> | undefined;
 }

@@ -14,6 +14,7 @@ import { SETTING_RULES } from './obstacles/settings.ts';
 import { NODE_STATE_RULES, type Situation, STATE_RULES } from './obstacles/state.ts';
 import { STORAGE_SERVER_RULES } from './obstacles/storage-servers.ts';
 import { LOCAL_STORAGE_RULES, MAPPING_RULES, REPLICA_RULES, SHARED_STORAGE_RULES } from './obstacles/target.ts';
+import { needsUidSupport, VERSION_RULES } from './obstacles/versions.ts';
 import { VOLUME_RULES } from './obstacles/volumes.ts';
 import { type Move, spread } from './spread.ts';
 import {
@@ -80,6 +81,7 @@ const TARGET_TABLES: readonly (readonly [Table<GuestOnTarget>, (parsed: ParsedGu
   [tableOf(ZONE_RULES), ({ links }) => links.some(({ zone }) => zone !== undefined)],
   [tableOf(CPU_RULES), ({ config }) => config.type === 'qemu'],
   [tableOf(CPU_TYPE_RULES), ({ config }) => dependsOnCpu(config, false)],
+  [tableOf(VERSION_RULES), needsUidSupport],
 ];
 const UNREAD: Obstacle = {
   what: 'configuration',

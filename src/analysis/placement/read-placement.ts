@@ -5,12 +5,15 @@ import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
 import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
 import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { readMappings } from '../../pve/nodes/read-mappings.ts';
@@ -22,8 +25,9 @@ import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { readGuestAddresses } from '../../pve/storage-map/read-guest-addresses.ts';
 import { unreadGuestGaps } from '../../pve/tool/guest-by-guest.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
-import { type Model, modelOf, type PlacementFacts, type SnapshotVolumes, storageMapOf } from './model.ts';
+import { configuredGuests, type Model, modelOf, type PlacementFacts, type SnapshotVolumes, storageMapOf } from './model.ts';
 import { dependsOnCpu } from './obstacles/cpu.ts';
+import { hasUid } from './obstacles/versions.ts';
 
 /** Maximum number of snapshot configurations to read in one call. */
 const MAX_SNAPSHOT_READS = 200;
@@ -38,7 +42,7 @@ export interface PlacementQuery {
 type SomeFacts = Reading<Partial<PlacementFacts>>;
 
 /**
- * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to five per node and one per guest. A read
+ * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and one per guest. A read
  * that fails leaves its fact out.
  */
 export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
@@ -59,7 +63,9 @@ export async function readPlacement(call: Call, inventory: Inventory, query: Pla
         ]),
   ]);
   const base: PlacementFacts = { inventory, release, allGuests: seen.coverage === 'complete' };
-  return withGaps(modelOf(parts.reduce((facts, { data }) => Object.assign(facts, data), base)), ...parts);
+  const facts = parts.reduce((all, { data }) => Object.assign(all, data), base);
+  const versions = await readVersions(call, facts, moving);
+  return withGaps(modelOf({ ...facts, ...versions.data }), ...parts, versions);
 }
 
 /** The same for all guests of a node. If the node serves a storage, it also reads the other nodes' guests that could use it. */
@@ -163,6 +169,22 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   };
   const unread = unreadGuestGaps(scan.stoppedAfter, guests);
   return withGaps(data, scan.gaps, unread, mappings ?? NO_GAPS, deniedAsHidden(cpus.gaps, 'node CPU models'), space.gaps);
+}
+
+async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {
+  const configured = configuredGuests({ facts }, moving);
+  const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
+  const pending = await fanOut(
+    call,
+    withoutUid.filter((guest) => guest.type === 'lxc' && isActive(guest)),
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readPending(call, guest),
+  );
+  const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
+  const isNeeded = withoutUid.length < configured.length || changedContainers.size > 0;
+  const { results, gaps } = await eachNode(call, isNeeded ? onlineNodes(facts.inventory) : [], readNodeRelease);
+  const releases = new Map(results.map(({ item, data }) => [item, data]));
+  return withGaps({ releases, changedContainers }, pending.gaps, gaps);
 }
 
 /** Only a snapshot's own configuration lists its volumes. */

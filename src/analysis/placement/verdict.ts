@@ -54,6 +54,7 @@ export type Topic =
   | 'storage server'
   | 'storages'
   | 'target storage'
+  | 'version'
   | 'VLAN';
 
 /** One of the disks, devices or networks that an obstacle is about. */

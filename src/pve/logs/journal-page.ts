@@ -1,12 +1,13 @@
 /** One request for the end of a node's journal, or for the lines before a time or a cursor. */
 
 import { ApiError } from '../../api/errors.ts';
-import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
 import { JournalLine, type JournalMark } from '../../redact/journal-lines.ts';
 import type { TimeZone } from '../../time/zone.ts';
 import type { Call } from '../api/call.ts';
+import { readNodeRelease } from '../inventory/read-node-release.ts';
 import { readTimeZone } from '../inventory/read-zone.ts';
 import { pageClock } from './journal-clock.ts';
 
@@ -68,12 +69,11 @@ export async function openJournal(call: Call, node: string): Promise<JournalSour
 
 /** Nodes of one cluster can differ. One whose version is unknown is asked for text, which all of them have. */
 async function readHasFilters(call: Call, node: string): Promise<boolean> {
-  const { data, problems } = await attempt({ node }, () => call.get('/nodes/{node}/version', { node }));
+  const { data: release, problems } = await attempt({ node }, () => readNodeRelease(call, node));
   // A silent node would make the caller wait as long again for each further request.
   const silence = problems.find(({ kind }) => kind === 'timeout' || kind === 'node-unreachable');
   if (silence !== undefined) throw new ApiError(silence.kind, silence.message, { broken: silence.broken });
-  const version = textOf(rawOf(data?.data)['version']) ?? '';
-  return /^\d/.test(version) && version.localeCompare('9.2.4', 'en', { numeric: true }) >= 0;
+  return release !== undefined && atLeast(release, '9.2.4');
 }
 
 function cursorOf(text: string): Cursor {

@@ -1,5 +1,5 @@
 /**
- * Every configuration key of Proxmox VE 7.4 to 9.2. A key is here if it doesn't tie a guest to its node, or if a table of obstacles
+ * Every configuration key of Proxmox VE 7.4 to 9.3. A key is here if it doesn't tie a guest to its node, or if a table of obstacles
  * judges it. Any other key gives "can't tell".
  */
 
@@ -11,7 +11,7 @@ const words = (text: string): readonly string[] => text.trim().split(/\s+/);
 const anyOf = (keys: readonly string[]): RegExp => new RegExp(`^(?:${keys.join('|').replaceAll('N', '\\d+')})$`);
 
 const COMMON = words(`
-  arch cores cpulimit cpuunits description hookscript lock memory nameserver netN onboot ostype parent protection
+  arch cores cpulimit cpuunits description hookscript lock memory meta nameserver netN onboot ostype parent protection
   searchdomain snapstate snaptime startup tags template unusedN`);
 
 const KEYS = {
@@ -20,7 +20,7 @@ const KEYS = {
     ...words(`
       acpi affinity agent allow-ksm amd-sev args audioN autostart balloon bios boot bootdisk cdrom cicustom cipassword citype
       ciupgrade ciuser cloudinit cpu efidiskN freeze hostpciN hotplug hugepages ideN intel-tdx ipconfigN ivshmem keephugepages
-      keyboard kvm localtime machine meta migrate_downtime migrate_speed name numa numaN parallelN reboot rngN
+      keyboard kvm localtime machine migrate_downtime migrate_speed name numa numaN parallelN reboot rngN
       running-nets-host-mtu runningcpu runningmachine sataN scsiN scsihw serialN shares smbiosN smp sockets spice_enhancements
       sshkeys startdate tablet tdf tpmstateN usbN vcpus vga virtioN virtiofsN vmgenid vmstate vmstatestorage watchdog`),
   ],

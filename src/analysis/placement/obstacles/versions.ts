@@ -1,0 +1,47 @@
+/** What keeps a guest from migrating while the nodes of a cluster run different versions. */
+
+import { propertiesOf } from '../../../api/lenient.ts';
+import { atLeast } from '../../../api/release.ts';
+import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
+import type { Rule } from '../verdict.ts';
+import type { GuestOnTarget, ParsedGuest } from './parsed-guest.ts';
+
+/** From this version on, a node gives a guest a uid when it writes its configuration, and refuses to send it to an older node. */
+const UID_SINCE = '9.2.33';
+
+// Columns: topic, live, offline, recovery, test.
+export const VERSION_RULES: readonly Rule<GuestOnTarget>[] = [
+  ['version', 'no', 'no', 'yes', olderTarget],
+  ['version', 'unknown', 'unknown', 'yes', unknownVersion],
+];
+
+export function hasUid({ values }: GuestConfig): boolean {
+  return propertiesOf(values.get('meta')).has('uid');
+}
+
+/** A container's restart applies its pending changes, which gives it a uid on the way. */
+export function needsUidSupport(parsed: ParsedGuest): boolean {
+  const { config, guest, model } = parsed;
+  if (knowsUids(parsed, guest.node) === false) return false;
+  return hasUid(config) || model.facts.changedContainers?.has(guest.vmid) === true;
+}
+
+function knowsUids({ model }: ParsedGuest, node: string): boolean | undefined {
+  const release = model.facts.releases?.get(node);
+  return release && atLeast(release, UID_SINCE);
+}
+
+function olderTarget({ parsed, host: { node } }: GuestOnTarget): string | undefined {
+  if (knowsUids(parsed, parsed.guest.node) !== true || knowsUids(parsed, node) !== false) return undefined;
+  return `${requirementOf(parsed)}, but ${node} runs ${parsed.model.facts.releases?.get(node)?.text}: update it first`;
+}
+
+function unknownVersion({ parsed, host }: GuestOnTarget): string | undefined {
+  if (knowsUids(parsed, host.node) === true) return undefined;
+  const unread = [host.node, parsed.guest.node].find((node) => knowsUids(parsed, node) === undefined);
+  return unread && `${requirementOf(parsed)}, and the version of ${unread} is unknown`;
+}
+
+function requirementOf({ config }: ParsedGuest): string {
+  return `${hasUid(config) ? 'a guest with a uid' : 'a container with pending changes'} needs ${UID_SINCE} on the target`;
+}
