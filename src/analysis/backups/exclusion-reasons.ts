@@ -3,6 +3,7 @@
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { LUN_PLUGINS } from '../../pve/inventory/storage-kinds.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import type { GuestAddresses } from '../../pve/storage-map/storage-map.ts';
@@ -20,9 +21,6 @@ export interface ExcludingGuest {
   readonly room: number | undefined;
 }
 
-/** Storages whose volumes are whole disks of another machine. */
-const LUN_PLUGINS: ReadonlySet<string | undefined> = new Set(['iscsi', 'iscsidirect']);
-
 /** Returns what shows that a volume's exclusion is meant, or undefined if nothing does. The first case that applies decides. */
 export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string | undefined {
   const { guest, config, definitions, guestAddresses, vmids, room } = excluding;
@@ -33,7 +31,7 @@ export function whyExcluded(disk: GuestDisk, excluding: ExcludingGuest): string 
   if (storage === undefined) return 'passed through from the node';
   if (disk.options.includes('ro=1')) return 'read-only';
   if (isSystemDisk(disk, config)) return undefined;
-  if (LUN_PLUGINS.has(definitions.find((d) => d.storage === storage)?.plugin)) return 'a whole iSCSI disk';
+  if (LUN_PLUGINS.has(definitions.find((d) => d.storage === storage)?.plugin)) return 'a whole SAN disk';
   const isByDefault = kind === 'mount' && !hasBackupFlag(disk, config);
   // A mount point that outlived its guest, or was made to, is as easily forgotten as any other.
   if (owner !== guest.vmid && (vmids.has(owner) || !isByDefault)) return `owned by VMID ${owner}`;

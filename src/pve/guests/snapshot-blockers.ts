@@ -1,10 +1,11 @@
 import type { StorageRow } from '../inventory/read-inventory.ts';
+import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
 import type { DiskKind, GuestDisk } from './guest-disks.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 
 const IN_SNAPSHOT: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
 /** Storage types that have no snapshots of their own, so that only a qcow2 image on them has any. */
-const WITHOUT_SNAPSHOTS: ReadonlySet<string> = new Set(['dir', 'nfs', 'cifs', 'glusterfs', 'lvm', 'iscsi', 'iscsidirect']);
+const WITHOUT_SNAPSHOTS: ReadonlySet<string | undefined> = new Set(['dir', 'nfs', 'cifs', 'glusterfs', 'lvm', ...LUN_PLUGINS]);
 
 /**
  * Names the mounts and disks that can't take part in a snapshot, such as `bind mount mp0`. One of them is enough to rule out

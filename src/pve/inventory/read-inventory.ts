@@ -2,20 +2,7 @@ import { cleaned } from '../../answer/shown-text.ts';
 import { formatDuration } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  boolOf,
-  byText,
-  commaList,
-  intOf,
-  listOf,
-  numberOf,
-  type Raw,
-  rawOf,
-  tagsOf,
-  textOf,
-  timeOf,
-  vmidOf,
-} from '../../api/lenient.ts';
+import { boolOf, byText, intOf, listOf, numberOf, type Raw, rawOf, tagsOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import type { Outage } from '../../api/outage.ts';
 import { type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
@@ -26,6 +13,7 @@ import { onlyWith, phrase, type Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { metricsAge, type UptimeSample } from '../api/metrics-age.ts';
 import { isReachable, type NodeState, nodeState, stateText, storageStatus } from './node-state.ts';
+import { parseContent } from './storage-kinds.ts';
 
 export type GuestType = 'qemu' | 'lxc';
 
@@ -330,7 +318,7 @@ function parseStorage(row: Raw, node: string, state: NodeState): readonly Storag
       plugin: textOf(row['plugintype']),
       status: storageStatus(textOf(row['status']), state),
       shared: boolOf(row['shared']) ?? false,
-      content: [...commaList(row['content'])].sort(byText),
+      content: parseContent(row['content']),
       used: total === undefined || total === 0 ? undefined : numberOf(row['disk']),
       total: total === 0 ? undefined : total,
     },

@@ -2,6 +2,7 @@ import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/leni
 import { type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
+import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
 import { readContent } from './ask-storage.ts';
 import { type Backup, type BackupQuery, readStorageBackups } from './read-backups.ts';
 
@@ -102,14 +103,13 @@ function byKind(a: Volume, b: Volume): number {
   return byText(a.content, b.content) || (b.time ?? 0) - (a.time ?? 0) || byText(a.volid, b.volid);
 }
 
-/** Storage types whose volumes are LUNs. These don't belong to a guest, so guest privileges aren't enough to list them. */
-const WITHOUT_OWNER: ReadonlySet<string> = new Set(['iscsi', 'iscsidirect']);
+const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state']);
 
 /** The node lists the whole storage before it leaves out what the token can't see, so even an empty answer can hang. */
-async function canSeeAny({ rights }: Call, { storage, plugin = '', vmid }: BackupQuery, kind: string): Promise<boolean> {
+async function canSeeAny({ rights }: Call, { storage, plugin, vmid }: BackupQuery, kind: string): Promise<boolean> {
   if (await rights.has('Datastore.Allocate', `/storage/${storage}`)) return true;
-  if (kind === 'snippets' || WITHOUT_OWNER.has(plugin)) return false;
-  if (kind !== 'images' && kind !== 'rootdir') return true;
+  if (kind === 'snippets' || LUN_PLUGINS.has(plugin)) return false;
+  if (!OF_GUESTS.has(kind)) return true;
   return vmid === undefined ? rights.hasWithin('VM.Config.Disk', '/vms') : rights.has('VM.Config.Disk', `/vms/${vmid}`);
 }
 
@@ -123,9 +123,9 @@ async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, k
   const held = await call.rights.at(path);
   // With this privilege, the API lists every volume, whoever owns it.
   if (held.has('Datastore.Allocate')) return NO_GAPS;
-  if (WITHOUT_OWNER.has(plugin ?? '')) {
+  if (LUN_PLUGINS.has(plugin)) {
     if (kinds.includes('images')) gaps.push(hidden(`LUNs on ${storage}`, 'Datastore.Allocate', path));
-  } else if (kinds.includes('images') || kinds.includes('rootdir')) {
+  } else if (kinds.some((kind) => OF_GUESTS.has(kind))) {
     if (!held.has('Datastore.Audit')) gaps.push(hidden(`guest disks on ${storage}`, 'Datastore.Audit', path));
     if (vmid !== undefined) {
       if (!(await call.rights.has('VM.Config.Disk', `/vms/${vmid}`)))

@@ -5,6 +5,7 @@ import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type CephPlace, cephPlaceOf } from '../ceph-map/ceph-map.ts';
 import { type Inventory, type StorageRow, storageCoverage } from '../inventory/read-inventory.ts';
+import { LUN_PLUGINS, parseContent } from '../inventory/storage-kinds.ts';
 
 /** A storage's definition in the cluster's configuration. */
 export interface StorageDefinition {
@@ -57,7 +58,7 @@ export interface ServerReference {
 }
 
 /** Types that Proxmox VE always treats as shared, whatever the definition says. */
-const ALWAYS_SHARED = new Set(['nfs', 'cifs', 'cephfs', 'rbd', 'pbs', 'iscsi', 'iscsidirect', 'glusterfs', 'zfs']);
+const ALWAYS_SHARED = new Set(['nfs', 'cifs', 'cephfs', 'rbd', 'pbs', 'glusterfs', 'zfs', ...LUN_PLUGINS]);
 
 /**
  * Reads the storage definitions visible to the token. Works even if nodes or storages are offline.
@@ -85,7 +86,7 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
         {
           storage,
           plugin,
-          content: [...commaList(row['content'])].sort(byText),
+          content: parseContent(row['content']),
           nodes: [...commaList(row['nodes'])].sort(byText),
           enabled: boolOf(row['disable']) !== true,
           shared: boolOf(row['shared']) === true || ALWAYS_SHARED.has(plugin),
@@ -186,8 +187,8 @@ function referenceOf(row: Raw): ServerReference {
 }
 
 function placeOf(row: Raw): string | undefined {
-  const server = textOf(row['server']) ?? textOf(row['portal']) ?? textOf(row['monhost']);
-  const inner = ['export', 'share', 'datastore', 'target', 'path', 'thinpool', 'pool', 'vgname', 'fs-name']
+  const server = textOf(row['server']) ?? textOf(row['portal']) ?? textOf(row['portals']) ?? textOf(row['monhost']);
+  const inner = ['export', 'share', 'datastore', 'target', 'subsysnqn', 'path', 'thinpool', 'pool', 'vgname', 'fs-name']
     .map((key) => textOf(row[key]))
     .find((v) => v !== undefined);
   const place = [server, inner].filter((part) => part !== undefined).join(':');

@@ -262,7 +262,7 @@ function totalSize(disks: readonly GuestDisk[]): number | undefined {
 }
 
 /** The storage types that name the base in a linked clone's volume, or have no linked clones. LVM-thin and btrfs do neither. */
-const SHOWS_CLONES = /^(?:dir|nfs|cifs|glusterfs|cephfs|zfspool|zfs|rbd|lvm|iscsi|iscsidirect)$/;
+const SHOWS_CLONES = /^(?:dir|nfs|cifs|glusterfs|cephfs|zfspool|zfs|rbd|lvm|iscsi|iscsidirect|nvmeof)$/;
 
 function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string | undefined {
   const templates = unique(disks.flatMap(({ cloneOf }) => cloneOf ?? []));

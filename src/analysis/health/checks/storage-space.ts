@@ -47,7 +47,7 @@ const EARLIER_BY = 5;
 /** With this much room and no forecast against it, a high percentage is less urgent. */
 const AMPLE = 1024 * GIB;
 /** The kinds of content that guests and jobs write. The others are uploaded by hand. */
-const WRITTEN: ReadonlySet<string> = new Set(['images', 'rootdir', 'backup']);
+const WRITTEN: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'backup']);
 
 export const storageSpaceChecks: readonly Check[] = [
   defineCheck({

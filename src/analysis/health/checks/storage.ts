@@ -34,7 +34,7 @@ const GUEST_DOWN: readonly CheckId[] = ['PVE-G37', 'PVE-G02', 'PVE-G30', 'PVE-H0
 const MAX_USERS = 8;
 
 /** The kinds of content that a guest's configuration can name. */
-const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'iso', 'snippets']);
+const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'iso', 'snippets']);
 
 const NOT_ACTIVATED: StateAdvice = {
   headline: "Storage <label> can't be activated",

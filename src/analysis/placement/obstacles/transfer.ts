@@ -4,6 +4,7 @@ import { inSentence } from '../../../answer/units.ts';
 import { atLeast } from '../../../api/release.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
+import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
 import { type MoveVerdict, RANK } from '../verdict.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
@@ -30,8 +31,6 @@ const RECEIVES: Readonly<Record<string, readonly Stream[]>> = {
 };
 /** RBD learnt to receive with an update of the storage library during 8.3, which the release doesn't show. */
 const RBD_RECEIVES = { maybe: '8.3', surely: '8.4' } as const;
-/** These only list volumes that were made elsewhere. */
-const FIXED_VOLUMES: ReadonlySet<string | undefined> = new Set(['iscsi', 'iscsidirect']);
 
 export interface Transfer {
   readonly verdict: MoveVerdict;
@@ -66,7 +65,7 @@ export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Vo
 }
 
 function isOffered({ status, content, plugin }: StorageRow, wanted: string): boolean {
-  return status === 'available' && content.includes(wanted) && !FIXED_VOLUMES.has(plugin);
+  return status === 'available' && content.includes(wanted) && !LUN_PLUGINS.has(plugin);
 }
 
 function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {

@@ -102,6 +102,7 @@ function isImageOnLvm({ isLocal, on, volume }: Volume): boolean {
 
 function lacksContent(volume: Volume, parsed: ParsedGuest): boolean {
   const content = volume.on?.content ?? [];
+  if (volume.kind === 'state' && content.includes('vm-state')) return false;
   return content.length > 0 && !content.includes(contentOf(volume, parsed));
 }
 
