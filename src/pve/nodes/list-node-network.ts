@@ -172,7 +172,7 @@ function toRow(i: NodeInterface) {
     ports: nonEmpty(i.ports),
     vlan: vlan(i),
     bridge_vids: i.vlanAware === true ? (i.vids ?? 'yes') : undefined,
-    options: nonEmpty(i.options),
+    options: nonEmpty(i.vrf === undefined ? i.options : [`vrf ${i.vrf}`, ...i.options]),
     altnames: nonEmpty(i.altNames),
   };
 }

@@ -142,7 +142,8 @@ export function leavesNode(name: string, interfaces: readonly NodeInterface[]): 
 export function rivalGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
   const routes = interfaces
     .filter((i) => (i.active || i.autostart) && !i.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
-    .flatMap(({ name, gateways }) => gateways.map((gateway) => ({ name, gateway })));
-  const isV6 = ({ gateway }: { readonly gateway: string }): boolean => gateway.includes(':');
-  return routes.filter((route) => routes.some((other) => other.name !== route.name && isV6(other) === isV6(route)));
+    .flatMap(({ name, gateways, vrf }) => gateways.map((gateway) => ({ name, gateway, vrf, isV6: gateway.includes(':') })));
+  return routes.filter(({ name, vrf, isV6 }) =>
+    routes.some((other) => other.name !== name && other.vrf === vrf && other.isV6 === isV6),
+  );
 }

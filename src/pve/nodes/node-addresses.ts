@@ -77,7 +77,8 @@ export function neighbourOf(address: string, node: string, addresses: readonly N
 /** Returns the groups of a node's interfaces that have addresses in one subnet. */
 export function sharedSubnets(node: string, network: NodeNetwork): readonly (readonly NodeAddress[])[] {
   const own = addressesOf(node, network).filter(({ subnet }) => subnet.family === 4 && subnet.low !== subnet.high);
-  return [...groupBy(own, ({ subnet }) => `${subnet.low}-${subnet.high}`).values()].filter((same) =>
+  const vrfs = new Map(network.interfaces.map(({ name, vrf }) => [name, vrf]));
+  return [...groupBy(own, ({ iface, subnet }) => `${vrfs.get(iface)} ${subnet.low}-${subnet.high}`).values()].filter((same) =>
     same.some(({ iface }) => iface !== same[0].iface),
   );
 }

@@ -36,6 +36,8 @@ export interface NodeInterface {
   readonly comment: string | undefined;
   /** Additional configuration lines (`post-up ...`), with secrets redacted. */
   readonly options: readonly string[];
+  /** Each VRF has its own routes. Older releases name it only among the options. */
+  readonly vrf?: string | undefined;
   readonly altNames: readonly string[];
 }
 
@@ -102,6 +104,7 @@ function parseInterface(row: Raw, name: string): NodeInterface {
     mtu: intOf(row['mtu']),
     comment: comment(row),
     options: [...lines(row['options']), ...lines(row['options6']), ...lines(row['ovs_options'])],
+    vrf: cleaned(row['vrf']),
     altNames: lines(row['altnames']),
   };
 }
