@@ -8,8 +8,9 @@ import { type Check, defineCheck } from './define-check.ts';
 
 /** A node renews its built-in certificate two weeks before it expires, in a job that runs once a day. */
 const RENEWED_BY = 13 * DAY;
-/** The same job renews a certificate from ACME 30 days before it expires. */
+/** The same job renews a 90-day certificate from ACME 30 days before it expires. From 9.2.25 on, it goes by the lifetime. */
 const ACME_RENEWED_BY = 28 * DAY;
+const ACME_RENEWED_BY_SHARE = 28 / 90;
 /** Other programs renew a short-lived certificate with a third of its life left. With this share left, that has failed. */
 const RENEWED_BY_SHARE = 1 / 4;
 /** Minimum number of bits for an RSA key to count as strong. */
@@ -42,7 +43,7 @@ export const certificateChecks: readonly Check[] = [
     judge: ({ certificates, usesAcme }, by) =>
       [...certificates].flatMap(([node, list]) =>
         list
-          .filter((c) => c.use === 'web' && !(usesAcme?.get(node) && (c.notAfter ?? 0) - by.now > ACME_RENEWED_BY))
+          .filter((c) => c.use === 'web' && !(usesAcme?.get(node) && awaitsAcme(c, by.now)))
           .flatMap((c) => expiryFindings(node, c, by).map((finding) => ({ ...finding, ...renewal(c, usesAcme?.get(node)) }))),
       ),
   }),
@@ -74,6 +75,7 @@ export const certificateChecks: readonly Check[] = [
     severity: 'info',
     what: 'Cluster certificate authority expiring',
     why: 'all node certificates depend on it, and every client that trusts it will need the new one',
+    remark: 'from 9.2.25 on, the cluster renews it with the same key; replace the copies on clients before they expire',
     command: 'openssl x509 -in /etc/pve/pve-root-ca.pem -noout -enddate',
     needs: ['certificates'],
     thresholds: ['authority-warning'],
@@ -100,6 +102,10 @@ export const certificateChecks: readonly Check[] = [
       ),
   }),
 ];
+
+function awaitsAcme({ notBefore = 0, notAfter = 0 }: Certificate, now: number): boolean {
+  return notAfter - now > Math.min(ACME_RENEWED_BY, (notAfter - notBefore) * ACME_RENEWED_BY_SHARE);
+}
 
 function expiryFindings(node: string, certificate: Certificate, by: CheckContext): readonly Finding[] {
   const { file, notAfter } = certificate;
