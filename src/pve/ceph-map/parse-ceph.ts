@@ -184,7 +184,13 @@ const GRAVE_WARNINGS: ReadonlySet<string> = new Set([
   'MDS_LAGGY',
 ]);
 
+/** From 19.2.6 and 20.2.4 on, Ceph reports keys of its old cipher in six checks, two of them errors, while it works as before. */
+export function isAboutOldKeys({ check }: Pick<CephCheck, 'check'>): boolean {
+  return /^AUTH_INSECURE_(?:\w+_KEY_TYPE|KEYS_\w+|SERVICE_TICKETS)$/.test(check);
+}
+
 export function isGrave({ check, severity }: CephCheck): boolean {
+  if (isAboutOldKeys({ check })) return false;
   return severity === 'HEALTH_ERR' || GRAVE_WARNINGS.has(check);
 }
 

@@ -6,7 +6,7 @@ import type { CheckId } from '../../../findings/check-ids.ts';
 import { type Cause, type Finding, related } from '../../../findings/finding.ts';
 import { osdsUnder } from '../../../pve/ceph-map/ceph-map.ts';
 import { type CephPart, type CheckedPart, daemonsIn, partsOf, restsOn } from '../../../pve/ceph-map/check-parts.ts';
-import type { CephCheck } from '../../../pve/ceph-map/parse-ceph.ts';
+import { type CephCheck, isAboutOldKeys } from '../../../pve/ceph-map/parse-ceph.ts';
 import {
   affecting,
   CEPH,
@@ -69,6 +69,22 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   const whole = faults.map((fault) => affecting(map, mentioned, { on: CEPH, fault, evidence, causedBy: causesOf(map, check) }));
   const next = isOfFileSystem ? whatWasLogged(map, 'mds') : undefined;
   return [...ofParts, ...whole].map((finding) => ({ ...finding, next, stopsWrites: writesStoppedBy(map, check, finding.on) }));
+}
+
+const ROTATE_KEYS =
+  "this is about Ceph's keys, not its data: rotate them with Proxmox's script pve-cephx-rotate-service-keys as the manual describes, since a wrong order locks clients out";
+
+/** All that Ceph says about its old keys is one problem, with one fix. */
+export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[], heading: string): readonly Finding[] {
+  const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check, heading));
+  const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
+  const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
+  return findings.map((finding) => ({
+    ...finding,
+    severity: 'warning',
+    remark: ROTATE_KEYS,
+    causedBy: finding === lead ? undefined : causedBy,
+  }));
 }
 
 /** Some checks say as little as `2 OSD(s)` or `osd.0 0.83`. */

@@ -5,10 +5,10 @@ import { type Cause, type Finding, type FindingTarget, onObject, related } from 
 import type { Severity } from '../../../findings/severity.ts';
 import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../../pve/ceph/ceph-risks.ts';
 import { partsOf } from '../../../pve/ceph-map/check-parts.ts';
-import { type CephCheck, isGrave } from '../../../pve/ceph-map/parse-ceph.ts';
+import { type CephCheck, isAboutOldKeys, isGrave } from '../../../pve/ceph-map/parse-ceph.ts';
 import type { CephFacts } from '../facts/ceph.ts';
 import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
-import { findingsOf, fullnessUnder } from './ceph-health.ts';
+import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
 import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
 import { type Check, defineCheck, limitCheck } from './define-check.ts';
 
@@ -42,13 +42,16 @@ export const cephChecks: readonly Check[] = [
       const open = checks.filter(({ muted }) => !muted);
       if (open.length === 0 && health === 'HEALTH_OK') return [];
       if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
-      return open.flatMap((check) =>
-        findingsOf(ceph, check, health).map((finding) => ({
-          ...finding,
-          severity: checkSeverity(check, flags),
-          ...(check.check === 'OSDMAP_FLAGS' && { causedBy: gravestOf(flags) }),
-        })),
-      );
+      const others = open
+        .filter((check) => !isAboutOldKeys(check))
+        .flatMap((check) =>
+          findingsOf(ceph, check, health).map((finding) => ({
+            ...finding,
+            severity: checkSeverity(check, flags),
+            ...(check.check === 'OSDMAP_FLAGS' && { causedBy: gravestOf(flags) }),
+          })),
+        );
+      return [...oldKeyFindings(ceph, open, health), ...others];
     },
   }),
   cephCheck({
