@@ -111,6 +111,7 @@ export async function askToken(ui: Dialog, subject: Subject, initial = subject.s
   if (id.startsWith('root@pam!')) ui.warn('A root token can do far more than read. A token for a separate user is safer.');
   const wantsSystemLog = subject.offersSystemLog && (await askAboutSystemLog(ui));
   ui.show(subject.commandsTitle, [...subject.commands(id), ...(wantsSystemLog ? logGrantLines(id) : [])]);
+  if (subject.tokenNote !== undefined) ui.info(subject.tokenNote);
   ui.show('or in the web interface:', [...subject.webSteps(id), ...(wantsSystemLog ? SYSTEM_LOG_WEB_STEPS : [])]);
   return { id, secret: await askSecret(ui), wantsSystemLog };
 }

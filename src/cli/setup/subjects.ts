@@ -20,6 +20,7 @@ export interface Subject {
   /** Whether its token can be given the system log, as a choice. */
   readonly offersSystemLog: boolean;
   readonly commandsTitle: string;
+  readonly tokenNote?: string;
   commands(tokenId: string): readonly string[];
   webSteps(tokenId: string): readonly string[];
 }
@@ -60,6 +61,7 @@ export const CLUSTER: Subject = {
   suggestedToken: 'mcp@pve!assistant',
   offersSystemLog: true,
   commandsTitle: 'To create it in a root shell on any node (the third line prints the secret, once):',
+  tokenNote: `If your cluster's token policy demands an expiry, add --expire $(date -d '+90 days' +%s) to the third line.`,
   commands: pveumLines,
   webSteps,
 };

@@ -43,7 +43,7 @@ export function parsePools(data: unknown): readonly Pool[] {
 }
 
 /**
- * Reads a pool's members. `GET /pools?poolid=` doesn't check privileges, so this function rejects pools that the token can't see.
+ * Reads a pool's members. Before 9.2.23, `GET /pools?poolid=` doesn't check privileges, so this rejects hidden pools itself.
  *
  * Source: GET /pools?poolid= since 8.1 (which allows nested names), GET /pools/{poolid} on older releases.
  * @throws ApiError `not-found` (suggesting a similar name) or `forbidden`
