@@ -8,7 +8,7 @@ import { labelOf } from '../inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../inventory/read-inventory.ts';
 import { noRoomText, readFreeSpace } from '../storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../storage/read-storage.ts';
-import { failureRecipients, mailsDirectly } from '../tasks/failure-recipients.ts';
+import { failureRecipients, routeOf } from '../tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../tasks/read-notifications.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import { jobCoverage, jobSelects } from './job-coverage.ts';
@@ -112,7 +112,10 @@ function retentionOf(job: BackupJob, definitions: readonly StorageDefinition[]):
 /** Returns who is notified of a failed run. */
 function recipientsOf(job: BackupJob, notifications: Notifications | undefined): string | undefined {
   if (!job.enabled) return undefined;
-  if (mailsDirectly(job)) return job.mailto === undefined ? 'nobody: no email address is set' : `mail to ${job.mailto}`;
+  const route = routeOf(job);
+  if (route === 'nowhere') return 'nobody: its notifications are switched off';
+  if (route === 'unknown') return `unknown: notification-mode=${job.notifies}`;
+  if (route === 'own mail') return job.mailto === undefined ? 'nobody: no email address is set' : `mail to ${job.mailto}`;
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 

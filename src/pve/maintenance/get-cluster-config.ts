@@ -17,7 +17,8 @@ import type { Call } from '../api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../inventory/read-cluster-status.ts';
 import { readRealms } from '../inventory/read-realms.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
-import { conditionText, type NotificationMatcher, readNotifications } from '../tasks/read-notifications.ts';
+import { expressionText } from '../tasks/match-expression.ts';
+import { readNotifications } from '../tasks/read-notifications.ts';
 import { defineTool } from '../tool/define-tool.ts';
 import {
   type AcmePlugin,
@@ -136,7 +137,7 @@ export const getClusterConfig = defineTool({
         matchers: notifications.data?.matchers.map((m) => ({
           ...m,
           matcher: m.name,
-          when: matcherText(m),
+          when: expressionText(m.when),
         })),
         metric_servers: metrics.data,
         realms: realms.data?.map((r) => ({
@@ -298,13 +299,6 @@ async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Prom
   const reading = await read();
   const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');
   return unknown ? NOT_ASKED : reading;
-}
-
-function matcherText(m: NotificationMatcher): string {
-  // Without conditions, a matcher matches everything, even if it is inverted.
-  if (m.conditions.length === 0) return 'everything';
-  const joined = m.conditions.map(conditionText).join(m.mode === 'any' ? ' or ' : ' and ');
-  return m.inverted ? `not (${joined})` : joined;
 }
 
 function headline(wanted: ReadonlySet<Section>, gaps: Gaps, corosync: Corosync | 'standalone' | undefined): string {

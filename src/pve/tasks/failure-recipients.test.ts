@@ -37,3 +37,25 @@ test.each<[string, object, string]>([
 test('a target that is always notified is not listed again with limited hours', () => {
   expect(recipients({}, { 'match-calendar': ['22:00-23:30'] })).toBe('chat');
 });
+
+const ofType = (...values: string[]): object => ({ match: { type: 'field', field: 'type', values } });
+const ERRORS = { match: { type: 'severity', severities: ['warning', 'error'] } };
+const WEEKDAYS = { match: { type: 'calendar', schedule: 'mon..fri 00:00-06:00' } };
+const NEW = { match: { type: 'tag' } };
+
+test.each<[object, string]>([
+  [{ constant: true }, 'chat'],
+  [{ not: { constant: true } }, 'nobody'],
+  [{ 'all-of': [ofType('package-updates')] }, 'nobody'],
+  [{ 'all-of': [ofType('fencing', 'vzdump'), ERRORS] }, 'chat'],
+  [{ 'any-of': [ofType('fencing'), { not: ERRORS }] }, 'nobody'],
+  [{ 'one-of': [ofType('fencing'), ERRORS] }, 'chat'],
+  [{ 'one-of': [ofType('vzdump'), ERRORS, ERRORS] }, 'nobody'],
+  [{ 'any-of': [ofType('fencing'), { 'all-of': [ERRORS, { not: WEEKDAYS }] }] }, 'chat (except mon..fri 00:00-06:00)'],
+  [{ match: { type: 'field', field: 'hostname', regex: '^pve' } }, 'chat (only regex:hostname=^pve)'],
+  [{ 'all-of': [ofType('fencing'), NEW] }, 'nobody'],
+  [{ 'any-of': [ERRORS, NEW] }, 'chat'],
+  [{ 'all-of': [ERRORS, NEW] }, expect.stringContaining('(type=tag)')],
+])('the expression %j', (expression, expected) => {
+  expect(recipients({ expression: JSON.stringify(expression) })).toEqual(expected);
+});

@@ -1,5 +1,9 @@
 import { type Coverage, runsWithin } from '../../time/schedule.ts';
-import { type Condition, type NotificationMatcher, type Notifications, plainValue } from './read-notifications.ts';
+import { unknownText } from '../inventory/unknown-settings.ts';
+import { type Condition, combined, type Expression, expressionText, plainValue, unknownIn } from './match-expression.ts';
+import type { NotificationMatcher, Notifications } from './read-notifications.ts';
+
+type Route = 'matchers' | 'own mail' | 'nowhere' | 'unknown';
 
 export interface FailingJob {
   /** Undefined for an event that belongs to no job. */
@@ -9,9 +13,12 @@ export interface FailingJob {
   readonly schedule: string | undefined;
 }
 
-/** Whether a backup job sends its own mail, in which case no matcher sees its notifications. */
-export function mailsDirectly({ notifies, mailto }: { readonly notifies: string; readonly mailto: string | undefined }): boolean {
-  return notifies === 'legacy-sendmail' || (notifies === 'auto' && mailto !== undefined);
+/** Where a backup job's notifications go. No matcher sees its own mail. */
+export function routeOf({ notifies, mailto }: { readonly notifies: string; readonly mailto: string | undefined }): Route {
+  if (notifies === 'auto') return mailto === undefined ? 'matchers' : 'own mail';
+  if (notifies === 'notification-system') return 'matchers';
+  if (notifies === 'legacy-sendmail') return 'own mail';
+  return notifies === 'none' ? 'nowhere' : 'unknown';
 }
 
 /** The enabled matchers that have an enabled target. */
@@ -22,13 +29,23 @@ export function workingMatchers({ targets, matchers }: Notifications): readonly 
 
 /** Whether it is certain that no matcher passes on a failure of the job, at whatever hour it fails. */
 export function isUnheard(job: Omit<FailingJob, 'schedule'>, notifications: Notifications): boolean {
-  return workingMatchers(notifications).every((matcher) => sendsFor(matcher, { ...job, schedule: undefined }) === 'never');
+  return workingMatchers(notifications).every((matcher) => sendsFor(matcher.when, { ...job, schedule: undefined }) === 'never');
+}
+
+/** The matchers whose unknown settings decide whether anyone hears of the job's failure. */
+export function undecidedMatchers(
+  job: Omit<FailingJob, 'schedule'>,
+  notifications: Notifications,
+): readonly NotificationMatcher[] {
+  const anyHour = { ...job, schedule: undefined };
+  const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, anyHour) !== 'never');
+  return possible.every(({ when }) => unknownIn(openPart(when, anyHour)).length > 0) ? possible : [];
 }
 
 /** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
 export function failureRecipients(job: FailingJob, { targets, matchers }: Notifications): string {
   const isOff = (name: string): boolean => targets.some((target) => target.name === name && !target.enabled);
-  const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher, job) }));
+  const answers = matchers.filter(({ enabled }) => enabled).map((matcher) => ({ matcher, sends: sendsFor(matcher.when, job) }));
   const always = new Set(
     answers.flatMap(({ matcher, sends }) => (sends === 'always' ? matcher.targets.filter((name) => !isOff(name)) : [])),
   );
@@ -37,7 +54,7 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
     const others = matcher.targets.filter((name) => !always.has(name) && !isOff(name));
     // If a matcher's schedule excludes the time when the job runs, still list its targets, because this misconfiguration is easy to
     // overlook.
-    const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher, anyHour) !== 'never');
+    const depends = sends === 'sometimes' || (sends === 'never' && sendsFor(matcher.when, anyHour) !== 'never');
     return depends && others.length > 0 ? [{ sends, text: `${others.join(', ')} (${openConditions(matcher, anyHour)})` }] : [];
   });
   const parts = [
@@ -52,21 +69,38 @@ export function failureRecipients(job: FailingJob, { targets, matchers }: Notifi
  * Describes the conditions that can't be evaluated from the job's id and type alone, such as `only mon..fri 08:00-17:00` or `except
  * regex:hostname=^lab`.
  */
-function openConditions({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): string {
-  const open = conditions.filter((condition) => holds(condition, job) === 'sometimes');
-  const words = open.map(plainValue);
-  return `${inverted ? 'except' : 'only'} ${words.join(mode === 'any' ? ' or ' : ' and ')}`;
+function openConditions({ name, when }: NotificationMatcher, job: FailingJob): string {
+  const open = openPart(when, job);
+  const unknown = unknownIn(open);
+  if (unknown.length > 0) return `can't tell: ${unknownText(`matcher ${name}`, unknown)}`;
+  return open.kind === 'not' ? `except ${expressionText(open.part, plainValue)}` : `only ${expressionText(open, plainValue)}`;
 }
 
-/** Whether a matcher sends the notification when the job fails. Its mode (`all` or `any`) combines the conditions. */
-function sendsFor({ conditions, mode, inverted }: NotificationMatcher, job: FailingJob): Coverage {
-  // A matcher without conditions matches everything, even if it is inverted.
-  if (conditions.length === 0) return 'always';
-  const answers = conditions.map((condition) => holds(condition, job));
-  const all: readonly Coverage[] = ['never', 'sometimes', 'always'];
-  const ranks = answers.map((answer) => all.indexOf(answer));
-  const rank = mode === 'any' ? Math.max(...ranks) : Math.min(...ranks);
-  return all[inverted ? 2 - rank : rank] ?? 'sometimes';
+/** Leaves out the parts that the job settles. */
+function openPart(when: Expression, job: FailingJob): Expression {
+  const sends = sendsFor(when, job);
+  if (sends !== 'sometimes') return { kind: 'constant', matches: sends === 'always' };
+  if (when.kind === 'not') return { kind: 'not', part: openPart(when.part, job) };
+  if (when.kind !== 'all-of' && when.kind !== 'any-of') return when;
+  const open = when.parts.map((part) => openPart(part, job)).filter(({ kind }) => kind !== 'constant');
+  return combined(when.kind, open);
+}
+
+const OPPOSITE: Readonly<Record<Coverage, Coverage>> = { never: 'always', sometimes: 'sometimes', always: 'never' };
+
+/** Whether the expression matches the notification that the job has failed. */
+function sendsFor(when: Expression, job: FailingJob): Coverage {
+  if (when.kind === 'unknown') return 'sometimes';
+  if (when.kind === 'constant') return when.matches ? 'always' : 'never';
+  if (when.kind === 'not') return OPPOSITE[sendsFor(when.part, job)];
+  if ('value' in when) return holds(when, job);
+  const answers = when.parts.map((part) => sendsFor(part, job));
+  const certain = answers.filter((answer) => answer === 'always').length;
+  const possible = answers.filter((answer) => answer !== 'never').length;
+  const fewest = when.kind === 'all-of' ? answers.length : 1;
+  const most = when.kind === 'one-of' ? 1 : answers.length;
+  if (possible < fewest || certain > most) return 'never';
+  return certain >= fewest && possible <= most ? 'always' : 'sometimes';
 }
 
 function holds({ kind, value }: Condition, { id, type, schedule }: FailingJob): Coverage {

@@ -25,14 +25,19 @@ test('parses any number of conditions, and accepts a string instead of a list', 
     },
     { name: 'a' },
   ]);
-  expect(all).toMatchObject({ name: 'a', conditions: [], targets: [], mode: 'all', inverted: false, enabled: true });
+  expect(all).toMatchObject({ name: 'a', when: { kind: 'constant', matches: true }, targets: [], enabled: true });
   expect(some).toMatchObject({
-    conditions: [
-      { kind: 'severity', value: 'error,warning' },
-      { kind: 'field', value: 'exact:type=vzdump' },
-    ],
+    when: {
+      kind: 'not',
+      part: {
+        kind: 'all-of',
+        parts: [
+          { kind: 'severity', value: 'error,warning' },
+          { kind: 'field', value: 'exact:type=vzdump' },
+        ],
+      },
+    },
     targets: ['chat', 'phone'],
-    inverted: true,
   });
 });
 

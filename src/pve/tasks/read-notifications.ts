@@ -3,6 +3,7 @@ import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
 import { attempt, complete, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
+import { type Expression, expressionOf, texts } from './match-expression.ts';
 
 export interface NotificationTarget {
   readonly name: string;
@@ -14,31 +15,12 @@ export interface NotificationTarget {
   readonly destination: string | undefined;
 }
 
-export interface Condition {
-  readonly kind: 'severity' | 'field' | 'calendar';
-  /** As in the configuration: `error,warning`, `exact:type=vzdump` or `mon..fri`. */
-  readonly value: string;
-}
-
-export function conditionText({ kind, value }: Condition): string {
-  return `${kind} ${value}`;
-}
-
-/** The value without `exact:`, which goes without saying. */
-export function plainValue({ value }: Condition): string {
-  return value.replace(/^exact:/, '');
-}
-
 /** A rule that routes matching notifications to targets. */
 export interface NotificationMatcher {
   readonly name: string;
   readonly enabled: boolean;
   readonly targets: readonly string[];
-  /** An empty list matches every notification. */
-  readonly conditions: readonly Condition[];
-  /** Whether `all` or `any` of the conditions must match. */
-  readonly mode: string;
-  readonly inverted: boolean;
+  readonly when: Expression;
   readonly comment: string | undefined;
 }
 
@@ -113,23 +95,11 @@ export function parseTargets(data: unknown, places: ReadonlyMap<string, string>)
 }
 
 export function parseMatchers(data: unknown): readonly NotificationMatcher[] {
-  return namedRows(listOf(data, 'notification matchers'), 'name', (name, row) => {
-    const conditions = (['severity', 'field', 'calendar'] as const).flatMap((kind) =>
-      texts(row[`match-${kind}`]).map((value) => ({ kind, value })),
-    );
-    return {
-      name,
-      enabled: boolOf(row['disable']) !== true,
-      targets: texts(row['target']),
-      conditions,
-      mode: cleaned(row['mode']) ?? 'all',
-      inverted: boolOf(row['invert-match']) ?? false,
-      comment: commentOf(row['comment']),
-    };
-  });
-}
-
-function texts(value: unknown): readonly string[] {
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  return list.flatMap((v) => cleaned(v) ?? []);
+  return namedRows(listOf(data, 'notification matchers'), 'name', (name, row) => ({
+    name,
+    enabled: boolOf(row['disable']) !== true,
+    targets: texts(row['target']),
+    when: expressionOf(row),
+    comment: commentOf(row['comment']),
+  }));
 }

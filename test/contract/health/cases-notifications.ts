@@ -6,9 +6,7 @@ const matcher = (name: string, targets: readonly string[], enabled = true) => ({
   name,
   enabled,
   targets,
-  conditions: [],
-  mode: 'all',
-  inverted: false,
+  when: { kind: 'constant', matches: true },
   comment: undefined,
 });
 const notifications = (targets: ReturnType<typeof target>[], ...matchers: ReturnType<typeof matcher>[]) => ({
@@ -17,7 +15,7 @@ const notifications = (targets: ReturnType<typeof target>[], ...matchers: Return
 
 const only = (...lines: string[]) => {
   const conditions = lines.map((line) => line.split(' ')).map(([kind, ...value]) => ({ kind, value: value.join(' ') }));
-  return notifications([target('a')], { ...matcher('m', ['a']), conditions });
+  return notifications([target('a')], { ...matcher('m', ['a']), when: { kind: 'all-of', parts: conditions } });
 };
 const replicated = { replication: { jobs: [replication('100-0')], clockOffset: 0 } };
 

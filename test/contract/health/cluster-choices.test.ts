@@ -78,7 +78,7 @@ function notifying(targets: readonly string[], off: readonly string[]): Pick<Fac
     comment: undefined,
     destination: undefined,
   });
-  const matcher = { name: 'm', enabled: true, targets, conditions: [], mode: 'all', inverted: false, comment: undefined };
+  const matcher = { name: 'm', enabled: true, targets, when: { kind: 'constant', matches: true }, comment: undefined };
   return { notifications: { targets: targets.map(target), matchers: [matcher] } };
 }
 

@@ -10,21 +10,31 @@ import {
   onObject,
 } from '../../../findings/finding.ts';
 import { shortenError } from '../../../logs/error-line.ts';
-import { backupJobTitle } from '../../../pve/backups/read-jobs.ts';
-import { isUnheard, mailsDirectly, workingMatchers } from '../../../pve/tasks/failure-recipients.ts';
+import { type BackupJob, backupJobTitle } from '../../../pve/backups/read-jobs.ts';
+import { unknownText } from '../../../pve/inventory/unknown-settings.ts';
 import {
-  conditionText,
-  type NotificationMatcher,
-  type Notifications,
-  plainValue,
-} from '../../../pve/tasks/read-notifications.ts';
+  type FailingJob,
+  isUnheard,
+  routeOf,
+  undecidedMatchers,
+  workingMatchers,
+} from '../../../pve/tasks/failure-recipients.ts';
+import { type Condition, conditionText, expressionText, plainValue, unknownIn } from '../../../pve/tasks/match-expression.ts';
+import type { NotificationMatcher, Notifications } from '../../../pve/tasks/read-notifications.ts';
 import { DAY } from '../../../time/durations.ts';
 import { see } from '../../../words/phrase.ts';
 import { shellWord } from '../../../words/shell-word.ts';
-import { type Check, defineCheck } from './define-check.ts';
+import type { FactData } from '../facts/catalog.ts';
+import { type Check, defineCheck, type Undecided } from './define-check.ts';
 
 /** A relay's outage or greylisting is over sooner. */
 const STUCK_MAIL_S = 2 * DAY;
+
+/** Nobody switches a job's notifications off by accident. */
+const SILENCED: Pick<Finding, 'severity' | 'remark'> = {
+  severity: 'info',
+  remark: "switch the job's notifications on under Datacenter > Backup, unless something else watches it",
+};
 
 /** Health checks for notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [
@@ -38,15 +48,16 @@ export const notificationChecks: readonly Check[] = [
     remark: 'enable the target, or choose another for the matcher, under Datacenter > Notifications',
     command: 'pvesh get /cluster/notifications/targets --output-format yaml',
     needs: ['notifications'],
+    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
     judge: ({ notifications }) =>
       notifications.matchers.flatMap((m) => {
         const off = m.enabled ? notifications.targets.filter((t) => !t.enabled && m.targets.includes(t.name)) : [];
-        return off.map(({ type, name }): Finding => {
+        return off.flatMap(({ type, name }) => {
           const change: Change = {
             steps: [`pvesh set ${shellWord(`/cluster/notifications/endpoints/${type}/${name}`)} --disable 0`],
             risk: 'The target gets notifications again; first make sure that they still reach the right people',
           };
-          return { ...lostTarget(m, name, 'is disabled', notifications), change };
+          return lostTarget(m, name, 'is disabled', notifications).map((finding) => ({ ...finding, change }));
         });
       }),
   }),
@@ -60,11 +71,12 @@ export const notificationChecks: readonly Check[] = [
     command: 'pvesh get /cluster/notifications/matchers/<name>',
     remark: 'choose an existing target for the matcher under Datacenter > Notifications',
     needs: ['notifications'],
+    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
     judge: ({ notifications }) => {
       const known = new Set(notifications.targets.map((t) => t.name));
       return notifications.matchers.flatMap((m) => {
         const gone = m.enabled ? m.targets.filter((t) => !known.has(t)) : [];
-        return gone.map((target) => lostTarget(m, target, "doesn't exist", notifications));
+        return gone.flatMap((target) => lostTarget(m, target, "doesn't exist", notifications));
       });
     },
   }),
@@ -122,30 +134,35 @@ export const notificationChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     what: 'Failures are reported to nobody',
-    why: 'no matcher passes them on, so they go unnoticed',
+    why: 'nothing passes them on, so they go unnoticed',
     remark: 'add a matcher that passes on errors under Datacenter > Notifications',
     needs: ['notifications'],
     also: ['jobs', 'replication', 'guests'],
     quotesNothing: true,
-    judge: ({ notifications, jobs = [], replication, guests = [] }) => {
+    undecided: (facts) => [
+      ...withUnknownMode(facts.jobs ?? [], (job) => backupFailure(job).fault),
+      ...failuresIn(facts).flatMap((failure) =>
+        undecidedMatchers(failure, facts.notifications).map(({ name, when }) => ({
+          on: onObject(failure.fault),
+          why: unknownText(`matcher ${name}`, unknownIn(when)),
+        })),
+      ),
+    ],
+    judge: (facts) => {
+      const { notifications, jobs = [] } = facts;
       // PVE-M03 reports that nothing at all gets through.
       if (workingMatchers(notifications).length === 0) return [];
-      const unheard = (type: string, id?: string): boolean => isUnheard({ type, id }, notifications);
-      const backups = jobs.filter((job) => job.enabled && !mailsDirectly(job) && unheard('vzdump', job.id));
-      const events = backups.map((job) => ({ fault: `backup ${job.id}`, what: `failures of backup job ${backupJobTitle(job)}` }));
-      if (replication?.jobs.some(({ job }) => !job.disabled && unheard('replication', job.id)))
-        events.push({ fault: 'replication', what: 'failed replication' });
-      if (guests.some(({ haState }) => haState !== undefined) && unheard('fencing'))
-        events.push({ fault: 'fencing', what: 'fencing' });
+      const unheard = failuresIn(facts).filter((failure) => isUnheard(failure, notifications));
+      const silenced = jobs.filter((job) => job.enabled && routeOf(job) === 'nowhere').map(backupFailure);
       const matchers = describeMatchers(notifications);
       const causedBy = strandedMatchers(notifications);
-      return events.map(({ fault, what }) => ({
-        on: CLUSTER,
-        fault,
-        faultTitle: what,
-        evidence: `nobody is notified of: ${what}; ${matchers}`,
-        causedBy,
-      }));
+      return [
+        ...[...groupBy(unheard, ({ fault }) => fault).values()].map(([failure]) => ({
+          ...unreported(failure, matchers),
+          causedBy,
+        })),
+        ...silenced.map((failure) => ({ ...unreported(failure, 'the job has notification-mode none'), ...SILENCED })),
+      ];
     },
   }),
   defineCheck({
@@ -164,9 +181,10 @@ export const notificationChecks: readonly Check[] = [
     needs: ['notifications', 'jobs'],
     uses: ['failedRuns'],
     quotesNothing: true,
+    undecided: ({ jobs }) => withUnknownMode(jobs, ({ id }) => id),
     judge: ({ notifications, jobs, failedRuns }) =>
       jobs
-        .filter((job) => job.enabled && mailsDirectly(job))
+        .filter((job) => job.enabled && routeOf(job) === 'own mail')
         .flatMap((job): Finding[] => {
           const { id, mailto } = job;
           const on = { name: id, title: backupJobTitle(job) };
@@ -221,11 +239,56 @@ export const notificationChecks: readonly Check[] = [
   }),
 ];
 
+interface Failure extends Omit<FailingJob, 'schedule'> {
+  readonly fault: string;
+  readonly what: string;
+}
+
+type FailureSources = { readonly [K in 'jobs' | 'replication' | 'guests']: FactData[K] | undefined };
+
+/** The failures that this cluster can have, and would hand to the matchers. */
+function failuresIn({ jobs = [], replication, guests = [] }: FailureSources): readonly Failure[] {
+  const failures = jobs.filter((job) => job.enabled && routeOf(job) === 'matchers').map(backupFailure);
+  for (const { job } of replication?.jobs ?? [])
+    if (!job.disabled) failures.push({ type: 'replication', id: job.id, fault: 'replication', what: 'failed replication' });
+  if (guests.some(({ haState }) => haState !== undefined))
+    failures.push({ type: 'fencing', id: undefined, fault: 'fencing', what: 'fencing' });
+  return failures;
+}
+
+function backupFailure(job: BackupJob): Failure {
+  return { type: 'vzdump', id: job.id, fault: `backup ${job.id}`, what: `failures of backup job ${backupJobTitle(job)}` };
+}
+
+function unreported({ fault, what }: Failure, why: string): Finding {
+  return { on: CLUSTER, fault, faultTitle: what, evidence: `nobody is notified of: ${what}; ${why}` };
+}
+
+function withUnknownMode(jobs: readonly BackupJob[], nameOf: (job: BackupJob) => string): readonly Undecided[] {
+  return jobs
+    .filter((job) => job.enabled && routeOf(job) === 'unknown')
+    .map((job) => ({
+      on: onObject(nameOf(job)),
+      why: unknownText(`backup job ${job.id}`, [`notification-mode=${job.notifies}`]),
+    }));
+}
+
 /** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
-function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): Finding {
+function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): readonly Finding[] {
   const finding = { on: onMatcher(matcher), fault: target, evidence: `target ${target} ${how}` };
-  const isDelivered = workingMatchers(notifications).some((m) => m === matcher || m.conditions.length === 0);
-  return isDelivered ? { ...finding, evidence: `${finding.evidence}; another target gets them`, severity: 'info' } : finding;
+  const working = workingMatchers(notifications);
+  const isDelivered = working.includes(matcher) || working.some(({ when }) => when.kind === 'constant' && when.matches);
+  if (isDelivered) return [{ ...finding, evidence: `${finding.evidence}; another target gets them`, severity: 'info' }];
+  return unknownFallbacks(matcher, notifications).length > 0 ? [] : [finding];
+}
+
+/** The matchers that may pass on everything in place of one that has no working target. */
+function unknownFallbacks(matcher: NotificationMatcher, notifications: Notifications): readonly Undecided[] {
+  const working = workingMatchers(notifications);
+  if (!matcher.enabled || working.includes(matcher)) return [];
+  return working.flatMap(({ name, when }) =>
+    when.kind === 'unknown' ? { on: onMatcher(matcher), why: unknownText(`matcher ${name}`, when.settings) } : [],
+  );
 }
 
 /** The findings about the enabled matchers that have no working target. */
@@ -246,12 +309,11 @@ function describeMatchers(notifications: Notifications): string {
   return [...narrow, ...off].join('; ');
 }
 
-function takenBy({ conditions, mode, inverted }: NotificationMatcher): string {
-  if (conditions.length === 0) return 'everything';
-  const words = conditions
-    .map((condition) => (condition.kind === 'field' ? plainValue(condition) : conditionText(condition)))
-    .join(mode === 'any' ? ' or ' : ' and ');
-  return `${inverted ? 'all but' : 'only'} ${words}`;
+function takenBy({ when }: NotificationMatcher): string {
+  if (when.kind === 'constant') return expressionText(when);
+  const wordsFor = (condition: Condition): string =>
+    condition.kind === 'field' ? plainValue(condition) : conditionText(condition);
+  return when.kind === 'not' ? `all but ${expressionText(when.part, wordsFor)}` : `only ${expressionText(when, wordsFor)}`;
 }
 
 function onMatcher({ name }: { readonly name: string }): FindingTarget {

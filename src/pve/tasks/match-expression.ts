@@ -1,0 +1,116 @@
+/** A matcher's conditions as one tree, whether they were saved as an `expression` or as separate settings. */
+
+import { cleaned } from '../../answer/shown-text.ts';
+import { boolOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
+import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';
+
+export interface Condition {
+  readonly kind: 'severity' | 'field' | 'calendar';
+  /** As in the separate settings: `error,warning`, `exact:type=vzdump` or `mon..fri`. */
+  readonly value: string;
+}
+
+interface Combination {
+  /** `one-of` means exactly one. */
+  readonly kind: 'all-of' | 'any-of' | 'one-of';
+  readonly parts: readonly Expression[];
+}
+
+export type Expression =
+  | Condition
+  | Combination
+  | { readonly kind: 'not'; readonly part: Expression }
+  | { readonly kind: 'constant'; readonly matches: boolean }
+  | { readonly kind: 'unknown'; readonly settings: readonly string[] };
+
+const KINDS = ['severity', 'field', 'calendar'] as const;
+const OF_MATCHER: KnownSettings = {
+  keys: ['name', 'origin', 'disable', 'target', 'expression', 'invert-match', 'match-severity', 'match-field', 'match-calendar'],
+  choices: { mode: ['all', 'any'] },
+};
+const OF_OPERATOR: KnownSettings = { keys: ['all-of', 'any-of', 'one-of', 'not', 'constant', 'match'] };
+const OF_CONDITION: KnownSettings = { keys: ['severities', 'field', 'values', 'regex', 'schedule'], choices: { type: KINDS } };
+const UNREADABLE: Expression = { kind: 'unknown', settings: ['expression'] };
+
+export function expressionOf(matcher: Raw): Expression {
+  const settings = unknownSettings(matcher, OF_MATCHER);
+  if (settings.length > 0) return { kind: 'unknown', settings };
+  if (matcher['expression']) return parseExpression(matcher['expression']);
+  const parts = KINDS.flatMap((kind) => texts(matcher[`match-${kind}`]).map((value) => ({ kind, value })));
+  // Without conditions, a matcher matches everything, even if it is inverted.
+  if (parts.length === 0) return { kind: 'constant', matches: true };
+  const part = combined(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
+  return boolOf(matcher['invert-match']) === true ? { kind: 'not', part } : part;
+}
+
+function parseExpression(json: unknown): Expression {
+  try {
+    return parseOperator(JSON.parse(textOf(json) ?? ''));
+  } catch (thrown) {
+    if (thrown instanceof SyntaxError) return UNREADABLE;
+    throw thrown;
+  }
+}
+
+function parseOperator(data: unknown): Expression {
+  const settings = unknownSettings(rawOf(data), OF_OPERATOR);
+  if (settings.length > 0) return { kind: 'unknown', settings };
+  const [entry, another] = Object.entries(rawOf(data));
+  if (entry === undefined || another !== undefined) return UNREADABLE;
+  const [kind, operand] = entry;
+  if (kind === 'not') return { kind, part: parseOperator(operand) };
+  if (kind === 'match') return parseCondition(rawOf(operand));
+  if (kind === 'constant' && typeof operand === 'boolean') return { kind, matches: operand };
+  const combines = kind === 'all-of' || kind === 'any-of' || kind === 'one-of';
+  return combines && Array.isArray(operand) ? combined(kind, operand.map(parseOperator)) : UNREADABLE;
+}
+
+function parseCondition(row: Raw): Expression {
+  const settings = unknownSettings(row, OF_CONDITION);
+  if (settings.length > 0) return { kind: 'unknown', settings };
+  const { type: kind, severities, schedule, field, values, regex } = row;
+  if (kind === 'severity') return { kind, value: texts(severities).join() };
+  if (kind === 'calendar') return { kind, value: texts(schedule).join() };
+  if (kind !== 'field') return UNREADABLE;
+  const how = regex === undefined ? 'exact' : 'regex';
+  return { kind, value: `${how}:${cleaned(field)}=${texts(regex ?? values).join()}` };
+}
+
+export function combined(kind: Combination['kind'], parts: readonly Expression[]): Expression {
+  const [first, second] = parts;
+  if (first === undefined) return { kind: 'constant', matches: kind === 'all-of' };
+  return second === undefined ? first : { kind, parts };
+}
+
+export function unknownIn(expression: Expression): readonly string[] {
+  if (expression.kind === 'unknown') return expression.settings;
+  if (expression.kind === 'not') return unknownIn(expression.part);
+  return 'parts' in expression ? expression.parts.flatMap(unknownIn) : [];
+}
+
+export function expressionText(expression: Expression, wordsFor: (condition: Condition) => string = conditionText): string {
+  if (expression.kind === 'constant') return expression.matches ? 'everything' : 'nothing';
+  if (expression.kind === 'unknown') return `unknown (${expression.settings.join(', ')})`;
+  if (expression.kind === 'not') return `not (${expressionText(expression.part, wordsFor)})`;
+  if ('value' in expression) return wordsFor(expression);
+  const words = expression.parts.map((part) => {
+    const text = expressionText(part, wordsFor);
+    return 'parts' in part ? `(${text})` : text;
+  });
+  if (expression.kind === 'one-of') return `exactly one of ${words.join(' / ')}`;
+  return words.join(expression.kind === 'any-of' ? ' or ' : ' and ');
+}
+
+export function conditionText({ kind, value }: Condition): string {
+  return `${kind} ${value}`;
+}
+
+/** The value without `exact:`, which goes without saying. */
+export function plainValue({ value }: Condition): string {
+  return value.replace(/^exact:/, '');
+}
+
+export function texts(value: unknown): readonly string[] {
+  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
+  return list.flatMap((v) => cleaned(v) ?? []);
+}
