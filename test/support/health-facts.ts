@@ -171,6 +171,7 @@ export function rule(part: Partial<FirewallRule> = {}): FirewallRule {
     log: undefined,
     comment: undefined,
     errors: undefined,
+    unknown: undefined,
     ...part,
   };
 }

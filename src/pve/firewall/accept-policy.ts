@@ -13,8 +13,9 @@ import type { FirewallRule } from './read-rules.ts';
  * - `mistaken`: a rule allows something that nothing would drop, as if the rest were closed
  * - `selective`: some ports or interfaces are closed to everyone, which shows that the rest is meant to be open
  * - `open`: at most some sources are kept out
+ * - `unknown`: a rule with unknown settings may drop all the rest
  */
-export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open';
+export type PolicyUse = 'closed' | 'mistaken' | 'selective' | 'open' | 'unknown';
 
 /**
  * @param rules the inbound rules in their order, with those of groups
@@ -25,6 +26,7 @@ export function useOfAcceptPolicy(
   names: FirewallNames,
   entrances: readonly (readonly string[])[],
 ): PolicyUse {
+  if (rules.some((rule) => rule.unknown !== undefined && dropsAnyPort(rule))) return 'unknown';
   const closing = rules.filter((rule) => rule.action !== 'ACCEPT' && isFromEveryone(rule, names));
   const isClosed = (entrance: readonly string[]): boolean =>
     coversEveryPort(closing.filter(({ iface }) => iface === undefined || entrance.includes(iface)));
@@ -37,6 +39,10 @@ export function useOfAcceptPolicy(
   };
   if (rules.some((rule, index) => rule.action === 'ACCEPT' && isPointless(rule, index))) return 'mistaken';
   return closing.length > 0 ? 'selective' : 'open';
+}
+
+export function dropsAnyPort(rule: FirewallRule): boolean {
+  return rule.action !== 'ACCEPT' && isForAllTraffic({ ...rule, proto: undefined });
 }
 
 function coversEveryPort(rules: readonly FirewallRule[]): boolean {

@@ -3,7 +3,7 @@
 import { type IpRange, relationOf, relationToAny, type SetEntry } from '../inventory/ip-ranges.ts';
 import { matchRule, type Packet, type RuleMatch, unusable } from './match.ts';
 import { datacenterOnly, type FirewallNames, type Groups } from './names.ts';
-import type { FirewallOptions, FirewallRule } from './read-rules.ts';
+import { type FirewallOptions, type FirewallRule, isForDirection } from './read-rules.ts';
 
 /** A rule that isn't known by its position alone, because its chain is made of several lists. */
 export interface ChainRule extends FirewallRule {
@@ -98,7 +98,7 @@ export function walk(chain: Chain, traffic: Traffic): LevelResult {
 
 /** Rules for other traffic directions take no turn. */
 function ruleTurns(rule: FirewallRule, at: string, chain: Chain, { packet }: Traffic): readonly Turn[] {
-  if (rule.type !== chain.direction) return [];
+  if (!isForDirection(rule, chain.direction)) return [];
   const { result, why, part } = matchRule(rule, packet, chain.names, chain.direction, chain.nic);
   const step = { level: chain.level, rule: at, what: ruleText(rule), result, why, decides: false };
   return [{ step, action: rule.action, part }];
@@ -117,7 +117,7 @@ function groupTurns(rule: FirewallRule, at: string, chain: Chain, traffic: Traff
   if (rules.length === 0) return note('no-match', 'the group is empty');
   const inside = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
   return rules
-    .flatMap((inner) => ruleTurns(inner, `${at}.${inner.pos}`, inside, traffic))
+    .flatMap((inner) => ruleTurns({ ...inner, unknown: inner.unknown ?? rule.unknown }, `${at}.${inner.pos}`, inside, traffic))
     .map((turn) =>
       ['match', 'partly'].includes(turn.step.result)
         ? { ...turn, step: { ...turn.step, what: `${what}: ${turn.step.what}` } }
@@ -151,7 +151,7 @@ function settle(decision: Turn, passed: readonly Turn[]): LevelResult {
   const result = { level: step.level, outcome, by: where, steps };
   if (outcome === 'unknown') return { ...result, by: `${where} has an unknown action` };
   const opposed = passed.filter(
-    ({ action }) => action === undefined || (outcomeOf(action) === 'accept') !== (outcome === 'accept'),
+    ({ action = '' }) => outcomeOf(action) === 'unknown' || (outcomeOf(action) === 'accept') !== (outcome === 'accept'),
   );
   const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
   const doubts = opposed.map((turn) => turn.step).filter((doubt) => doubt.result === 'unknown');

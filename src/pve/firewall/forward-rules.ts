@@ -4,7 +4,7 @@ import { type ChainRule, type LevelResult, policyOf, single, undecided, walk } f
 import type { Packet } from './match.ts';
 import type { FirewallNames, Groups } from './names.ts';
 import { appliesForwardRules, type Router } from './read-routing.ts';
-import { type FirewallRule, type LevelRules, levelEnabled } from './read-rules.ts';
+import { type FirewallRule, isForDirection, type LevelRules, levelEnabled } from './read-rules.ts';
 
 export interface RouterSide extends Omit<Router, 'network'> {
   /** Whether the packet goes through the node's routing, and not only over its bridges. */
@@ -46,9 +46,9 @@ function whyUnused(own: LevelRules): string {
 function chainOf(list: string, rules: readonly FirewallRule[], groups: Groups): readonly ChainRule[] {
   return rules.flatMap((rule): ChainRule[] => {
     const placed = { ...rule, place: `${list}:${rule.pos}` };
-    if (rule.type === 'forward')
+    if (isForDirection(rule, 'forward'))
       return [rule.iface === undefined ? placed : { ...placed, errors: "a forward rule can't name an interface" }];
     const group = rule.type === 'group' && rule.iface === undefined ? groups.get(rule.action) : undefined;
-    return group === 'hidden' || group?.some(({ type }) => type === 'forward') ? [placed] : [];
+    return group === 'hidden' || group?.some((inner) => isForDirection(inner, 'forward')) ? [placed] : [];
   });
 }

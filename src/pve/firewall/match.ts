@@ -1,8 +1,9 @@
 import { type Family, type IpRange, parseIpRange, type Relation, relationToSet, type SetEntry } from '../inventory/ip-ranges.ts';
+import { unknownText } from '../inventory/unknown-settings.ts';
 import { type MacroPattern, macroPatterns } from './macros.ts';
 import { datacenterOnly, type FirewallNames, type Scope, scopesOf } from './names.ts';
 import { ANY_PROTOCOL, portsRelation, protoName } from './ports.ts';
-import type { FirewallRule } from './read-rules.ts';
+import { type FirewallRule, isForDirection } from './read-rules.ts';
 
 /** A connection to check against the rules. */
 export interface Packet {
@@ -51,15 +52,15 @@ export function matchRule(
 ): RuleMatch {
   const off = unusable(rule, direction, nic);
   if (off !== undefined) return off;
-  const found = [
-    trafficOf(rule, packet),
-    matchAddress('source', rule.source, packet, names),
-    matchAddress('dest', rule.dest, packet, names),
-  ];
+  const traffic = trafficOf(rule, packet);
+  const found = [traffic, matchAddress('source', rule.source, packet, names), matchAddress('dest', rule.dest, packet, names)];
   const ignored = found.find((f) => f.result === 'ignored');
   const no = found.find((f) => f.result === 'no-match');
   const unknown = found.filter((f) => f.result === 'unknown');
   if (ignored !== undefined) return ignored;
+  // A rule for another service is beside the point, but its addresses could now mean the opposite.
+  if (rule.unknown !== undefined && traffic.result !== 'no-match')
+    return { result: 'unknown', why: unknownText('it', rule.unknown) };
   if (no !== undefined) return no;
   if (unknown.length > 0) return { result: 'unknown', why: unknown.map((f) => f.why).join('; ') };
   return found.find((f) => f.result === 'partly') ?? { result: 'match' };
@@ -71,7 +72,7 @@ export function unusable(
   direction: 'in' | 'out' | 'forward',
   nic: string | undefined,
 ): RuleMatch | undefined {
-  if (rule.type !== 'group' && rule.type !== direction) return { result: 'no-match', why: 'for another direction' };
+  if (rule.type !== 'group' && !isForDirection(rule, direction)) return { result: 'no-match', why: 'for another direction' };
   if (!rule.enabled) return { result: 'off', why: 'the rule is disabled' };
   if (rule.errors !== undefined) return { result: 'ignored', why: `invalid rule: ${rule.errors}` };
   if (nic !== undefined && rule.iface !== undefined && rule.iface !== nic)

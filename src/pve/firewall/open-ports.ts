@@ -3,9 +3,9 @@
 import { groupBy } from '../../collections/group-by.ts';
 import { type Family, parseIpRange } from '../inventory/ip-ranges.ts';
 import { matchAddress, matchRule, type Packet, sourceInSet } from './match.ts';
-import { type FirewallNames, MANAGEMENT } from './names.ts';
+import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
 import type { PublicUplink } from './reach.ts';
-import type { FirewallRule, SecurityGroup } from './read-rules.ts';
+import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } from './read-rules.ts';
 
 export const SSH_PORT = 22;
 export const WEB_PORT = 8006;
@@ -34,7 +34,7 @@ export interface Opening {
 
 /** One opening for each port that a rule names, or one for a rule that names none. */
 export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
-  const inbound = rules.filter(({ enabled, type }) => enabled && type === 'in');
+  const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
   return inbound.flatMap((rule, index): Opening[] => {
     if (rule.action !== 'ACCEPT') return [];
     const open = ADMIN_PORTS.filter((service) => takesEveryone(rule, service, names));
@@ -46,6 +46,7 @@ export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames)
         const isBlocked = (service: Service): boolean =>
           blocking.some((other) => other.iface === undefined && other.dest === undefined && takesEveryone(other, service, names));
         if (services.every(isBlocked)) return [];
+        if (blocking.some(({ unknown }) => unknown !== undefined)) return [];
         const isLimit = (other: FirewallRule): boolean =>
           other.action === 'ACCEPT' && other.source !== undefined && other !== rule && (other.dport ?? other.macro) !== undefined;
         const ports = [...new Set(services.map(({ port }) => port))];
@@ -59,15 +60,15 @@ export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames)
 /** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */
 export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
   const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
-  const inserted = ({ action, iface }: FirewallRule): readonly FirewallRule[] =>
-    groups.find(({ name }) => name === action)?.rules?.map((rule) => ({ ...rule, iface })) ?? [];
+  const inserted = (rule: FirewallRule): readonly FirewallRule[] =>
+    insertedBy(rule, groups.find(({ name }) => name === rule.action)?.rules ?? []);
   return rules
     .filter(isInForce)
     .flatMap((rule) => (rule.type === 'group' ? inserted(rule) : [rule]))
-    .filter((rule) => isInForce(rule) && rule.type === 'in');
+    .filter((rule) => isInForce(rule) && isForDirection(rule, 'in'));
 }
 
-/** The first rule that takes everyone's connections to a TCP port of this uplink. */
+/** The first rule that takes everyone's connections to a TCP port of this uplink, going by its known settings. */
 export function ruleForStrangers(
   rules: readonly FirewallRule[],
   names: FirewallNames,
@@ -78,7 +79,11 @@ export function ruleForStrangers(
   const packets = packetsFor({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
   return rules
     .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
-    .find((rule) => packets.some((packet) => matchRule(rule, { ...packet, dest }, names, 'in', undefined).result === 'match'));
+    .find((rule) =>
+      packets.some(
+        (packet) => matchRule({ ...rule, unknown: undefined }, { ...packet, dest }, names, 'in', undefined).result === 'match',
+      ),
+    );
 }
 
 /** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
@@ -89,7 +94,11 @@ export function isFromEveryone({ source }: FirewallRule, names: FirewallNames): 
 
 /** Whether a rule is for this service, whatever its source. */
 export function coversService(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
-  return takesEveryone({ ...rule, source: undefined }, service, names);
+  return takesEveryone({ ...rule, source: undefined, unknown: undefined }, service, names);
+}
+
+export function coversAdminPort(rule: FirewallRule): boolean {
+  return ADMIN_PORTS.some((service) => coversService(rule, service, namesOf(UNREAD_NAMES, undefined)));
 }
 
 /** Nodes always accept SSH and the web interface from the IP set `management`. */

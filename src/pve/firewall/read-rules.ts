@@ -1,11 +1,13 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { nonEmpty } from '../../collections/non-empty.ts';
 import { awaitAll } from '../../promises/await-all.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
+import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';
 
 export interface FirewallRule {
   /** The rule's position in the evaluation order. */
@@ -26,6 +28,8 @@ export interface FirewallRule {
   readonly comment: string | undefined;
   /** Errors that the API reports for the rule, such as a missing IP set. */
   readonly errors: string | undefined;
+  /** The settings that keep us from telling whom it matches, if there are any. */
+  readonly unknown: readonly string[] | undefined;
 }
 
 export interface FirewallAlias {
@@ -191,6 +195,11 @@ function parseFirewallOptions(data: unknown): FirewallOptions {
   return options;
 }
 
+const RULE_TYPES: readonly string[] = ['in', 'out', 'forward', 'group'];
+const RULE_KEYS: readonly string[] = 'pos enable macro proto source dest sport dport icmp-type iface ipversion log'.split(' ');
+const OF_RULE: KnownSettings = { keys: RULE_KEYS, choices: { type: RULE_TYPES, action: ['ACCEPT', 'DROP', 'REJECT'] } };
+const OF_GROUP_RULE: KnownSettings = { keys: [...RULE_KEYS, 'type', 'action'] };
+
 export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
   return listOf(data, 'firewall rules')
     .flatMap((row, index) => {
@@ -215,6 +224,7 @@ export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
           log: textOf(row['log']) === 'nolog' ? undefined : textOf(row['log']),
           comment: comment(row['comment']),
           errors: errors.length === 0 ? undefined : cleanText(errors.join('; ')),
+          unknown: nonEmpty(unknownSettings(row, row['type'] === 'group' ? OF_GROUP_RULE : OF_RULE)),
         },
       ];
     })
@@ -282,4 +292,14 @@ export function policies(
     out: of('policy_out', 'ACCEPT'),
     forward: of('policy_forward', 'ACCEPT'),
   };
+}
+
+/** A rule of an unknown type could be for any direction. */
+export function isForDirection({ type }: FirewallRule, direction: 'in' | 'out' | 'forward'): boolean {
+  return type === direction || !RULE_TYPES.includes(type);
+}
+
+/** A security group's rules, as limited by the rule that inserts the group. */
+export function insertedBy({ iface, unknown }: FirewallRule, rules: readonly FirewallRule[]): readonly FirewallRule[] {
+  return rules.map((rule) => ({ ...rule, iface, unknown: rule.unknown ?? unknown }));
 }

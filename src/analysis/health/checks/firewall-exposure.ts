@@ -1,16 +1,25 @@
 /** Checks for ports that the firewall opens to everyone. */
 
 import { groupBy } from '../../../collections/group-by.ts';
-import { CLUSTER, type Finding, type FindingTarget, onNode, onObject, related } from '../../../findings/finding.ts';
+import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject, related } from '../../../findings/finding.ts';
 import { allHaveSecondFactor } from '../../../pve/access/access-findings.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from '../../../pve/firewall/names.ts';
-import { isManagedByEveryone, type Opening, openingsIn, SSH_PORT, WEB_PORT } from '../../../pve/firewall/open-ports.ts';
+import type { Defences } from '../../../pve/firewall/open-logins.ts';
+import {
+  coversAdminPort,
+  inboundRules,
+  isManagedByEveryone,
+  type Opening,
+  openingsIn,
+  SSH_PORT,
+  WEB_PORT,
+} from '../../../pve/firewall/open-ports.ts';
 import { mayBePublic, type Reach, reachOf } from '../../../pve/firewall/reach.ts';
-import { type FirewallRule, levelEnabled } from '../../../pve/firewall/read-rules.ts';
+import { type FirewallRule, insertedBy, levelEnabled } from '../../../pve/firewall/read-rules.ts';
 import { see } from '../../../words/phrase.ts';
 import type { FactData } from '../facts/catalog.ts';
 import { type Check, defineCheck } from './define-check.ts';
-import { eachGuest, guestOn } from './firewall-state.ts';
+import { eachGuest, guestOn, undecidedBy } from './firewall-state.ts';
 
 export const exposureChecks: readonly Check[] = [
   defineCheck({
@@ -25,31 +34,15 @@ export const exposureChecks: readonly Check[] = [
     needs: ['clusterFirewall'],
     also: ['nodeFirewalls', 'securityGroups', 'firewallNames'],
     uses: ['networks', 'access'],
-    judge: ({ clusterFirewall, nodeFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, networks, access }) => {
+    undecided: (facts) => listsForNodes(facts).flatMap(({ on, rules }) => undecidedBy(on, inboundRules(rules), coversAdminPort)),
+    judge: (facts) => {
+      const { clusterFirewall, firewallNames = UNREAD_NAMES, networks, access } = facts;
       if (!levelEnabled('cluster', clusterFirewall.options)) return [];
       const names = namesOf(firewallNames, undefined);
       const guarded = { names, networks, hasSecondFactors: access !== undefined && allHaveSecondFactor(access.facts) };
-      const lists: readonly RuleList[] = [
-        { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules --output-format yaml', rules: clusterFirewall.rules },
-        ...[...(nodeFirewalls ?? [])]
-          .filter(([, { options }]) => levelEnabled('node', options))
-          .map(([node, { rules }]) => ({
-            on: onNode(node),
-            command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
-            rules,
-          })),
-      ];
-      const used = lists.flatMap(({ rules }) => rules);
-      const groups = securityGroups.map(
-        (group): RuleList => ({
-          on: { name: `group ${group.name}`, object: group.name },
-          command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
-          rules: rulesOfGroup(group, used),
-        }),
-      );
       return [
         ...(isManagedByEveryone(names) ? [OPEN_MANAGEMENT] : []),
-        ...[...lists, ...groups].flatMap((list) => onNodes(list, guarded)),
+        ...listsForNodes(facts).flatMap((list) => onNodes(list, guarded)),
       ];
     },
   }),
@@ -64,6 +57,12 @@ export const exposureChecks: readonly Check[] = [
     remark: 'limit the source to the addresses that need it',
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
+    undecided: ({ guestFirewalls, securityGroups }) =>
+      [...guestFirewalls.values()]
+        .filter(guestOn)
+        .flatMap(({ guest, firewall }) =>
+          undecidedBy(onGuest(guest), inboundRules(firewall?.rules ?? [], securityGroups), coversAdminPort),
+        ),
     judge: ({ guestFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, ...facts }) =>
       eachGuest(guestFirewalls, facts, (detail, reach) => {
         if (!guestOn(detail)) return [];
@@ -103,13 +102,38 @@ interface Guards {
   readonly hasSecondFactors: boolean;
 }
 
+function listsForNodes({ clusterFirewall, nodeFirewalls, securityGroups = [] }: Defences): readonly RuleList[] {
+  if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return [];
+  const lists: readonly RuleList[] = [
+    { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules --output-format yaml', rules: clusterFirewall.rules },
+    ...[...(nodeFirewalls ?? [])]
+      .filter(([, { options }]) => levelEnabled('node', options))
+      .map(([node, { rules }]) => ({
+        on: onNode(node),
+        command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
+        rules,
+      })),
+  ];
+  const used = lists.flatMap(({ rules }) => rules);
+  const groups = securityGroups.map(
+    (group): RuleList => ({
+      on: { name: `group ${group.name}`, object: group.name },
+      command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
+      rules: rulesOfGroup(group, used),
+    }),
+  );
+  return [...lists, ...groups];
+}
+
 /** A group's rules as they apply wherever one of `users` inserts them. */
 function rulesOfGroup(
   { name, rules = [] }: FactData['securityGroups'][number],
   users: readonly FirewallRule[],
 ): readonly FirewallRule[] {
   const places = users.filter(({ enabled, type, action }) => enabled && type === 'group' && action === name);
-  return [...new Set(places.map(({ iface }) => iface))].flatMap((iface) => rules.map((rule) => ({ ...rule, iface })));
+  return [...groupBy(places, ({ iface, unknown }) => `${iface} ${unknown}`).values()].flatMap(([place]) =>
+    insertedBy(place, rules),
+  );
 }
 
 function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondFactors }: Guards): readonly Finding[] {

@@ -1,17 +1,23 @@
 /** Checks for an inbound policy that lets everything in. */
 
 import { boolOf } from '../../../api/lenient.ts';
-import { CLUSTER } from '../../../findings/finding.ts';
-import { type PolicyUse, useOfAcceptPolicy } from '../../../pve/firewall/accept-policy.ts';
+import { CLUSTER, onGuest } from '../../../findings/finding.ts';
+import { dropsAnyPort, type PolicyUse, useOfAcceptPolicy } from '../../../pve/firewall/accept-policy.ts';
 import { namesOf, UNREAD_NAMES } from '../../../pve/firewall/names.ts';
 import { openLogins } from '../../../pve/firewall/open-logins.ts';
 import { inboundRules, SSH_PORT, WEB_PORT } from '../../../pve/firewall/open-ports.ts';
 import { reachOf } from '../../../pve/firewall/reach.ts';
-import { type FirewallRule, levelEnabled, policies, type SecurityGroup } from '../../../pve/firewall/read-rules.ts';
+import {
+  type FirewallRule,
+  type LevelRules,
+  levelEnabled,
+  policies,
+  type SecurityGroup,
+} from '../../../pve/firewall/read-rules.ts';
 import type { NodeNetwork } from '../../../pve/nodes/read-node-network.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { CUTS_OFF_GUEST, GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT } from './firewall-advice.ts';
-import { eachGuest, guestOn } from './firewall-state.ts';
+import { eachGuest, undecidedBy } from './firewall-state.ts';
 
 export const policyChecks: readonly Check[] = [
   defineCheck({
@@ -25,15 +31,20 @@ export const policyChecks: readonly Check[] = [
     change: { steps: [`pvesh set ${GUEST_OPTIONS} --policy_in DROP`], risk: CUTS_OFF_GUEST },
     needs: ['guestFirewalls'],
     uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
+    undecided: ({ guestFirewalls, securityGroups }) =>
+      [...guestFirewalls.values()].flatMap(({ guest, firewall }) => {
+        if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
+        return undecidedBy(onGuest(guest), inboundRules(firewall.rules, securityGroups), dropsAnyPort);
+      }),
     judge: ({ guestFirewalls, securityGroups, firewallNames = UNREAD_NAMES, ...facts }) =>
       eachGuest(guestFirewalls, facts, (detail, reach) => {
         const { guest, firewall } = detail;
-        if (firewall === undefined || !guestOn(detail) || policies('guest', firewall.options).in !== 'ACCEPT') return [];
+        if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
         const nics = facts.details?.get(guest.vmid)?.config?.nics ?? [];
         const entrances = nics.filter((nic) => nic.firewall).map(({ key }) => [key]);
         const rules = inboundRules(firewall.rules, securityGroups);
         const use = useOfAcceptPolicy(rules, namesOf(firewallNames, UNREAD_NAMES), entrances);
-        if (use === 'closed') return [];
+        if (use === 'closed' || use === 'unknown') return [];
         // Hosting providers switch the firewall on only to keep guests from forging addresses.
         const isForIpFilter = boolOf(firewall.options['ipfilter']) === true;
         const isChoice = use === 'selective' || (use === 'open' && (reach !== 'public' || isForIpFilter));
@@ -52,10 +63,16 @@ export const policyChecks: readonly Check[] = [
     change: { steps: ['pvesh set /cluster/firewall/options --policy_in DROP'], risk: LOCKS_OUT },
     needs: ['clusterFirewall'],
     uses: ['nodeFirewalls', 'securityGroups', 'firewallNames', 'networks'],
+    undecided: ({ clusterFirewall, nodeFirewalls, securityGroups }) => {
+      if (!acceptsByDefault('cluster', clusterFirewall)) return [];
+      const ofNodes = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));
+      const rules = [...ofNodes, clusterFirewall].flatMap((level) => inboundRules(level.rules, securityGroups));
+      return undecidedBy(CLUSTER, rules, dropsAnyPort);
+    },
     judge: (facts) => {
       const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES, networks } = facts;
-      const { options, rules } = clusterFirewall;
-      if (!levelEnabled('cluster', options) || policies('cluster', options).in !== 'ACCEPT') return [];
+      const { rules } = clusterFirewall;
+      if (!acceptsByDefault('cluster', clusterFirewall)) return [];
       const names = namesOf(firewallNames, undefined);
       const useOn = (own: readonly FirewallRule[], network: NodeNetwork | undefined): PolicyUse =>
         useOfAcceptPolicy(inboundRules([...own, ...rules], securityGroups), names, entrancesOf(network));
@@ -73,6 +90,10 @@ export const policyChecks: readonly Check[] = [
     },
   }),
 ];
+
+function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): boolean {
+  return levelEnabled(scope, options) && policies(scope, options).in === 'ACCEPT';
+}
 
 function entrancesOf(network: NodeNetwork | undefined): readonly (readonly string[])[] {
   if (network === undefined || network.hidesBridges === true) return [];

@@ -1,11 +1,14 @@
 /** Whether a guest's firewall does anything, and what its faults weigh. */
 
-import { type Finding, onGuest } from '../../../findings/finding.ts';
+import { type Finding, type FindingTarget, onGuest } from '../../../findings/finding.ts';
+import { ruleText } from '../../../pve/firewall/chain.ts';
 import { guestReach, publicNicsAmong, type Reach } from '../../../pve/firewall/reach.ts';
-import { type LevelRules, levelEnabled } from '../../../pve/firewall/read-rules.ts';
+import { type FirewallRule, type LevelRules, levelEnabled } from '../../../pve/firewall/read-rules.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { unknownText } from '../../../pve/inventory/unknown-settings.ts';
 import type { FactData } from '../facts/catalog.ts';
 import type { GuestDetail } from '../read/guest-detail.ts';
+import type { Undecided } from './define-check.ts';
 
 export function guestOn({ firewall }: GuestDetail): boolean {
   return firewall !== undefined && levelEnabled('guest', firewall.options);
@@ -41,5 +44,17 @@ export function eachGuest(
       const severity = !isChoice && isInEffect(guest, clusterFirewall) ? 'warning' : 'info';
       return { on: onGuest(guest), ...fault, severity };
     });
+  });
+}
+
+/** @param matters whether the check's result can depend on a rule */
+export function undecidedBy(
+  on: FindingTarget,
+  rules: readonly FirewallRule[],
+  matters: (rule: FirewallRule) => boolean,
+): readonly Undecided[] {
+  return rules.flatMap((rule) => {
+    if (rule.unknown === undefined || !matters(rule)) return [];
+    return [{ on, why: unknownText(`firewall rule "${ruleText(rule)}" of ${on.name}`, rule.unknown) }];
   });
 }
