@@ -222,6 +222,15 @@ export const acmeData: FieldRule = perString((text, hide) => {
     .join(' ');
 });
 
+/** A proxy's URL has no path, so all before its last `@` is the login, whatever characters the password has. */
+export const proxyUrl: FieldRule = perString((text, hide) => {
+  const loginEnd = text.lastIndexOf('@');
+  const rest = scrubbedBy(scrubFreeText);
+  if (loginEnd === -1) return rest(text, hide);
+  hide();
+  return rest(`${/^\w+:\/\//.exec(text)?.[0] ?? ''}${REDACTED}${text.slice(loginEnd)}`, hide);
+});
+
 /** A subscription key: shows only the product prefix (`pve2c-`). */
 export const subscriptionKey: FieldRule = perString((text, hide) => {
   hide();

@@ -223,6 +223,7 @@ describe('scrubFreeText hides', () => {
     [`ghp_${'a1B2'.repeat(9)}`, '[redacted]'],
     ['xoxb-1234567890-madeupmadeup', '[redacted]'],
     ['eyJhbGciOiJub25lIn0.eyJzdWIiOiJ4In0.c2lnbmF0dXJl', '[redacted]'],
+    ['licence pve2c-arm-0123456789', 'licence pve2c-arm-[redacted]'],
     ['licence pve2c-0123456789', 'licence pve2c-[redacted]'],
     ['key = AQMADEUPMADEUPMADEUPMADEUPMADEUPMADEUP==', 'key = [redacted]'],
   ])('%s', (input, expected) => {

@@ -121,7 +121,7 @@ const VENDOR_IDS = new RegExp(
 );
 
 /** Proxmox subscription keys. The prefix is kept because it only identifies the subscription type. */
-const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-)[0-9a-f]{10}\b/gi;
+const SUBSCRIPTION_KEY = /\b(p(?:ve|bs|mg)\d?[a-z]-(?:arm-)?)[0-9a-f]{10}\b/gi;
 
 /**
  * Matches authorisation headers such as `Authorization: Bearer x` or `Proxy-Authorization=Basic x`. If there is no recognised

@@ -4,6 +4,7 @@ import {
   configText,
   dropped,
   mountOptions,
+  proxyUrl,
   realmTfa,
   secret,
   subscriptionKey,
@@ -35,6 +36,7 @@ export const redaction = redactionRules([
   ['/access/permissions', { keysAreData: true }],
 
   // Cluster
+  ['/cluster/options', { fields: fields(['http_proxy', proxyUrl]) }],
   ['/cluster/sdn/ipams*', { fields: fields(['key', secret]) }],
   ['/cluster/sdn/dns*', { fields: fields(['key', secret]) }],
   ['/cluster/sdn/dry-run', { fields: fields(['frr-diff', configText], ['interfaces-diff', configText]), text: 'config' }],
