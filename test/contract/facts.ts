@@ -210,7 +210,7 @@ function stringProblem(rule: Parameter, value: string): string | undefined {
 /** The API anchors its patterns; `(?^:…)` and `(?^i:…)` are Perl's notation for a group with its own flags. */
 function perlPattern(pattern: string): RegExp {
   const ignoreCase = pattern.includes('(?^i:');
-  return new RegExp(`^(?:${pattern.replaceAll(/\(\?\^i?:/g, '(?:')})$`, ignoreCase ? 'i' : '');
+  return new RegExp(`^(?:${pattern.replaceAll(/\(\?\^i?:/g, '(?:').replaceAll('\\z', '$')})$`, ignoreCase ? 'i' : '');
 }
 
 const listOf = (item: (value: string) => boolean) => (value: string) =>

@@ -82,7 +82,7 @@ function patternTests({ pattern }: ParameterFacts): ValueTest[] {
 
 /** Converts a Perl pattern to JavaScript. In Perl, `(?^:x)` is a plain group and `(?^i:x)` a case-insensitive one. */
 function translatePattern(pattern: string): RegExp {
-  const source = pattern.replaceAll('(?^:', '(?:').replaceAll('(?^i:', '(?:');
+  const source = pattern.replaceAll('(?^:', '(?:').replaceAll('(?^i:', '(?:').replaceAll('\\z', '$');
   return new RegExp(`^(?:${source})$`, pattern.includes('(?^i:') ? 'i' : '');
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { createHandlerClient } from './area-request.fixture.ts';
 
-const { ask, rows } = createHandlerClient();
+const { ask, rows, world } = createHandlerClient();
 
 describe('hardware', () => {
   it('omits bridges, memory controllers and processors by default', () => {
@@ -10,6 +10,11 @@ describe('hardware', () => {
     expect(all.length).toBe(usual.length + 1);
     expect(usual.some((device) => String(device.class).startsWith('0x06'))).toBe(false);
     expect(rows('/nodes/pve1/hardware/pci', { query: { verbose: '0' } })[0]).toEqual({ id: '0000:01:00.0' });
+  });
+
+  it.each(['0000:01:00.0', 'gpu-a'])('refuses the mediated types of %s to a token without privileges', (device) => {
+    const identity = world.areas.access.tokens.noacl.id;
+    expect(() => ask(`/nodes/pve1/hardware/pci/${device}/mdev`, { identity })).toThrow(expect.objectContaining({ status: 403 }));
   });
 
   it('mediated types can be requested by address and by mapping', () => {

@@ -2,7 +2,7 @@ import { isAtLeast } from '../releases.ts';
 import { DemoHttpError, type HandlerRequest, type HandlerTable } from '../types.ts';
 import type { Row } from '../world/area-types.ts';
 import type { DemoWorld } from '../world/types.ts';
-import { directory, isPve9, nodeOf, parameter } from './answers.ts';
+import { directory, isPve9, nodeOf, parameter, requirePrivilege } from './answers.ts';
 import { cpuFlags } from './cluster-config.ts';
 
 /** Handlers for a node's devices and capabilities. */
@@ -11,7 +11,11 @@ export function hardwareHandlers(world: DemoWorld): HandlerTable {
   const mediated =
     (name: string) =>
     (request: HandlerRequest): Row[] => {
-      const device = deviceOf(world, request, parameter(request, name));
+      const wanted = parameter(request, name);
+      // Since 9.3 this is the only check, and a privilege on the mapping is enough.
+      if (wanted.includes(':') || !request.may(`/mapping/pci/${wanted}`, 'Mapping.Use', 'Mapping.Modify', 'Mapping.Audit'))
+        requirePrivilege(request, '/', 'Sys.Audit', 'Sys.Modify');
+      const device = deviceOf(world, request, wanted);
       if (device?.mdev !== 1) return [];
       return [
         { available: 4, description: 'num_heads=4, frl_config=60, framebuffer=1024M', name: 'GRID RTX-1Q', type: 'nvidia-63' },
