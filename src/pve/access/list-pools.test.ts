@@ -99,3 +99,13 @@ test('guests in a hidden pool are not reported as having no pool', async () => {
   const { headline } = await listPools.prepare({}).run(call, FIRST_PAGE);
   expect(headline).toMatchInlineSnapshot(`"0 visible pools; 1 visible guest not in any visible pool"`);
 });
+
+test("a pool's VNets are among its members", async () => {
+  const members = [{ type: 'network', 'network-type': 'vnet', id: 'network/vnet/lab/net1/20', network: 'vnet/lab/net1/20' }];
+  const call = stubCall((path) => {
+    if (path === '/access/permissions') return { '/': { 'Pool.Audit': 1, 'VM.Audit': 1 } };
+    return path === '/pools' ? [{ poolid: 'lab', members }] : [{ type: 'node', node: 'n1', status: 'online' }];
+  });
+  const { sections } = await listPools.prepare({ pool: 'lab' }).run(call, FIRST_PAGE);
+  expect(sections).toMatchObject({ pool: { networks: ['vnet/lab/net1/20'] } });
+});

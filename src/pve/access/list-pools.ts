@@ -32,6 +32,7 @@ export const listPools = defineTool({
       memory: bytes('assigned'),
       mem_used: bytes(),
       nested: list('pools below it'),
+      networks: list(),
     }),
     pools: table({
       pool: text(),
@@ -100,6 +101,7 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
     `${counted(sums.guests, 'guest')} (${sums.running} running${unknown})`,
     counted(members.storages.length, 'storage'),
   ];
+  if (members.networks.length > 0) contents.push(counted(members.networks.length, 'network'));
   if (nested.length > 0) contents.push(counted(nested.length, 'nested pool'));
   return {
     headline: `Pool ${name}: ${contents.join(', ')}`,
@@ -110,6 +112,7 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
         comment: members.comment,
         mem_used: sums.memoryUsed,
         nested: nested.length === 0 ? undefined : nested.map((p) => p.pool),
+        networks: nonEmpty(members.networks),
       },
       guests: { rows: guests.map(guestRow), key: (row: { vmid?: number | null | undefined }) => [row.vmid ?? 0] },
       storages: nonEmpty(storages),

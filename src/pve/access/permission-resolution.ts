@@ -7,7 +7,7 @@ import type { AclRow, HeldPrivileges } from '../api/rights.ts';
  * - within a level, user entries override group entries
  * - a non-propagating entry applies only to its own path
  * - NoAccess overrides every other role on its level; on a pool, it also overrides the roles on the pool's members
- * - roles on `/pool/P` (including inherited ones) also apply to the pool's guests and storages, but propagate no further
+ * - roles on `/pool/P` (including inherited ones) also apply to the pool's members, but propagate no further
  * - a privilege-separated token gets the intersection of its own and its user's privileges; other tokens get the user's
  * - root@pam has every privilege
  */

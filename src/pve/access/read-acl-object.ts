@@ -8,9 +8,9 @@ import type { Call } from '../api/call.ts';
 import { guestCoverage, type Inventory } from '../inventory/read-inventory.ts';
 import { readDisabledStorages } from '../storage/read-storage.ts';
 import { normalAclPath } from './permission-resolution.ts';
-import { readPoolMembers, readPools } from './read-pools.ts';
+import { type PoolMembers, readPoolMembers, readPools } from './read-pools.ts';
 
-/** Maximum number of pools to read when working out which pools contain a storage. */
+/** Maximum number of pools to read when working out which pools contain a storage or VNet. */
 const MAX_POOLS = 20;
 
 /** Resolves a vmid, an exact name or a path to an ACL path. */
@@ -73,21 +73,21 @@ interface PoolMembership {
   readonly unread: readonly string[];
 }
 
-/** Finds the pools that contain an object. Guests are looked up in the inventory; storages take one request per pool. */
+/** Finds the pools that contain an object. Guests are looked up in the inventory; others take one request per pool. */
 export async function poolsOf(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
   const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
   if (vmid !== undefined) {
     const pool = inventory.guests.find((g) => g.vmid === Number(vmid))?.pool;
     return { poolsOf: new Map(pool === undefined ? [] : [[path, [pool]]]), gaps: NO_GAPS, unread: [] };
   }
-  const storage = /^\/storage\/([^/]+)$/.exec(path)?.[1];
-  if (storage === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
+  const holds = membershipTest(path);
+  if (holds === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
   const pools = await readPools(call);
   const asked = pools.data.slice(0, MAX_POOLS);
   const members = await Promise.all(
     asked.map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools.data))) })),
   );
-  const holding = members.filter((m) => m.data?.storages.includes(storage)).map((m) => m.pool);
+  const holding = members.filter((m) => m.data !== undefined && holds(m.data)).map((m) => m.pool);
   return {
     poolsOf: new Map([[path, holding]]),
     gaps: mergeGaps(pools, ...members),
@@ -96,4 +96,13 @@ export async function poolsOf(call: Call, path: string, inventory: Inventory): P
       ...members.filter((m) => m.data === undefined).map((m) => m.pool),
     ],
   };
+}
+
+/** Returns undefined if `path` is neither a storage nor a VNet. */
+function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefined {
+  const storage = /^\/storage\/([^/]+)$/.exec(path)?.[1];
+  if (storage !== undefined) return (pool) => pool.storages.includes(storage);
+  const [, vnet, tag = ''] = /^\/sdn\/zones\/([^/]+\/[^/]+)(\/\d+)?$/.exec(path) ?? [];
+  if (vnet === undefined) return undefined;
+  return (pool) => pool.networks.includes(`vnet/${vnet}${tag}`) || pool.networks.includes(`vnet/${vnet}/*`);
 }

@@ -27,7 +27,7 @@ describe('parsePoolMembers', () => {
   });
 
   test('a pool without members has no guests or storages', () => {
-    expect(parsePoolMembers([], 'x')).toEqual({ pool: 'x', comment: undefined, guests: [], storages: [] });
+    expect(parsePoolMembers([], 'x')).toEqual({ pool: 'x', comment: undefined, guests: [], storages: [], networks: [] });
     expect(parsePoolMembers({ members: null }, 'x').guests).toEqual([]);
   });
 });

@@ -18,6 +18,8 @@ export interface PoolMembers extends Pool {
   readonly guests: readonly Guest[];
   /** The names of the pool's storages. Their state is omitted, because the API reports it for only one node. */
   readonly storages: readonly string[];
+  /** Since 9.3: `vnet/ZONE/VNET`, optionally followed by one VLAN tag or by an asterisk for all of them. */
+  readonly networks: readonly string[];
 }
 
 /**
@@ -59,8 +61,16 @@ export async function readPoolMembers(call: Call, name: string, pools: readonly 
 export function parsePoolMembers(data: unknown, name: string): PoolMembers {
   const rows = isRaw(data) ? [data] : listOf(data, 'members of the pool');
   const row = rows.find((r) => textOf(r['poolid']) === name) ?? rows[0] ?? {};
-  const { guests, storages } = parseInventory(rowsOf(row['members']));
-  return { pool: name, comment: commentOf(row['comment']), guests, storages: [...new Set(storages.map((s) => s.storage))] };
+  const members = rowsOf(row['members']);
+  const { guests, storages } = parseInventory(members);
+  const networks = members.flatMap((member) => textOf(member['network']) ?? []).map((network) => cleanText(network));
+  return {
+    pool: name,
+    comment: commentOf(row['comment']),
+    guests,
+    storages: [...new Set(storages.map((s) => s.storage))],
+    networks,
+  };
 }
 
 export function nestedPools(pools: readonly Pool[], name: string): readonly Pool[] {
