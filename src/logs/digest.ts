@@ -121,6 +121,7 @@ export interface Digest extends LoggedStates {
   readonly usbPorts: ReadonlyMap<string, string>;
   readonly faults: readonly Fault[];
   readonly stuckMail: StuckMail | undefined;
+  readonly deliveries: readonly Delivery[];
   /** From all that was read, also before the period. */
   readonly cluster: ClusterLog;
   /** Oldest first. */
@@ -129,4 +130,11 @@ export interface Digest extends LoggedStates {
   readonly linesRead: number;
   /** False if too little was read, in the period and before it, to say what ordinary days have. */
   readonly hasOrdinaryDays: boolean;
+}
+
+/** An attempt to send a notification. */
+export interface Delivery {
+  readonly target: string;
+  /** Undefined if the target took the notification. */
+  readonly error: string | undefined;
 }

@@ -27,6 +27,7 @@ const OTHERS: readonly string[] = [
   String.raw`link \d(?= because host)|host \d+(?= joined)`,
   String.raw`(?<=server )[\w.-]+(?= not responding)|(?<=/mnt/pve/)[\w.-]+|(?<=@)[\w.-]+(?=\.service)`,
   String.raw`(?<=Thin pool )[\w.+-]+(?= (?:meta)?data is now)`,
+  String.raw`(?<=via target \x60)[\w.-]+`,
 ];
 
 const NAME = new RegExp(String.raw`\b(?:${[...GUESTS, ...OTHERS].join('|')})`, 'g');

@@ -7,6 +7,7 @@ import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';
 import { clusterLogIn } from './cluster-log.ts';
+import { lastDeliveriesIn } from './deliveries.ts';
 import type { Digest, Fault, LineGroup } from './digest.ts';
 import { isOfFileSystem } from './faults.ts';
 import { foldReports, foldSiblings, withoutCopies } from './fold-lines.ts';
@@ -70,6 +71,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     faults: faultsIn(ofPeriod, scope),
     ...statesIn(buckets),
     stuckMail: stuckMailIn(buckets, period),
+    deliveries: lastDeliveriesIn(buckets),
     cluster: clusterLogIn(buckets, sessions),
     boots,
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),

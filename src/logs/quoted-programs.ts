@@ -17,7 +17,7 @@ export const QUOTED_PROGRAMS = {
   proxmox: [
     ...['pvedaemon', 'pveproxy', 'pvestatd', 'pvescheduler', 'pvesr', 'pve-guests', 'pve-firewall', 'proxmox-firewall'],
     ...['pve-ha-crm', 'pve-ha-lrm', 'watchdog-mux', 'pmxcfs', 'qmeventd', 'rrdcached', 'spiceproxy', 'pvefw-logger'],
-    ...['qm', 'qmrestore', 'pct', 'vzdump', 'pvesh', 'pvesm', 'pveceph', 'ha-manager'],
+    ...['qm', 'qmrestore', 'pct', 'vzdump', 'pvesh', 'pvesm', 'pveceph', 'ha-manager', 'pve-notify-worker'],
   ],
   cluster: ['corosync', 'corosync-qdevice', 'corosync-qnetd', 'ceph-mon', 'ceph-mgr', 'ceph-osd', 'ceph-mds'],
   guests: ['QEMU', 'kvm', 'lxc-start', 'lxcfs'],

@@ -1,4 +1,5 @@
 import { groupBy } from '../../collections/group-by.ts';
+import { deliveryIn } from '../../logs/deliveries.ts';
 import type { BackupLog } from './read-backup-log.ts';
 
 /** A notification that a node failed to hand to its target. */
@@ -9,14 +10,14 @@ export interface Undelivered {
 }
 
 /**
- * Finds the notifications that each node's latest backup could not send. Its log is the only place where the API shows this.
+ * Finds the notifications that each node's latest backup could not send.
  *
  * @param logs newest first
  */
 export function undeliveredIn(logs: readonly BackupLog[]): readonly Undelivered[] {
   return [...groupBy(logs, ({ task }) => task.node)].flatMap(([node, [latest]]) =>
     latest.errors.flatMap(({ line }) => {
-      const [, target, error] = /could not notify via target `([^`]+)`: (.+)/.exec(line.text) ?? [];
+      const { target, error } = deliveryIn(line.text) ?? {};
       return target === undefined || error === undefined ? [] : [{ node, target, error }];
     }),
   );

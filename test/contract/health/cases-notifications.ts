@@ -19,6 +19,7 @@ const only = (...lines: string[]) => {
 };
 const replicated = { replication: { jobs: [replication('100-0')], clockOffset: 0 } };
 
+const failing = (failures: readonly object[]) => ({ undelivered: { failures, isConclusive: true } });
 const onlyMail = { onlyLocalMail: true };
 const stuck = (days: number, ...nodes: string[]) => ({
   journal: new Map(nodes.map((node) => [node, { faults: [], stuckMail: { from: 0, to: days * 86_400, status: 'deferred' } }])),
@@ -80,10 +81,10 @@ export const cases: Cases = {
     ],
   },
   'PVE-M08': {
-    fires: { undelivered: ['n1', 'n2'].map((node) => ({ node, target: 'chat', error: 'http status: 400' })) },
+    fires: failing(['n1', 'n2'].map((node) => ({ node, target: 'chat', error: 'http status: 400' }))),
     on: ['target chat'],
-    second: { undelivered: ['chat', 'mail'].map((target) => ({ node: 'n1', target, error: 'http status: 400' })) },
-    near: [{ undelivered: [] }],
+    second: failing(['chat', 'mail'].map((target) => ({ node: 'n1', target, error: 'http status: 400' }))),
+    near: [failing([])],
   },
   'PVE-M09': {
     fires: { ...onlyMail, ...stuck(3, 'n1') },

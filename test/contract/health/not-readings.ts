@@ -4,7 +4,7 @@
 export const REMOVAL_REPAIRS: ReadonlySet<string> = new Set([
   ...['guests', 'definitions', 'jobs', 'serverJobs', 'securityGroups', 'metricServers', 'cephPools', 'zones'],
   // These list only what is wrong or under way.
-  ...['failedRuns', 'unreadServers', 'undelivered', 'running', 'updates', 'silentMonitors'],
+  ...['failedRuns', 'unreadServers', 'running', 'updates', 'silentMonitors'],
 ]);
 
 /** A reader always sets these, or drops the row. */

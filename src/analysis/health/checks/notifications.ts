@@ -203,11 +203,11 @@ export const notificationChecks: readonly Check[] = [
     severity: 'warning',
     isTransient: true,
     what: 'Notification could not be sent',
-    why: "the latest backup's log says so, and a notification of a failure would be lost too",
+    why: "the journal or the latest backup's log says so, and a notification of a failure would be lost too",
     remark: 'correct the target under Datacenter > Notifications, and send a test',
     needs: ['undelivered'],
     judge: ({ undelivered }) =>
-      [...groupBy(undelivered, ({ target }) => target)].map(([target, failures]) => {
+      [...groupBy(undelivered.failures, ({ target }) => target)].map(([target, failures]) => {
         const nodes = failures.map(({ node }) => node);
         const figures = `sending failed on ${shortList(nodes, 2)}`;
         const evidence = `${figures}: ${shortenError(failures[0].error, 100)}`;

@@ -6,6 +6,7 @@ import { backupServerFacts } from './backup-server.ts';
 import { backupFacts } from './backups.ts';
 import { cephFacts } from './ceph.ts';
 import { clusterFacts } from './cluster.ts';
+import { deliveryFacts } from './deliveries.ts';
 import { diskFacts } from './disks.ts';
 import { fileSystemFacts } from './file-systems.ts';
 import { firewallFacts } from './firewall.ts';
@@ -45,6 +46,7 @@ const FACTS = {
   ...fileSystemFacts,
   ...peerFacts,
   ...journalFacts,
+  ...deliveryFacts,
   ...linkFacts,
   ...hangFacts,
 };

@@ -68,22 +68,22 @@ async function whyUnreadable(call: Call): Promise<string | undefined> {
 }
 
 async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaults>>> {
-  const { call, brief } = context;
+  const { data: digests, omissions } = await readLastDay(context, nodesInScope(context));
+  if (digests === undefined) return { data: undefined, omissions };
+  const logged = await withDisks(context.call, digests);
+  return unknownIfEmpty({ data: logged.data, omissions: [...offlineOmissions(context), ...omissions, ...logged.omissions] });
+}
+
+export async function readLastDay({ call, brief }: ReadContext, wanted: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
   if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
   const now = call.now() / 1000;
-  const { data: digests, ...gaps } = await readLastDayDigests(call, nodesInScope(context));
-  const logged = await withDisks(call, digests);
-  const omissions = [
-    ...offlineOmissions(context),
-    ...omissionsOf({ ...gaps, coverage: 'complete' }),
-    ...digests.flatMap((digest) => unreadPart(digest, now)),
-    ...logged.omissions,
-  ];
+  const { data: digests, ...gaps } = await readLastDayDigests(call, wanted);
+  const omissions = [...omissionsOf({ ...gaps, coverage: 'complete' }), ...digests.flatMap((digest) => unreadPart(digest, now))];
   const accountedFor = new Set([...digests.map(({ node }) => node), ...omissions.flatMap(({ nodes = [] }) => nodes)]);
-  const late = gaps.hidden.length > 0 ? [] : nodesInScope(context).filter((node) => !accountedFor.has(node));
+  const late = gaps.hidden.length > 0 ? [] : wanted.filter((node) => !accountedFor.has(node));
   if (late.length > 0)
     omissions.push({ why: 'the other checks left no time; check=N18 reads them', nodes: late, skipped: 'unable', isLate: true });
-  return unknownIfEmpty({ data: logged.data, omissions });
+  return { data: digests, omissions };
 }
 
 async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {

@@ -113,7 +113,7 @@ export const READINGS: { readonly [K in FactName]?: Source<FactData[K]> } = {
   lastRuns: {
     objects: ({ byGuest }, { guests }) => guests.map(({ vmid }) => ({ name: String(vmid), state: byGuest.has(vmid) })),
   },
-  undelivered: whole((_, { facts }) => ({ state: facts.lastRuns.data?.logs.length !== 0 })),
+  undelivered: whole(({ isConclusive }) => ({ state: isConclusive })),
 
   ha: {
     objects: ({ status }) => [

@@ -5,7 +5,6 @@ import { atLeast } from '../../../api/release.ts';
 import { unique } from '../../../collections/unique.ts';
 import { readSavedElsewhere } from '../../../pve/backups/read-elsewhere.ts';
 import { type LastRuns, readLastRunOf, readLastRuns } from '../../../pve/backups/read-last-runs.ts';
-import { undeliveredIn } from '../../../pve/backups/undelivered.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { readMetricServers } from '../../../pve/maintenance/read-cluster-config.ts';
 import { reliesOnLocalMail } from '../../../pve/tasks/failure-recipients.ts';
@@ -57,7 +56,7 @@ const failureLogs = audited(
   { from: [tasks] },
 );
 
-const lastRuns = onlineOnly(
+export const lastRuns = onlineOnly(
   audited(
     'logs of the latest backups',
     0,
@@ -124,7 +123,6 @@ export const taskFacts = {
       return { data, omissions: [...omissions, ...cut, ...unsearchedOmissions(data?.unsearched ?? [], context.vmid)] };
     },
   },
-  undelivered: derivedFact(lastRuns, ({ logs }) => undeliveredIn(logs)),
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
     audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {

@@ -1,0 +1,27 @@
+/** Whether notifications reached their targets. A task's log and the journal use the same words for it. */
+
+import { DAY } from '../time/durations.ts';
+import type { Delivery } from './digest.ts';
+import { quoteOf } from './line-group.ts';
+import type { Bucket } from './tally.ts';
+
+export function deliveryIn(line: string): Delivery | undefined {
+  const [, outcome, target, reason = ''] = /(notified|could not notify) via target `([^`]+)`:? ?(.*)/.exec(line) ?? [];
+  if (target === undefined) return undefined;
+  return { target, error: outcome === 'notified' ? undefined : reason };
+}
+
+/** The last attempt for each target, so a retry that works ends a failure. */
+export function lastDeliveriesIn(buckets: readonly Bucket[]): readonly Delivery[] {
+  const ofWorker = buckets.filter(({ template }) => template.program === 'pve-notify-worker');
+  const attempts = ofWorker
+    .sort((a, b) => a.lastPlace - b.lastPlace)
+    .flatMap(({ template, lastMessage, last }) => {
+      const delivery = deliveryIn(quoteOf(template, lastMessage)?.text ?? '');
+      return delivery === undefined ? [] : [{ delivery, time: last }];
+    });
+  // A target that is no longer tried, while others are, may have been removed.
+  const since = (attempts.at(-1)?.time ?? 0) - DAY;
+  const recent = attempts.filter(({ time }) => time > since);
+  return [...new Map(recent.map(({ delivery }) => [delivery.target, delivery])).values()];
+}
