@@ -1,5 +1,6 @@
 import { configuredSecrets } from '../../config/secrets.ts';
 import type { ConnectionSettings, Settings } from '../../config/settings.ts';
+import { BACKUPS_BY_LOGS } from '../../pve/access/token-text.ts';
 import { knownSecrets } from '../../redact/known-secrets.ts';
 import { type ClusterReport, checkCluster } from '../check/check-cluster.ts';
 import { checkServer } from '../check/check-server.ts';
@@ -28,6 +29,7 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   const verdict = clusterVerdictOf(report);
   if (verdict.exit !== EXIT.ok) show(renderClusterReport(report, optionsForStdout()), settings);
   const readsSystemLog = report.access?.excess.some(({ privilege }) => privilege === 'Sys.Syslog');
+  if (report.access?.areas.some(({ isByLogs }) => isByLogs)) ui.info(`With this token, ${BACKUPS_BY_LOGS}.`);
   const { nodes, storages, networks } = report;
   return { ...verdict, nodes, storages, networks, readsSystemLog, isRefused: report.failure?.kind === 'unauthenticated' };
 }

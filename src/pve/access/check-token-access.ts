@@ -117,7 +117,7 @@ function opensText(grant: Grant): string {
 
 function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string[] {
   const notes = grants.flatMap((g) => g.notes);
-  if (grants.length > 0 && access.areas.some(({ sees }) => sees === 'some'))
+  if (grants.length > 0 && access.areas.some(({ sees, isByLogs }) => sees === 'some' && !isByLogs))
     notes.push(
       'This token sees only part of the cluster, which may be intentional. A role on / or /vms would let it see every guest.',
     );

@@ -4,6 +4,7 @@ import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/r
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../api/rights.ts';
+import { readIsListRefused } from './read-backup-access.ts';
 import { assessToken, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
 
@@ -20,11 +21,12 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
   const release = await call.release();
   const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
   const reads = areasOf(release).flatMap((area) => area.reads);
-  const [reaches, roles, seesAcl, owner] = await Promise.all([
+  const [reaches, roles, seesAcl, owner, refusal] = await Promise.all([
     Promise.all(reads.map(async (read) => [read, await reachOf(call, read, permissions)] as const)),
     attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
     call.rights.has('Sys.Audit', '/access'),
     readOwner(call, user, name),
+    readIsListRefused(call),
   ]);
   // Without Sys.Audit on /access, the API returns an empty ACL and refuses to show the user's permissions.
   const [acl, ownerPermissions] = seesAcl
@@ -44,11 +46,12 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
     permissions,
     reach: (read) => reach.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
     owner: owner.data,
+    isBackupListRefused: refusal.data,
     ownerPermissions: ownerPermissions.data,
     acl: acl.data,
     roles: roles.data ?? new Map(),
   });
-  return withGaps(access, roles, acl, ownerPermissions, owner);
+  return withGaps(access, roles, acl, ownerPermissions, owner, refusal);
 }
 
 function keyOf(read: Read): string {

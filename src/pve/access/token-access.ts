@@ -2,7 +2,15 @@ import { byText } from '../../api/lenient.ts';
 import type { Release } from '../../api/release.ts';
 import { type Effect, effectOf, isAudit } from '../api/privileges.ts';
 import { type HeldPrivileges, isBelow } from '../api/rights.ts';
-import { type Area, type AreaAccess, areasOf, type OwnerFacts, type ReadAccess, type TokenFacts } from './token-areas.ts';
+import {
+  type Area,
+  type AreaAccess,
+  areasOf,
+  BACKUP_AREA,
+  type OwnerFacts,
+  type ReadAccess,
+  type TokenFacts,
+} from './token-areas.ts';
 import { type Grant, grantsFor } from './token-grants.ts';
 
 /** A privilege that the token holds beyond the `*.Audit` ones. */
@@ -55,13 +63,16 @@ function areaAccess({ area, reads }: Area, facts: TokenFacts): AreaAccess {
   const all = reads.map((read): ReadAccess => ({ read, ...facts.reach(read) }));
   const core = all.filter((r) => r.read.kind === 'core');
   const incomplete = (r: ReadAccess): boolean => r.held !== 'all' && r.held !== 'unknown';
-  return {
+  const access: AreaAccess = {
     area,
     sees: combinedReach(core.length === 0 ? all : core),
     reads: all,
     lacks: core.filter(incomplete),
     couldSee: all.filter((r) => r.read.kind !== 'core' && incomplete(r)),
   };
+  if (area !== BACKUP_AREA || facts.isBackupListRefused !== true) return access;
+  // The privileges that list backups can also delete them, so they aren't offered.
+  return { ...access, sees: 'some', couldSee: [], isByLogs: true };
 }
 
 /** Combines the access levels of several reads into one. */

@@ -27,6 +27,7 @@ export interface Area {
 }
 
 export const LOG_AREA = 'logs';
+export const BACKUP_AREA = 'backups';
 
 const core = (opens: string, privilege: Privilege, on: string, scope: Read['scope'] = 'below'): Read => ({
   opens,
@@ -86,7 +87,7 @@ export function areasOf(release: Release): readonly Area[] {
       ],
     },
     {
-      area: 'backups',
+      area: BACKUP_AREA,
       reads: [
         core('backups and their age', 'Datastore.Audit', '/storage'),
         core('backup jobs and guests without one', 'Sys.Audit', '/', 'path'),
@@ -165,6 +166,7 @@ export interface TokenFacts {
   /** Returns the paths on which the token has the privileges that `read` requires. */
   readonly reach: (read: Read) => Reach;
   readonly owner: OwnerFacts | undefined;
+  readonly isBackupListRefused?: boolean | undefined;
   readonly ownerPermissions: ReadonlyMap<string, HeldPrivileges> | undefined;
   readonly acl: readonly AclRow[] | undefined;
   readonly roles: ReadonlyMap<string, ReadonlySet<string>>;
@@ -185,4 +187,6 @@ export interface AreaAccess {
   readonly lacks: readonly ReadAccess[];
   /** Data that requires more than PVEAuditor and that the token can't fully read. */
   readonly couldSee: readonly ReadAccess[];
+  /** Set for backups that only their tasks' logs show. */
+  readonly isByLogs?: true;
 }

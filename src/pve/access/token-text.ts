@@ -19,6 +19,9 @@ export function missingText(reads: readonly ReadAccess[]): readonly string[] {
   ];
 }
 
+export const BACKUPS_BY_LOGS =
+  "backups are judged by their tasks' logs, which can't reveal a deleted backup; a read-only Backup Server token shows those on that server";
+
 /** Maximum number of paths to list; the rest are only counted. */
 const NAMED_PATHS = 4;
 
@@ -32,6 +35,7 @@ export function reachText(area: AreaAccess): string | undefined {
     if (r.held === 'except') return [`no ${r.read.any[0]} on ${pathsText(r.paths)}`];
     return r.held === 'unknown' && r.why !== undefined ? [r.why] : [];
   });
+  if (area.isByLogs) words.push(BACKUPS_BY_LOGS);
   return words.length === 0 ? undefined : [...new Set(words)].join('; ');
 }
 

@@ -561,6 +561,7 @@ export const endpoints = {
     blocks: unbounded('storage'),
     rows: 'backups: Datastore.AllocateSpace on /storage/{storage} and VM.Backup on /vms/{vmid}; disks: VM.Config.Disk on /vms/{vmid}; snippets: Datastore.Allocate on /storage/{storage}',
   },
+  // Since late 9.2 it also needs the privileges of pruning. Only the node's answer shows that, so see `readStorageBackups`.
   '/nodes/{node}/storage/{storage}/prunebackups': {
     query: { 'prune-backups': ['keep-all=1'], type: ['qemu', 'lxc'], vmid: 'int' },
     needs: { on: '/storage/{storage}', any: ['Datastore.Audit', 'Datastore.AllocateSpace'] },
