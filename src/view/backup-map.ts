@@ -34,8 +34,12 @@ export function backupKind(row: Row): BackupKind {
 
 /** The overview and the list of guests ask alike, so that one answer serves both. */
 export function backupStates(node?: string): Question {
-  const fields = ['vmid', 'name', 'node', 'state', 'today', 'last_backup', 'excluded'];
+  const fields = ['vmid', 'name', 'node', 'state', 'today', 'last_backup', 'excluded', 'source'];
   return { tool: 'check_backup_coverage', args: { fields, node } };
+}
+
+export function isByLogs(row: Row): boolean {
+  return text(row, 'source') === 'task-logs';
 }
 
 export function backupHeading(answer: Answer): string {
@@ -46,8 +50,9 @@ export function backupHeading(answer: Answer): string {
   if (unseen === guests.length) return `The backups of ${count(unseen, 'guest')} can't be seen`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
   const asked = answer['cursor'] === undefined ? '' : ' checked';
+  const source = guests.some((row) => isByLogs(row) && row['today'] === 'fresh') ? ', going by the task logs' : '';
   return [
-    `${thousands(countOf('f') + partial + doubtful)} of ${thousands(guests.length)} guests${asked} have a fresh backup`,
+    `${thousands(countOf('f') + partial + doubtful)} of ${thousands(guests.length)} guests${asked} have a fresh backup${source}`,
     ...(doubtful === 0 ? [] : [`${thousands(doubtful)} of those in doubt`]),
     ...(partial === 0 ? [] : [`${thousands(partial)} with volumes left out`]),
     ...(unseen === 0 ? [] : [`${thousands(unseen)} can't be seen`]),

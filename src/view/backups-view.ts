@@ -14,7 +14,7 @@ import {
   text,
   time,
 } from './answers.ts';
-import { backupHeading, backupKind, backupLevel, backupMap, isMany, KINDS } from './backup-map.ts';
+import { backupHeading, backupKind, backupLevel, backupMap, isByLogs, isMany, KINDS } from './backup-map.ts';
 import { age, capital, count, thousands } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { timeElement } from './local-time.ts';
@@ -26,8 +26,8 @@ import { HEALTH } from './troubles.ts';
 /** Maximum number of nodes shown; the others are only counted. */
 const MAX_NODES = 12;
 
-/** The columns that `dayCells` draws. */
-export const DAY_FIELDS = ['state', 'days', 'days_verified', 'days_copies'];
+/** The columns that `dayCells` and `sourceNote` draw. */
+export const DAY_FIELDS = ['state', 'days', 'days_verified', 'days_copies', 'source'];
 
 const fields = ['vmid', 'name', 'node', 'today', ...DAY_FIELDS, 'reason', 'last_backup', 'excluded', 'second_copy'];
 
@@ -59,9 +59,13 @@ export function backupsBody(place: ViewContext, replies: Replies): Element {
     : byGuest(place, guests, alarms, now);
   return h(
     'div.two',
-    answer === undefined ? missing(place, 'Guests', replies['Backups']) : h('div', days),
+    answer === undefined ? missing(place, 'Guests', replies['Backups']) : h('div', days, sourceNote(guests)),
     h('aside', jobsPart(place, replies['Jobs'], now), orphansPart(place, answer)),
   );
+}
+
+export function sourceNote(guests: readonly Row[]): Child {
+  return guests.some(isByLogs) && h('p.m.nt', 'Task logs show that a backup was made, not that it still exists.');
 }
 
 /** Maps each character in the `days` column to its CSS class. */

@@ -15,7 +15,7 @@ import {
   time,
 } from './answers.ts';
 import { backupLevel } from './backup-map.ts';
-import { DAY_FIELDS, dayCells } from './backups-view.ts';
+import { DAY_FIELDS, dayCells, sourceNote } from './backups-view.ts';
 import { LATELY_SECTIONS } from './events.ts';
 import { guestFindings } from './findings.ts';
 import { count } from './format.ts';
@@ -138,6 +138,7 @@ function backups(place: ViewContext, reply: Replies[string], alarms: Alarms): Ch
     const reason = text(row, 'reason');
     return part(place, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [
       h('p.days', h('small', 'Last 14 days'), dayCells(row, backupLevel(alarms, row))),
+      sourceNote([row]),
     ]);
   });
 }

@@ -1,4 +1,5 @@
 import { formatDuration } from '../../answer/units.ts';
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
@@ -35,7 +36,8 @@ const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none
  * @param now seconds since the epoch
  */
 export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, now: number): string {
-  const made = (runs.byGuest.get(c.guest.vmid) ?? []).flatMap(({ time, ok }) => (ok ? [time] : []));
+  const counted = c.isByLogs ? c.runs.filter((run) => isToKnownStorage(run, c)) : (runs.byGuest.get(c.guest.vmid) ?? []);
+  const made = counted.flatMap(({ time, ok }) => (ok ? [time] : []));
   const unconfirmed = c.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
   const times = [...c.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))), ...made];
   const allowed = c.allowed ?? UNKNOWN_SCHEDULE;
@@ -50,6 +52,11 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
     if (Number.isFinite(last)) return 'o';
     return c.isByLogs ? '?' : 'n';
   });
+}
+
+/** Without a list, a run to a directory or to a storage that is gone must not pass for a backup. */
+function isToKnownStorage({ isOutside, storage }: GuestRun, { good }: GuestCoverage): boolean {
+  return isOutside !== true && good.some((copy) => copy.storage === (storage ?? copy.storage));
 }
 
 /** Returns one letter per day for the verification of that day's backups. A failure outweighs the other results. */

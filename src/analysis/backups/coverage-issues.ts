@@ -74,7 +74,7 @@ function failedRunsText(c: GuestCoverage): string | undefined {
 
 /** A run that worked, where the storage can't show its backup. */
 function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
-  const run = runs.find(({ ok }) => ok);
+  const run = runs.find(({ ok, isOutside }) => ok && !isOutside);
   const isUnseen = state === 'unreachable' || state === 'hidden';
   if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
   return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
@@ -148,7 +148,7 @@ function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): rea
     return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`];
   if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
   if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read`];
-  if (state === 'not-logged') return [`no task log shows a backup to ${storage}, but none may have been due yet`];
+  if (state === 'not-logged') return [`no task log shows a backup to ${storage}; the job or the guest may be new`];
   if (state === 'unasked') return [`${storage} was not checked`];
   if (state === 'disabled') return [`backup storage ${storage} is disabled`];
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];
