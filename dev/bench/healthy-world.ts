@@ -1,5 +1,7 @@
 /** Three healthy nodes, each with twelve disks, six storages and ten VMs. */
+
 import { agentAnswers } from 'fake-proxmox/world/agent-data.ts';
+import { fileBackup } from 'fake-proxmox/world/backups-data.ts';
 import { createAreas } from 'fake-proxmox/world/create-areas.ts';
 import { createCore } from 'fake-proxmox/world/create-core.ts';
 import { sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
@@ -9,12 +11,14 @@ import { buildStorage } from 'fake-proxmox/world/storages-data.ts';
 import { TaskList } from 'fake-proxmox/world/tasks-data.ts';
 import type { DemoBackup, DemoGuest, DemoTask, DemoWorld, NodeDisks, WorldCore } from 'fake-proxmox/world/types.ts';
 import { DAY, gib, HOUR } from 'fake-proxmox/world/units.ts';
+import { type BackupSite, vzdumpTask } from 'fake-proxmox/world/vzdump-log.ts';
 
 const NOW = Math.floor(Date.now() / 1000);
 const LAST_BACKUP = NOW - 2 * HOUR;
 /** The demo's faults are tied to the names pve1 to pve3. */
 const NODE_NUMBERS = [4, 5, 6];
 const VMS_PER_NODE = 10;
+const BACKUP_S = HOUR / VMS_PER_NODE;
 const SSDS = ['a', 'b', 'c', 'd', 'e', 'f'].map((letter) => `/dev/sd${letter}`);
 const HARD_DISKS = ['g', 'h', 'i', 'j', 'k', 'l'].map((letter) => `/dev/sd${letter}`);
 
@@ -49,16 +53,21 @@ export function healthyWorld(): DemoWorld {
   const guests = nodes.flatMap(({ node }, at) =>
     Array.from({ length: VMS_PER_NODE }, (_, index) => vmOf(1000 + at * VMS_PER_NODE + index, node)),
   );
-  const core: WorldCore = {
-    ...createCore({ now: NOW * 1000, nodes: nodes.length }),
-    nodes,
+  const demo = createCore({ now: NOW * 1000, nodes: nodes.length });
+  const site: BackupSite = {
+    release: demo.release,
     guests: new Map(guests.map((guest) => [guest.vmid, guest])),
     storages: STORAGES,
+  };
+  const core: WorldCore = {
+    ...demo,
+    ...site,
+    nodes,
     pools: [],
     backupJobs: [
       { id: 'daily', enabled: true, schedule: '02:00', all: true, vmids: [], exclude: [], storage: 'nas', options: {} },
     ],
-    tasks: new Map(nodes.map(({ node }) => [node, tasksOf(node)])),
+    tasks: new Map(nodes.map(({ node }) => [node, tasksOf(site, node)])),
     volumes: () => [],
     backups: (storage) => (storage === 'nas' ? guests.map(backupOf) : []),
     disks: () => DISKS,
@@ -92,14 +101,14 @@ function vmOf(vmid: number, node: string): DemoGuest {
   return buildGuest('qemu', { vmid, node, power: 'running', uptime: 2 * DAY, config, agent }, NOW, 32);
 }
 
-function tasksOf(node: string): readonly DemoTask[] {
+function tasksOf(site: BackupSite, node: string): readonly DemoTask[] {
   const list = new TaskList(node);
-  list.add({ type: 'vzdump', starttime: LAST_BACKUP, seconds: HOUR });
+  const own = [...site.guests.values()].filter((guest) => guest.node === node);
+  const attempts = own.map((guest) => ({ backup: backupOf(guest), seconds: BACKUP_S }));
+  list.add(vzdumpTask(site, { starttime: LAST_BACKUP, command: '--all 1 --storage nas --quiet 1', attempts }));
   return list.sorted();
 }
 
 function backupOf({ vmid }: DemoGuest): DemoBackup {
-  const stamp = new Date(LAST_BACKUP * 1000).toISOString().slice(0, 19).replace(/[-:]/g, '_').replace('T', '-');
-  const volid = `nas:backup/vzdump-qemu-${vmid}-${stamp}.vma.zst`;
-  return { volid, storage: 'nas', vmid, subtype: 'qemu', ctime: LAST_BACKUP, size: gib(9), format: 'vma.zst' };
+  return fileBackup('nas', vmid, 'qemu', LAST_BACKUP + (vmid % VMS_PER_NODE) * BACKUP_S, { size: gib(9) });
 }

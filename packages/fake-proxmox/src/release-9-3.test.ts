@@ -1,9 +1,11 @@
 /** Where 9.3 differs from 9.2.11. The expected values come from Proxmox's schema and changelogs, not from a recording. */
+
 import { Agent, request } from 'undici';
 import { afterAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { startDemoCluster } from './start-demo-cluster.ts';
 import type { DemoRelease, DemoRole } from './types.ts';
+import { NOTIFIED } from './world/vzdump-log.ts';
 
 const Body = z.object({ data: z.unknown(), message: z.string().optional() });
 const Rows = z.array(z.record(z.string(), z.unknown()));
@@ -72,4 +74,30 @@ describe('packages', () => {
 it('a single pool needs Pool.Audit', async () => {
   expect((await get('/pools?poolid=lab', 'noacl')).status).toBe(403);
   expect((await older.get('/pools?poolid=lab', 'noacl')).status).toBe(200);
+});
+
+it("a container's uid is in its configuration and in the inventory", async () => {
+  const row = (await rows('/cluster/resources')).find(({ vmid }) => vmid === 203);
+  expect((await get('/nodes/pve1/lxc/203/config')).data).toMatchObject({ meta: `rtime=${row?.rtime},uid=${row?.uid}` });
+  expect((await older.get('/nodes/pve1/lxc/203/config')).data).not.toHaveProperty('meta');
+});
+
+it.each([
+  ['/cluster/ha/rules?type=node-affinity', 'affinity', 5],
+  ['/cluster/ha/status/current', 'maintenance-requested', 3],
+  ['/cluster/notifications/matchers', 'expression', 1],
+])('%s gains %s', async (path, key, count) => {
+  expect((await rows(path)).filter((row) => key in row)).toHaveLength(count);
+  expect((await older.rows(path)).filter((row) => key in row)).toEqual([]);
+});
+
+it("a notification's result moves from the task's log to the journal", () => {
+  const places = [older.cluster, cluster].map(({ world }) => ({
+    log: world.tasks.get('pve1')?.some((task) => task.log()?.includes(`INFO: ${NOTIFIED}`)),
+    journal: world.areas.maintenance.journal('pve1').find(({ text }) => text === NOTIFIED)?.program,
+  }));
+  expect(places).toEqual([
+    { log: true, journal: undefined },
+    { log: false, journal: 'pve-notify-worker' },
+  ]);
 });

@@ -44,7 +44,7 @@ export function haHandlers(world: DemoWorld): HandlerTable {
     '/cluster/ha/rules': (request) => {
       const { resource, type } = request.query;
       return ha.rules
-        .map((rule, index) => ({ rule, row: ruleRow(ha, rule, index) }))
+        .map((rule, index) => ({ rule, row: ruleRow(ha, rule, index, request) }))
         .filter(
           ({ rule }) =>
             (type === undefined || rule.type === type) && (resource === undefined || rule.resources.includes(resource)),
@@ -56,7 +56,7 @@ export function haHandlers(world: DemoWorld): HandlerTable {
       const index = ha.rules.findIndex((rule) => rule.rule === wanted);
       const found = ha.rules[index];
       if (found === undefined) throw new DemoHttpError(500, `no such ha rule '${wanted}'`);
-      return ruleRow(ha, found, index);
+      return ruleRow(ha, found, index, request);
     },
 
     '/cluster/ha/status/current': (request) => currentStatus(world, request),
@@ -83,8 +83,9 @@ function groupRow(ha: HaArea, group: HaGroup): Row {
   return { ...group, digest: digestOf(ha.groups), type: 'group' };
 }
 
-function ruleRow(ha: HaArea, rule: HaRule, index: number): Row {
-  return { ...rule, digest: digestOf(ha.rules), order: index + 1, resources: rule.resources.join(',') };
+function ruleRow(ha: HaArea, rule: HaRule, index: number, request: HandlerRequest): Row {
+  const defaults = isAtLeast(request, '9.3') ? { affinity: 'positive' } : {};
+  return { ...defaults, ...rule, digest: digestOf(ha.rules), order: index + 1, resources: rule.resources.join(',') };
 }
 
 /** Returns the time of an HA manager's last state update: `ago` seconds ago or when quorum was lost, whichever is earlier. */
@@ -132,6 +133,7 @@ function currentStatus(world: DemoWorld, request: HandlerRequest): Row[] {
       : []),
     ...ha.lrms.map((lrm) => ({
       id: `lrm:${lrm.node}`,
+      ...(isAtLeast(request, '9.3') ? { 'maintenance-request-queued': 0, 'maintenance-requested': 0 } : {}),
       node: lrm.node,
       status: lrmText(world, lrm, request),
       timestamp: lastSeen(world, lrm, request),

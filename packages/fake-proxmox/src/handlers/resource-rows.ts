@@ -18,6 +18,7 @@ export function guestResource(world: DemoWorld, request: HandlerRequest, guest: 
     if (guest.tags !== undefined && guest.tags !== '') row.tags = guest.tags;
     if (guest.hastate !== undefined) row.hastate = guest.hastate;
     if (guest.lock !== undefined) row.lock = guest.lock;
+    Object.assign(row, guest.registration);
   }
   if (time === undefined) return { ...row, status: 'unknown' };
   return {

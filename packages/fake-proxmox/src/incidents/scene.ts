@@ -3,6 +3,7 @@
 import { giveHistories, type Histories } from '../handlers/given-history.ts';
 import { DEFAULT_RELEASE } from '../releases.ts';
 import type { DemoRelease } from '../types.ts';
+import { fileBackup } from '../world/backups-data.ts';
 import { createAreas } from '../world/create-areas.ts';
 import { createCore } from '../world/create-core.ts';
 import { nvmeDisk, vdev, zfsPool } from '../world/disk-shapes.ts';
@@ -12,6 +13,7 @@ import { buildStorage } from '../world/storages-data.ts';
 import { TaskList, type TaskSpec } from '../world/tasks-data.ts';
 import type { DemoGuest, DemoNode, DemoStorage, DemoWorld, GuestConfig, NodeDisks, WorldCore } from '../world/types.ts';
 import { DAY, gib, HOUR } from '../world/units.ts';
+import { type BackupRun, type BackupSite, vzdumpTask } from '../world/vzdump-log.ts';
 
 /** Every scene ends on a Monday at 17:00 UTC. */
 const NOW = Date.UTC(2026, 10, 30, 17) / 1000;
@@ -77,18 +79,18 @@ export function createScene(scene: Scene): DemoWorld {
   const guests = guestsOf(scene);
   const storages = storagesOf(scene);
   const disks = disksOf(scene, storages);
+  const site: BackupSite = { release: demo.release, guests: new Map(guests.map((guest) => [guest.vmid, guest])), storages };
   const core: WorldCore = {
     ...demo,
+    ...site,
     nodes,
-    guests: new Map(guests.map((guest) => [guest.vmid, guest])),
-    storages,
     pools: [],
     backupJobs: [
       { id: 'nightly', enabled: true, schedule: '02:00', all: true, vmids: [], exclude: [], storage: 'nas', options: {} },
     ],
-    tasks: new Map([[NODE, tasksOf(scene)]]),
+    tasks: new Map([[NODE, tasksOf(site, scene)]]),
     volumes: () => [],
-    backups: (storage) => (storage === 'nas' ? guests.map(lastBackupOf) : []),
+    backups: (storage) => (storage === 'nas' ? nightlyRun(0).attempts.map(({ backup }) => backup) : []),
     disks: () => disks,
     guestsOn: () => guests,
     poolOf: () => undefined,
@@ -174,18 +176,21 @@ function disksOf(scene: Scene, storages: readonly DemoStorage[]): NodeDisks {
 export const LAST_BACKUP_AGO = 16 * HOUR;
 export const BACKUP_TAKES = 40 * 60;
 
-function tasksOf({ tasks = [], uptime = UPTIME }: Scene) {
+function tasksOf(site: BackupSite, { tasks = [], uptime = UPTIME }: Scene) {
   const list = new TaskList(NODE);
   for (const [vmid, type] of GUESTS)
     list.add({ type: type === 'qemu' ? 'qmstart' : 'vzstart', id: String(vmid), starttime: NOW - uptime + 60, seconds: 3 });
-  for (let day = 9; day >= 0; day -= 1)
-    list.add({ type: 'vzdump', starttime: NOW - LAST_BACKUP_AGO - day * DAY, seconds: BACKUP_TAKES });
+  for (let day = 9; day >= 0; day -= 1) list.add(vzdumpTask(site, nightlyRun(day)));
   for (const { ago, ...task } of tasks) list.add({ ...task, starttime: NOW - ago });
   return list.sorted();
 }
 
-function lastBackupOf({ vmid, type }: DemoGuest) {
-  const format = type === 'qemu' ? 'vma.zst' : 'tar.zst';
-  const volid = `nas:backup/vzdump-${type}-${vmid}-2026_11_30-02_00_00.${format}`;
-  return { volid, storage: 'nas', vmid, subtype: type, ctime: NOW - LAST_BACKUP_AGO, size: gib(9), format };
+function nightlyRun(daysAgo: number): BackupRun {
+  const starttime = NOW - LAST_BACKUP_AGO - daysAgo * DAY;
+  const seconds = BACKUP_TAKES / GUESTS.length;
+  const attempts = GUESTS.map(([vmid, type], index) => ({
+    backup: fileBackup('nas', vmid, type, starttime + index * seconds, { size: gib(9) }),
+    seconds,
+  }));
+  return { starttime, command: '--all 1 --storage nas --quiet 1', attempts };
 }

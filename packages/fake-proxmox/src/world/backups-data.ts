@@ -1,7 +1,7 @@
 import { plant } from './canaries.ts';
 import { WEEKLY_GUESTS } from './jobs-data.ts';
 import { localTime, night } from './nights.ts';
-import { createRandom, fingerprintOf } from './random.ts';
+import { fingerprintOf } from './random.ts';
 import type { CanarySink, DemoBackup, DemoVolume, GuestType } from './types.ts';
 import { DAY, GIB, gib, HOUR, MIB } from './units.ts';
 
@@ -13,7 +13,7 @@ function stamp(ctime: number): string {
 type BackupExtra = Partial<Pick<DemoBackup, 'node' | 'notes' | 'protected' | 'encrypted' | 'verification' | 'size'>>;
 
 /** A backup file on a directory-like storage. */
-function fileBackup(
+export function fileBackup(
   storage: string,
   vmid: number,
   subtype: GuestType,
@@ -35,7 +35,13 @@ function fileBackup(
 }
 
 /** A snapshot on a backup server. */
-function serverBackup(storage: string, vmid: number, subtype: GuestType, ctime: number, extra: BackupExtra = {}): DemoBackup {
+export function serverBackup(
+  storage: string,
+  vmid: number,
+  subtype: GuestType,
+  ctime: number,
+  extra: BackupExtra = {},
+): DemoBackup {
   const group = subtype === 'qemu' ? 'vm' : 'ct';
   const time = `${new Date(ctime * 1000).toISOString().slice(0, 19)}Z`;
   return {
@@ -126,32 +132,6 @@ export function handMadeBackups(sink: CanarySink, now: number): DemoBackup[] {
   rows.push(fileBackup('backup-dir', 121, 'qemu', now - 40 * DAY, { node: 'pve2' }, true));
   rows.push(fileBackup('backup-dir', 220, 'lxc', now - 6 * DAY, { node: 'pve2', size: 161 }));
   rows.push(fileBackup('smb-archive', 901, 'lxc', now - 800 * DAY, { notes: 'old wiki', protected: true }));
-  return rows;
-}
-
-/**
- * Creates backups of the generated guests on the large backup server. Most are recent, some are stale, and some guests have no
- * backup.
- */
-export function generatedBackups(guests: Iterable<{ vmid: number; type: GuestType }>, now: number, seed: string): DemoBackup[] {
-  const rows: DemoBackup[] = [];
-  for (const { vmid, type } of guests) {
-    const random = createRandom(`${seed}/backup/${vmid}`);
-    if (random.chance(0.06)) continue;
-    const age = random.chance(0.08) ? random.int(5, 60) : 0;
-    const count = random.int(2, 4);
-    for (let day = 0; day < count; day++) {
-      rows.push(
-        serverBackup(
-          'pbs-bulk',
-          vmid,
-          type,
-          night(now, age + day, 4, vmid % 60),
-          day > 0 ? { verification: { state: 'ok', upid: 'UPID:pbs2:00000001:0:0:65F00000:verify:bulk:root@pam:' } } : {},
-        ),
-      );
-    }
-  }
   return rows;
 }
 

@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import type { ConfigArea, Row } from './area-types.ts';
 import { plant } from './canaries.ts';
 import { base64 } from './digests.ts';
@@ -10,6 +11,15 @@ function plantEncoded(core: WorldCore, place: string, secret: string, text: (sec
   plant(core, place, secret, encoded);
   return encoded;
 }
+
+const UPDATES_MATCHER: ConfigArea['matchers'][number] = {
+  name: 'updates',
+  section: {
+    expression: JSON.stringify({ 'all-of': [{ match: { type: 'field', field: 'type', values: ['package-updates'] } }] }),
+    origin: 'user-created',
+    target: ['chat'],
+  },
+};
 
 /** Datacenter options, corosync, notifications, metric servers, mappings, scheduled jobs, ACME, cluster log. */
 export function createConfig(core: WorldCore): ConfigArea {
@@ -54,6 +64,7 @@ export function createConfig(core: WorldCore): ConfigArea {
           target: ['chat'],
         },
       },
+      ...(isAtLeast(core, '9.3') ? [UPDATES_MATCHER] : []),
     ],
     mappings: createMappings(first, second),
     realmSyncJobs: [

@@ -1,16 +1,19 @@
-import { DEFAULT_RELEASE } from '../releases.ts';
+import { DEFAULT_RELEASE, isAtLeast } from '../releases.ts';
 import type { DemoOptions } from '../types.ts';
-import { generatedBackups, handMadeBackups, handMadeVolumes } from './backups-data.ts';
+import { handMadeBackups, handMadeVolumes } from './backups-data.ts';
 import { plant } from './canaries.ts';
 import { generatedDisks, handMadeDisks } from './disks-data.ts';
+import { generatedRuns, POOLS_WITH_JOB } from './generate-backups.ts';
 import { FIRST_GENERATED_VMID, generatedGuest, generatedPoolNames } from './generate-guests.ts';
 import { buildGuest, type GuestSpec } from './guest-builder.ts';
+import { withUid } from './guest-uid.ts';
 import { handMadeBackupJobs, handMadePools } from './jobs-data.ts';
 import { lxcGuestSpecs } from './lxc-guests-data.ts';
 import { generatedNode, handMadeNodes, standaloneNode } from './nodes-data.ts';
+import { runningKernel } from './package-data.ts';
 import { qemuGuestSpecs } from './qemu-guests-data.ts';
 import { generatedStorages, handMadeStorages } from './storages-data.ts';
-import { generatedTasks, handMadeTasks } from './tasks-data.ts';
+import { createTasks, type TaskSite } from './tasks-data.ts';
 import type {
   CanarySink,
   DemoBackup,
@@ -19,7 +22,6 @@ import type {
   DemoNode,
   DemoPool,
   DemoStorage,
-  DemoTask,
   DemoVolume,
   WorldCore,
 } from './types.ts';
@@ -33,35 +35,40 @@ export function createCore(options: DemoOptions): WorldCore {
   const sink: CanarySink = { canaries: [] };
   const standalone = options.standalone === true;
   const generated = !standalone && (options.nodes !== undefined || options.guests !== undefined);
-  const nodes = createNodes(sink, now, options, standalone);
+  const release = options.release ?? DEFAULT_RELEASE;
+  const nodes = createNodes(sink, now, options, standalone).map((node) => ({
+    ...node,
+    kernel: runningKernel(release, node.node),
+  }));
   const guests = createGuests(sink, now, options, nodes, standalone);
+  if (isAtLeast({ release }, '9.3')) for (const guest of guests.values()) guests.set(guest.vmid, withUid(guest, now));
   const guestsByNode = groupBy(guests.values(), (guest) => guest.node);
   const storages = [...handMadeStorages(sink), ...(generated ? generatedStorages() : [])];
   const pools = [
     ...handMadePools(),
     ...(generated ? generatedPoolNames().map((poolid): DemoPool => ({ poolid, storages: [] })) : []),
   ];
+  const guestsOn = (node: string): readonly DemoGuest[] => guestsByNode.get(node) ?? [];
+  const runs = new Map(nodes.map(({ node }) => [node, generatedRuns(guestsOn(node), now, SEED)]));
+  const bulk = [...runs.values()].flat().flatMap(({ attempts }) => attempts.map(({ backup }) => backup));
+  const backups = backupIndex([...handMadeBackups(sink, now), ...bulk]);
+  const site: TaskSite = { canaries: sink.canaries, release, guests, guestsOn, storages, backups };
   return {
-    canaries: sink.canaries,
+    ...site,
     now: nowMs,
-    release: options.release ?? DEFAULT_RELEASE,
     standalone,
     generated,
     clusterName: 'demo',
     nodes,
-    guests,
-    storages,
     pools,
     backupJobs: createJobs(generated, standalone),
     agentOutput: {
       file: `root_password=${plant(sink, '/nodes/pve1/qemu/100/agent/file-read content', 'CANARY-agentfile-Tg0aF7dNq4')}\n`,
       command: `token=${plant(sink, '/nodes/pve1/qemu/100/agent/exec-status out-data', 'CANARY-agentexec-Uh1bG8eOr5')}\n`,
     },
-    tasks: createTasks(sink, now, nodes, guestsByNode),
+    tasks: new Map([...runs].map(([node, own]) => [node, createTasks(site, node, own, now, SEED)])),
     volumes: volumeIndex(storages, handMadeVolumes(now)),
-    backups: backupIndex(storages, handMadeBackups(sink, now), guests, now),
     disks: (node) => (['pve1', 'pve2', 'pve3'].includes(node) ? handMadeDisks(node) : generatedDisks(node)),
-    guestsOn: (node) => guestsByNode.get(node) ?? [],
     poolOf: (vmid) => guests.get(vmid)?.pool,
     poolsOfStorage: (storage) => pools.filter((pool) => pool.storages.includes(storage)).map((pool) => pool.poolid),
   };
@@ -82,7 +89,7 @@ function createGuests(
   options: DemoOptions,
   nodes: readonly DemoNode[],
   standalone: boolean,
-): ReadonlyMap<number, DemoGuest> {
+): Map<number, DemoGuest> {
   const cpus = new Map(nodes.map((node) => [node.node, node.maxcpu]));
   const build = (type: DemoGuest['type'], specs: readonly GuestSpec[]): DemoGuest[] =>
     specs.flatMap((spec) => {
@@ -106,40 +113,20 @@ function createGuests(
 function createJobs(generated: boolean, standalone: boolean): DemoBackupJob[] {
   const jobs = handMadeBackupJobs();
   if (!generated || standalone) return jobs;
-  const bulk = generatedPoolNames()
-    .slice(0, 8)
-    .map(
-      (pool): DemoBackupJob => ({
-        id: `backup-${pool}`,
-        enabled: true,
-        schedule: '04:00',
-        all: false,
-        vmids: [],
-        exclude: [],
-        pool,
-        storage: 'pbs-bulk',
-        options: { mode: 'snapshot' },
-      }),
-    );
-  return [...jobs, ...bulk];
-}
-
-function createTasks(
-  sink: CanarySink,
-  now: number,
-  nodes: readonly DemoNode[],
-  guestsByNode: ReadonlyMap<string, readonly DemoGuest[]>,
-): ReadonlyMap<string, readonly DemoTask[]> {
-  const known = handMadeTasks(sink, now);
-  return new Map(
-    nodes.map((node): [string, readonly DemoTask[]] => {
-      const handMade = known.get(node.node);
-      if (handMade) return [node.node, handMade];
-      const guests = guestsByNode.get(node.node) ?? [];
-      const ids = (type: DemoGuest['type']) => guests.filter((guest) => guest.type === type).map((guest) => guest.vmid);
-      return [node.node, generatedTasks(node.node, ids('qemu'), ids('lxc'), now, SEED)];
+  const bulk = POOLS_WITH_JOB.map(
+    (pool): DemoBackupJob => ({
+      id: `backup-${pool}`,
+      enabled: true,
+      schedule: '04:00',
+      all: false,
+      vmids: [],
+      exclude: [],
+      pool,
+      storage: 'pbs-bulk',
+      options: { mode: 'snapshot' },
     }),
   );
+  return [...jobs, ...bulk];
 }
 
 function groupBy<T>(rows: Iterable<T>, key: (row: T) => string): Map<string, T[]> {
@@ -164,25 +151,7 @@ function volumeIndex(storages: readonly DemoStorage[], volumes: readonly DemoVol
   return (storage, node) => (names.has(storage) ? seenFrom(byStorage.get(storage) ?? [], node) : []);
 }
 
-/** Backups of generated guests are created when the large backup server is first queried. */
-function backupIndex(
-  storages: readonly DemoStorage[],
-  handMade: readonly DemoBackup[],
-  guests: ReadonlyMap<number, DemoGuest>,
-  now: number,
-): WorldCore['backups'] {
-  const byStorage = groupBy(handMade, (backup) => backup.storage);
-  const hasBulk = storages.some((storage) => storage.storage === 'pbs-bulk');
-  let bulk: readonly DemoBackup[] | undefined;
-  return (storage, node) => {
-    if (storage === 'pbs-bulk' && hasBulk) {
-      bulk ??= generatedBackups(
-        [...guests.values()].filter((guest) => guest.vmid >= FIRST_GENERATED_VMID),
-        now,
-        SEED,
-      );
-      return bulk;
-    }
-    return seenFrom(byStorage.get(storage) ?? [], node);
-  };
+function backupIndex(backups: readonly DemoBackup[]): WorldCore['backups'] {
+  const byStorage = groupBy(backups, (backup) => backup.storage);
+  return (storage, node) => seenFrom(byStorage.get(storage) ?? [], node);
 }

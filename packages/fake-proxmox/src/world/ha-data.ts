@@ -1,3 +1,4 @@
+import { isAtLeast } from '../releases.ts';
 import type { HaArea, HaGroup, HaResource, HaRule, LrmState, ReplicationArea, ReplicationJob } from './area-types.ts';
 import type { DemoGuest, WorldCore } from './types.ts';
 
@@ -35,7 +36,7 @@ export function createHa(core: WorldCore): HaArea {
     master,
     lrms,
     resources: core.standalone ? [] : resources,
-    rules: core.standalone || core.generated ? [] : createRules(resources),
+    rules: core.standalone || core.generated ? [] : createRules(core, resources),
     groups: core.standalone || core.generated ? [] : createGroups(),
   };
 }
@@ -53,7 +54,7 @@ function resourceOf(guest: DemoGuest, core: WorldCore): HaResource {
   return resource;
 }
 
-function createRules(resources: readonly HaResource[]): HaRule[] {
+function createRules(core: WorldCore, resources: readonly HaResource[]): HaRule[] {
   const known = new Set(resources.map((resource) => resource.sid));
   const rules: HaRule[] = [
     {
@@ -84,6 +85,15 @@ function createRules(resources: readonly HaResource[]): HaRule[] {
       strict: 0,
     },
   ];
+  if (isAtLeast(core, '9.3'))
+    rules.push({
+      rule: 'db-not-on-pve3',
+      type: 'node-affinity',
+      affinity: 'negative',
+      nodes: 'pve3',
+      resources: ['vm:101'],
+      strict: 1,
+    });
   return rules.filter((rule) => rule.resources.every((sid) => known.has(sid)));
 }
 

@@ -1,11 +1,13 @@
 /** A week of a node's journal: its routine, its tasks, a boot if it had one, and the incidents of the hand-made cluster. */
 
+import { isAtLeast } from '../releases.ts';
 import type { JournalEntry } from './area-types.ts';
 import { entryOf, type JournalRow } from './journal.ts';
 import { bootLines, crashLines, killLines, shutdownLines } from './journal-events.ts';
 import { createRandom, type Random } from './random.ts';
 import type { DemoNode, DemoTask, WorldCore } from './types.ts';
 import { DAY, HOUR, MINUTE } from './units.ts';
+import { NOTIFIED } from './vzdump-log.ts';
 
 const SPAN_S = 8 * DAY;
 /** From a node's last line to its kernel's first. */
@@ -24,9 +26,11 @@ export function createJournal(core: WorldCore, node: DemoNode, secrets: Secrets)
   const hours = Array.from({ length: SPAN_S / HOUR + 1 }, (_, back) => (Math.floor(now / HOUR) - back) * HOUR);
   const wentDown = node.bootedAt - DOWN_S;
   const killed = core.guests.get(124);
+  const tasks = core.tasks.get(node.node) ?? [];
   const whileUp = [
     ...hours.flatMap((hour) => at(hour, routineLines(hour, core.standalone, random))),
-    ...(core.tasks.get(node.node) ?? []).flatMap(taskEntries),
+    ...tasks.flatMap(taskEntries),
+    ...(isAtLeast(core, '9.3') ? tasks.flatMap(notificationEntries) : []),
     ...at(now, recentLines(node, secrets)),
     ...(killed?.node === node.node ? at((killed.startedAt ?? 0) - 20 * MINUTE, killLines(killed.vmid)) : []),
   ].filter(({ time }) => time < wentDown - MINUTE || time > node.bootedAt + MINUTE);
@@ -79,6 +83,10 @@ function taskEntries({ upid, user, starttime, endtime, status }: DemoTask): Jour
   return endtime === undefined || status !== 'OK'
     ? [started]
     : [started, entryOf(endtime, `pvedaemon[1391]: <${user}> end task ${upid} OK`)];
+}
+
+function notificationEntries({ type, endtime }: DemoTask): JournalEntry[] {
+  return type === 'vzdump' && endtime !== undefined ? [entryOf(endtime + 1, `pve-notify-worker[1310]: ${NOTIFIED}`)] : [];
 }
 
 function recentLines(node: DemoNode, { commandPassword, logKey }: Secrets): JournalRow[] {

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import { isAtLeast } from '../releases.ts';
+import type { DemoRelease } from '../types.ts';
 import type { Certificate, JournalEntry, MaintenanceArea, NodeMaintenance, Row } from './area-types.ts';
 import { plant } from './canaries.ts';
 import { createJournal } from './journal-data.ts';
@@ -208,19 +210,20 @@ function createUsb(node: DemoNode): Row[] {
   ];
 }
 
-const SERVICES: readonly (readonly [service: string, description: string, state: string, unit: string])[] = [
+const SERVICES: readonly (readonly [service: string, description: string, state: string, unit: string, since?: DemoRelease])[] = [
   ['chrony', 'chrony, an NTP client/server', 'running', 'enabled'],
   ['corosync', 'Corosync Cluster Engine', 'running', 'enabled'],
   ['cron', 'Regular background program processing daemon', 'running', 'enabled'],
   ['ksmtuned', 'Kernel Samepage Merging (KSM) Tuning Daemon', 'running', 'enabled'],
   ['lxcfs', 'FUSE filesystem for LXC', 'running', 'enabled'],
   ['postfix', 'Postfix Mail Transport Agent (instance -)', 'exited', 'enabled'],
-  ['proxmox-firewall', 'Proxmox nftables firewall', 'running', 'enabled'],
+  ['proxmox-firewall', 'Proxmox nftables firewall', 'running', 'enabled', '8.4'],
   ['pve-cluster', 'The Proxmox VE cluster filesystem', 'running', 'enabled'],
   ['pve-firewall', 'Proxmox VE firewall', 'running', 'enabled'],
   ['pve-ha-crm', 'PVE Cluster HA Resource Manager Daemon', 'running', 'enabled'],
   ['pve-ha-lrm', 'PVE Local HA Resource Manager Daemon', 'running', 'enabled'],
   ['pve-lxc-syscalld', 'Proxmox VE LXC Syscall Daemon', 'running', 'enabled'],
+  ['pve-notify-worker', 'Proxmox VE notification worker', 'running', 'enabled', '9.3'],
   ['pvedaemon', 'PVE API Daemon', 'running', 'enabled'],
   ['pvefw-logger', 'Proxmox VE firewall logger', 'running', 'enabled'],
   ['pveproxy', 'PVE API Proxy Server', 'running', 'enabled'],
@@ -235,8 +238,7 @@ const SERVICES: readonly (readonly [service: string, description: string, state:
 ];
 
 function createServices(core: WorldCore, node: DemoNode): Row[] {
-  const old = core.release === '7.4';
-  return SERVICES.filter(([service]) => !(old && service === 'proxmox-firewall')).map(([service, desc, state, unit]) => {
+  return SERVICES.filter(([, , , , since = '7.4']) => isAtLeast(core, since)).map(([service, desc, state, unit]) => {
     const override = node.services[service];
     const stopped = core.standalone && service === 'corosync';
     const usual = { state: stopped ? 'dead' : state, unit, active: state === 'dead' || stopped ? 'inactive' : 'active' };

@@ -1,23 +1,13 @@
+import { fileBackup, serverBackup } from './backups-data.ts';
 import { plant } from './canaries.ts';
 import { WEEKLY_GUESTS } from './jobs-data.ts';
 import { localTime, night } from './nights.ts';
 import { createRandom, type Random } from './random.ts';
-import type { CanarySink, DemoTask, GuestType } from './types.ts';
+import type { CanarySink, DemoTask, GuestType, TaskSpec, WorldCore } from './types.ts';
 import { DAY, HOUR, MINUTE } from './units.ts';
+import { type BackupRun, type BackupSite, vzdumpTask } from './vzdump-log.ts';
 
-export interface TaskSpec {
-  readonly node: string;
-  readonly type: string;
-  readonly id?: string;
-  readonly starttime: number;
-  /** Duration in seconds; undefined while the task is running. */
-  readonly seconds?: number;
-  /** `user@realm` or `user@realm!token`. */
-  readonly who?: string;
-  readonly status?: string;
-  /** If undefined, the default log for the task type is used; null means that the log file is missing. */
-  readonly log?: (() => readonly string[]) | null;
-}
+export type { TaskSpec };
 
 function hex8(value: number): string {
   return value.toString(16).toUpperCase().padStart(8, '0');
@@ -82,74 +72,51 @@ function usualLog(type: string, id: string, status: string | undefined): string[
   return status === undefined ? [...lines, 'still at work'] : [...lines, lastLine(status)];
 }
 
-interface BackupOutcome {
-  readonly vmid: number;
-  readonly type: GuestType;
-  readonly name: string;
-  readonly seconds: number;
-  /** Absent if the guest's backup succeeded. */
-  readonly error?: string;
-}
-
-function clock(seconds: number): string {
-  const part = (value: number) => String(Math.floor(value)).padStart(2, '0');
-  return `${part(seconds / 3600)}:${part((seconds % 3600) / 60)}:${part(seconds % 60)}`;
-}
-
-/** Builds the log of a multi-guest vzdump run, which is the only record of each guest's outcome. */
-function vzdumpLog(command: string, start: number, outcomes: readonly BackupOutcome[]): string[] {
-  const lines = [`INFO: starting new backup job: vzdump ${command}`];
-  let time = start;
-  for (const outcome of outcomes) {
-    lines.push(`INFO: Starting Backup of VM ${outcome.vmid} (${outcome.type})`);
-    lines.push(`INFO: Backup started at ${localTime(time)}`);
-    lines.push('INFO: status = running');
-    lines.push(`INFO: ${outcome.type === 'qemu' ? 'VM' : 'CT'} Name: ${outcome.name}`);
-    lines.push('INFO: backup mode: snapshot');
-    time += outcome.seconds;
-    if (outcome.error) {
-      lines.push(`ERROR: Backup of VM ${outcome.vmid} failed - ${outcome.error}`);
-      lines.push(`INFO: Failed at ${localTime(time)}`);
-    } else {
-      lines.push(`INFO: transferred 32.00 GiB in ${outcome.seconds} seconds`);
-      lines.push(`INFO: Finished Backup of VM ${outcome.vmid} (${clock(outcome.seconds)})`);
-      lines.push(`INFO: Backup finished at ${localTime(time)}`);
-    }
-  }
-  const failed = outcomes.some((outcome) => outcome.error !== undefined);
-  lines.push(`INFO: Backup job finished ${failed ? 'with errors' : 'successfully'}`);
-  lines.push(failed ? 'TASK ERROR: job errors' : 'TASK OK');
-  return lines;
-}
-
-/** Adds a multi-guest vzdump run. If one guest fails, the whole run fails. */
-function addBackupRun(list: TaskList, starttime: number, command: string, outcomes: readonly BackupOutcome[]): void {
-  list.add({
-    type: 'vzdump',
-    starttime,
-    seconds: outcomes.reduce((sum, outcome) => sum + outcome.seconds, 5),
-    status: outcomes.some((outcome) => outcome.error !== undefined) ? 'job errors' : 'OK',
-    log: () => vzdumpLog(command, starttime, outcomes),
-  });
-}
-
 const NIGHTLY = '--pool prod --storage pbs-main --mode snapshot --quiet 1';
 
-/** Creates the hand-made cluster's tasks by node, newest first. `now` is in epoch seconds. */
-export function handMadeTasks(sink: CanarySink, now: number): Map<string, readonly DemoTask[]> {
-  return new Map([
-    ['pve1', pve1Tasks(sink, now)],
-    ['pve2', pve2Tasks(sink, now)],
-    ['pve3', []],
-  ]);
+/** What a cluster's tasks are made from. */
+export interface TaskSite extends BackupSite, CanarySink, Pick<WorldCore, 'backups' | 'guestsOn'> {}
+
+/** Creates a node's tasks, newest first, with the `runs` that back up its generated guests. `now` is in epoch seconds. */
+export function createTasks(site: TaskSite, node: string, runs: readonly BackupRun[], now: number, seed: string): DemoTask[] {
+  if (node === 'pve3') return [];
+  const list = new TaskList(node);
+  const ids = (type: GuestType): number[] =>
+    site
+      .guestsOn(node)
+      .filter((guest) => guest.type === type)
+      .map(({ vmid }) => vmid);
+  if (node === 'pve1') pve1Tasks(list, site, now);
+  else if (node === 'pve2') pve2Tasks(list, site, now);
+  else routine(list, createRandom(`${seed}/tasks/${node}`), now, 40, ids('qemu'), ids('lxc'));
+  for (const run of runs) list.add(vzdumpTask(site, run));
+  return list.sorted();
 }
 
-function pve1Tasks(sink: CanarySink, now: number): DemoTask[] {
-  const list = new TaskList('pve1');
+type NightlyRow = readonly [vmid: number, type: GuestType, minute: number, seconds: number, error?: string];
+
+function nightlyRun(starttime: number, external: readonly number[], rows: readonly NightlyRow[]): BackupRun {
+  const attempts = rows.map(([vmid, type, minute, seconds, error]) => ({
+    backup: serverBackup('pbs-main', vmid, type, starttime + minute * MINUTE),
+    seconds,
+    error,
+  }));
+  return { starttime, command: NIGHTLY, external, attempts };
+}
+
+/** Adds the run with which someone made a guest's newest backup on a storage. */
+function manualBackup(list: TaskList, site: TaskSite, node: string, vmid: number, storage: string): void {
+  const backup = site.backups(storage, node).findLast((one) => one.vmid === vmid);
+  if (backup === undefined) throw new Error(`the data set has no backup of ${vmid} on ${storage}`);
+  const command = `${vmid} --storage ${storage} --node ${node} --mode snapshot --remove 0`;
+  list.add(vzdumpTask(site, { starttime: backup.ctime, id: String(vmid), command, attempts: [{ backup, seconds: 80 }] }));
+}
+
+function pve1Tasks(list: TaskList, site: TaskSite, now: number): void {
   const random = createRandom('tasks/pve1');
-  for (let day = 13; day >= 0; day--) nightlyOnPve1(list, now, day);
-  for (let week = 1; week >= 0; week--) weeklyOnPve1(list, now, week);
-  specialTasks(list, sink, now);
+  for (let day = 13; day >= 0; day--) list.add(vzdumpTask(site, nightlyOnPve1(now, day)));
+  for (let week = 1; week >= 0; week--) list.add(vzdumpTask(site, weeklyOnPve1(now, week)));
+  specialTasks(list, site, now);
   routine(list, random, now, 58, [100, 104, 111, 112, 113, 115, 116], [200, 203, 204]);
   list.add({
     type: 'vzdump',
@@ -164,41 +131,59 @@ function pve1Tasks(sink: CanarySink, now: number): DemoTask[] {
       'INFO:  41% (16.4 GiB of 40.0 GiB) in 9m 50s',
     ],
   });
-  return list.sorted();
+  list.add(vzdumpTask(site, hookedRun(now - DAY - HOUR)));
+  manualBackup(list, site, 'pve1', 113, 'nas-backup');
 }
 
-function nightlyOnPve1(list: TaskList, now: number, day: number): void {
-  addBackupRun(list, night(now, day, 2, 0), NIGHTLY, [
-    { vmid: 100, type: 'qemu', name: 'web-01', seconds: 310 },
-    { vmid: 101, type: 'qemu', name: 'db-primary.demo.example', seconds: 1800 },
-    { vmid: 111, type: 'qemu', name: 'win-legacy', seconds: 640 },
-    {
-      vmid: 116,
-      type: 'qemu',
-      name: 'mail-gw',
-      seconds: 300,
-      ...(day < 2 ? { error: "VM 116 qmp command 'backup' failed - got timeout" } : {}),
-    },
-    { vmid: 200, type: 'lxc', name: 'proxy.demo.example', seconds: 61 },
-    { vmid: 203, type: 'lxc', name: 'pihole: Küche', seconds: 42 },
-  ]);
+function nightlyOnPve1(now: number, day: number): BackupRun {
+  return nightlyRun(
+    night(now, day, 2, 0),
+    [120, 122, 130, 221],
+    [
+      [100, 'qemu', 2, 310],
+      [101, 'qemu', 9, 1800],
+      [111, 'qemu', 41, 640],
+      [116, 'qemu', 52, 300, day < 2 ? "VM 116 qmp command 'backup' failed - got timeout" : undefined],
+      [200, 'lxc', 58, 58],
+      [203, 'lxc', 59, 42],
+    ],
+  );
 }
 
-function weeklyOnPve1(list: TaskList, now: number, week: number): void {
-  const outcomes = WEEKLY_GUESTS.map(([vmid, type]) => ({ vmid, type, name: `guest-${vmid}`, seconds: 170 }));
-  const command = '--all 1 --exclude 102,106,117,205 --node pve1 --storage nas-backup';
-  addBackupRun(list, night(now, 3 + 7 * week, 1, 0), command, outcomes);
+function weeklyOnPve1(now: number, week: number): BackupRun {
+  const starttime = night(now, 3 + 7 * week, 1, 0);
+  const attempts = WEEKLY_GUESTS.map(([vmid, type], index) => ({
+    backup: fileBackup('nas-backup', vmid, type, starttime + index * 3 * MINUTE),
+    seconds: 170,
+  }));
+  return {
+    starttime,
+    command: '--all 1 --exclude 102,106,117,205 --node pve1 --storage nas-backup --mode snapshot --compress zstd --quiet 1',
+    attempts,
+  };
+}
+
+const HOOK_TOKEN = '5f0dca9a-ca9a-4a11-8a11-0ca9a47ca9a4';
+
+/** VM 104 is backed up with a hook script that prints a secret. */
+function hookedRun(starttime: number): BackupRun {
+  const hookLines = [
+    `HOOK: curl -H 'Authorization: PVEAPIToken=ops@pve!hook=${HOOK_TOKEN}' https://10.20.0.12:8006/`,
+    'HOOK: Größe geprüft ✓',
+  ];
+  const attempts = [{ backup: fileBackup('local', 104, 'qemu', starttime), seconds: 90, hookLines }];
+  return { starttime, id: '104', command: '104 --storage local --script /usr/local/bin/hook.pl', attempts };
 }
 
 /** Adds the edge cases: failed and interrupted tasks, and tasks whose log is long, missing or contains secrets. */
-function specialTasks(list: TaskList, sink: CanarySink, now: number): void {
-  const signedUrl = plant(sink, '/nodes/pve1/tasks log of download', 'CANARYsigMy7sY1wGj9');
-  const tokenInUrl = plant(sink, '/nodes/pve1/tasks log of download userinfo', 'CANARY-urluser-Nz3uZ8xHk5');
-  const hookToken = plant(sink, '/nodes/pve1/tasks log of vzdump hook', '5f0dca9a-ca9a-4a11-8a11-0ca9a47ca9a4');
-  const acmeKey = plant(sink, '/nodes/pve1/tasks log of acmenewcert', 'CANARY-acmelog-Ob8vA4yIl2');
-  const statusSecret = plant(sink, '/nodes/pve1/tasks status', 'CANARY-status-Pc1wB9zJm6');
-  const restoreSecret = plant(sink, '/nodes/pve1/tasks log of qmrestore', 'CANARY-restore-Qd5xC0aKn8');
-  const ticket = plant(sink, '/nodes/pve1/tasks log of hookscript', 'PVE:root@pam:6A0CA9A4::CANARYticketRe7yD2bLo1');
+function specialTasks(list: TaskList, site: TaskSite, now: number): void {
+  const signedUrl = plant(site, '/nodes/pve1/tasks log of download', 'CANARYsigMy7sY1wGj9');
+  const tokenInUrl = plant(site, '/nodes/pve1/tasks log of download userinfo', 'CANARY-urluser-Nz3uZ8xHk5');
+  plant(site, '/nodes/pve1/tasks log of vzdump hook', HOOK_TOKEN);
+  const acmeKey = plant(site, '/nodes/pve1/tasks log of acmenewcert', 'CANARY-acmelog-Ob8vA4yIl2');
+  const statusSecret = plant(site, '/nodes/pve1/tasks status', 'CANARY-status-Pc1wB9zJm6');
+  const restoreSecret = plant(site, '/nodes/pve1/tasks log of qmrestore', 'CANARY-restore-Qd5xC0aKn8');
+  const ticket = plant(site, '/nodes/pve1/tasks log of hookscript', 'PVE:root@pam:6A0CA9A4::CANARYticketRe7yD2bLo1');
   list.add({
     type: 'aptupdate',
     starttime: now - 5 * DAY,
@@ -226,20 +211,7 @@ function specialTasks(list: TaskList, sink: CanarySink, now: number): void {
       'TASK OK',
     ],
   });
-  list.add({
-    type: 'vzdump',
-    id: '104',
-    starttime: now - 2 * DAY - HOUR,
-    seconds: 90,
-    log: () => [
-      'INFO: starting new backup job: vzdump 104 --storage local --script /usr/local/bin/hook.pl',
-      'INFO: Starting Backup of VM 104 (qemu)',
-      `INFO: HOOK: curl -H 'Authorization: PVEAPIToken=ops@pve!hook=${hookToken}' https://10.20.0.12:8006/`,
-      'INFO: Finished Backup of VM 104 (00:01:20): Größe geprüft ✓',
-      'INFO: Backup job finished successfully',
-      'TASK OK',
-    ],
-  });
+  list.add(vzdumpTask(site, hookedRun(now - 2 * DAY - HOUR)));
   list.add({
     type: 'acmenewcert',
     starttime: now - 7 * DAY,
@@ -376,22 +348,16 @@ function routine(
   }
 }
 
-function pve2Tasks(sink: CanarySink, now: number): DemoTask[] {
-  const list = new TaskList('pve2');
+function pve2Tasks(list: TaskList, site: TaskSite, now: number): void {
   const random = createRandom('tasks/pve2');
-  const cifs = plant(sink, '/nodes/pve2/tasks log of vzdump', 'CANARY-cifslog-Sf9zE6cMp3');
+  const cifs = plant(site, '/nodes/pve2/tasks log of vzdump', 'CANARY-cifslog-Sf9zE6cMp3');
   for (let day = 13; day >= 0; day--) {
-    addBackupRun(list, night(now, day, 2, 0), NIGHTLY, [
-      { vmid: 120, type: 'qemu', name: 'nextcloud', seconds: 900 },
-      {
-        vmid: 122,
-        type: 'qemu',
-        name: 'dc01',
-        seconds: 200,
-        ...(day < 12 ? { error: 'VM 122 not running after guest-agent freeze, job aborted' } : {}),
-      },
-      { vmid: 221, type: 'lxc', name: 'cache01', seconds: 80 },
-    ]);
+    const rows: NightlyRow[] = [
+      [120, 'qemu', 4, 900],
+      [122, 'qemu', 20, 200, day < 12 ? 'VM 122 not running after guest-agent freeze, job aborted' : undefined],
+      [221, 'lxc', 33, 80],
+    ];
+    list.add(vzdumpTask(site, nightlyRun(night(now, day, 2, 0), [100, 101, 111, 116, 130, 200, 203], rows)));
   }
   list.add({
     type: 'vzdump',
@@ -415,26 +381,7 @@ function pve2Tasks(sink: CanarySink, now: number): DemoTask[] {
     who: 'ops@pve!full',
     log: () => ['create full clone of drive scsi0 (ceph-rbd:base-123-disk-0)', 'transferred 3.1 GiB of 10.0 GiB (31.00%)'],
   });
-  return list.sorted();
-}
-
-/** Creates the nightly backup runs and routine tasks for one node in a generated cluster. */
-export function generatedTasks(
-  node: string,
-  vms: readonly number[],
-  cts: readonly number[],
-  now: number,
-  seed: string,
-): DemoTask[] {
-  const list = new TaskList(node);
-  const random = createRandom(`${seed}/tasks/${node}`);
-  for (let day = 6; day >= 0; day--) {
-    const outcomes = [
-      ...vms.slice(0, 6).map((vmid): BackupOutcome => ({ vmid, type: 'qemu', name: `vm-${vmid}`, seconds: 95 })),
-      ...cts.slice(0, 2).map((vmid): BackupOutcome => ({ vmid, type: 'lxc', name: `ct-${vmid}`, seconds: 30 })),
-    ];
-    addBackupRun(list, night(now, day, 4, 0), '--all 1 --storage pbs-bulk --mode snapshot', outcomes);
-  }
-  routine(list, random, now, 40, vms, cts);
-  return list.sorted();
+  manualBackup(list, site, 'pve2', 121, 'backup-dir');
+  manualBackup(list, site, 'pve2', 220, 'backup-dir');
+  manualBackup(list, site, 'pve2', 220, 'local');
 }

@@ -96,6 +96,8 @@ export interface DemoGuest {
   readonly lock?: string;
   readonly template: boolean;
   readonly power: PowerState;
+  /** From 9.3. `rtime` is when the guest got its uid, in epoch milliseconds. */
+  readonly registration?: { readonly uid: string; readonly rtime: number };
   /** HA state, if the guest is an HA resource. */
   readonly hastate?: string;
   /** Virtual CPUs, limited by the host; `cpulimit` can make it fractional for containers. */
@@ -364,4 +366,18 @@ export interface DemoWorld extends WorldCore, World {
   /** See `DemoOptions.coarseHistory`. */
   readonly coarseHistory?: boolean | undefined;
   readonly areas: DemoAreas;
+}
+
+export interface TaskSpec {
+  readonly node: string;
+  readonly type: string;
+  readonly id?: string;
+  readonly starttime: number;
+  /** Duration in seconds; undefined while the task is running. */
+  readonly seconds?: number;
+  /** `user@realm` or `user@realm!token`. */
+  readonly who?: string;
+  readonly status?: string;
+  /** If undefined, the default log for the task type is used; null means that the log file is missing. */
+  readonly log?: (() => readonly string[]) | null;
 }
