@@ -103,7 +103,7 @@ function parseInterface(row: Raw, name: string): NodeInterface {
     vids: cleaned(row['bridge_vids']),
     mtu: intOf(row['mtu']),
     comment: comment(row),
-    options: [...lines(row['options']), ...lines(row['options6']), ...lines(row['ovs_options'])],
+    options: [...lines(row['options']), ...lines(row['options6']), ...lines(row['ovs_options']), ...forwarding(row)],
     vrf: cleaned(row['vrf']),
     altNames: lines(row['altnames']),
   };
@@ -116,6 +116,11 @@ function address(row: Raw, family: '' | '6'): string | undefined {
   const bare = cleaned(row[`address${family}`]);
   const mask = cleaned(row[`netmask${family}`]);
   return bare === undefined || mask === undefined || bare.includes('/') ? bare : `${bare}/${mask}`;
+}
+
+/** Older releases leave this line among the options. */
+function forwarding(row: Raw): readonly string[] {
+  return boolOf(row['ip-forward']) === true ? ['ip-forward on'] : [];
 }
 
 /** Returns an Open vSwitch port's VLAN tag from `ovs_tag`, falling back to the options (`tag=77`). */

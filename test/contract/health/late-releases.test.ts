@@ -45,3 +45,8 @@ test("Ceph's old keys are one warning with advice of its own, and damage beside 
     { severity: 'critical', causedBy: undefined },
   ]);
 });
+
+test('an interface that forwards has the option by which a router is known', () => {
+  const rows = [0, 1].map((forwards) => ({ iface: `vmbr${forwards}`, type: 'bridge', 'ip-forward': forwards }));
+  expect(parseInterfaces(rows).map(({ options }) => options)).toEqual([[], ['ip-forward on']]);
+});
