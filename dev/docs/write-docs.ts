@@ -71,8 +71,12 @@ function readsTable(paths: readonly EndpointPath[]): string[] {
     '| endpoint | required privileges | also needed for full results |',
     '| --- | --- | --- |',
     ...paths.map((path) => {
-      const { needs, needsBefore9: before, since, rows } = endpointSpec(path);
-      const releases = before ? ` (before 9.0: ${privileges(before)})` : since === undefined ? '' : ` (${since} and later)`;
+      const { needs, needsBefore: before, since, rows } = endpointSpec(path);
+      const releases = before
+        ? ` (before ${before.release}: ${privileges(before)})`
+        : since === undefined
+          ? ''
+          : ` (${since} and later)`;
       const refused = /^(.*), otherwise refused$/.exec(rows ?? '')?.[1];
       // A requirement such as `Sys.Audit on /access for other users` applies only to some requests.
       const needed = refused === undefined || refused.includes(' for ') ? [needText(needs), refused] : [refused];

@@ -23,8 +23,8 @@ import { endpointsOf, pathParamNames, RELEASES } from './facts.ts';
 
 const paths: EndpointPath[] = Object.keys(endpoints).filter(isEndpoint);
 const rank = (release: string): number => {
-  const [major = 0, minor = 0] = release.split('.').map(Number);
-  return major * 1000 + minor;
+  const [major = 0, minor = 0, patch = 0] = release.split('.').map(Number);
+  return (major * 1000 + minor) * 1000 + patch;
 };
 const has = (since: string | undefined, release: string): boolean => since === undefined || rank(release) >= rank(since);
 
@@ -191,7 +191,7 @@ function permissionsOf(path: EndpointPath, release: (typeof RELEASES)[number]) {
 
 function needOf(path: EndpointPath, release: string): EndpointSpec['needs'] {
   const spec = endpointSpec(path);
-  return rank(release) < rank('9.0') ? (spec.needsBefore9 ?? spec.needs) : spec.needs;
+  return spec.needsBefore === undefined || has(spec.needsBefore.release, release) ? spec.needs : spec.needsBefore;
 }
 
 function waysToHold(need: Need): (readonly string[])[] {

@@ -69,6 +69,9 @@ export function areasOf(release: Release): readonly Area[] {
         kind: 'core',
       }
     : further('discouraged', 'addresses, file systems and users inside guests', 'VM.Monitor', '/vms');
+  const updates = atLeast(release, '9.2.31')
+    ? core('pending updates of nodes that run 9.2.31 or later', 'Sys.Audit', '/nodes')
+    : further('discouraged', 'pending updates', 'Sys.Modify', '/nodes');
   return [
     { area: 'guests', reads: [core('guests, their configuration, state, snapshots and firewall', 'VM.Audit', '/vms')] },
     { area: 'guest agents', reads: [agent] },
@@ -122,7 +125,7 @@ export function areasOf(release: Release): readonly Area[] {
         further('optional', "all users' entries in the cluster log", 'Sys.Syslog', '/', 'path'),
       ],
     },
-    { area: 'updates', reads: [further('discouraged', 'pending updates', 'Sys.Modify', '/nodes')] },
+    { area: 'updates', reads: [updates] },
   ];
 }
 

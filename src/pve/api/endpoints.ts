@@ -51,8 +51,8 @@ const unbounded = (...on: readonly Resource[]): Wait => ({ on, isBounded: false 
 
 export interface EndpointSpec extends Endpoint {
   readonly needs: Need | 'any-user';
-  /** The privilege required before 9.0, if different. */
-  readonly needsBefore9?: Need;
+  /** What it required before a release, if that differs. */
+  readonly needsBefore?: Need & { readonly release: string };
   readonly cost: Cost;
   /** All that its handler can wait for, going by Proxmox's source. The limiter keeps a worker free only if this is right. */
   readonly blocks: Wait | 'nothing';
@@ -67,7 +67,7 @@ export interface EndpointSpec extends Endpoint {
 
 /** Since 9.0, an audit privilege is enough to read from guest agents. */
 const AGENT = { on: '/vms/{vmid}', any: ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] } as const;
-const AGENT_BEFORE_9 = { on: '/vms/{vmid}', any: ['VM.Monitor'] } as const;
+const AGENT_BEFORE_9 = { release: '9.0', on: '/vms/{vmid}', any: ['VM.Monitor'] } as const;
 
 export const endpoints = {
   '/version': { needs: 'any-user', cost: 'kvstore', blocks: 'nothing', cacheMs: 300_000 },
@@ -437,48 +437,48 @@ export const endpoints = {
   },
   '/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
   '/nodes/{node}/qemu/{vmid}/agent/get-osinfo': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
   '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
   '/nodes/{node}/qemu/{vmid}/agent/get-host-name': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
   '/nodes/{node}/qemu/{vmid}/agent/get-users': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
   '/nodes/{node}/qemu/{vmid}/agent/get-timezone': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
-  '/nodes/{node}/qemu/{vmid}/agent/get-time': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
+  '/nodes/{node}/qemu/{vmid}/agent/get-time': { needs: AGENT, needsBefore: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
   '/nodes/{node}/qemu/{vmid}/agent/get-vcpus': {
     needs: AGENT,
-    needsBefore9: AGENT_BEFORE_9,
+    needsBefore: AGENT_BEFORE_9,
     cost: 'slow',
     blocks: bounded('vm'),
   },
-  '/nodes/{node}/qemu/{vmid}/agent/info': { needs: AGENT, needsBefore9: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
+  '/nodes/{node}/qemu/{vmid}/agent/info': { needs: AGENT, needsBefore: AGENT_BEFORE_9, cost: 'slow', blocks: bounded('vm') },
   '/nodes/{node}/firewall/options': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/firewall/rules': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/firewall/log': {
@@ -653,7 +653,12 @@ export const endpoints = {
     blocks: 'nothing',
     cacheMs: 60_000,
   },
-  '/nodes/{node}/apt/update': { needs: { on: '/nodes/{node}', all: ['Sys.Modify'] }, cost: 'slow', blocks: 'nothing' },
+  '/nodes/{node}/apt/update': {
+    needs: { on: '/nodes/{node}', any: ['Sys.Audit', 'Sys.Modify'] },
+    needsBefore: { release: '9.2.31', on: '/nodes/{node}', all: ['Sys.Modify'] },
+    cost: 'slow',
+    blocks: 'nothing',
+  },
   '/nodes/{node}/apt/repositories': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/certificates/info': { needs: 'any-user', cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/journal': {

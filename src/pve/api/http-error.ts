@@ -207,9 +207,8 @@ function missingPrivilege(
     const [, where = '', privileges = ''] = parsed;
     if (where !== '') return requirementOf({ on: where, any: privileges.split('|') });
   }
-  const spec = endpointSpec(path);
-  const need =
-    spec.needsBefore9 !== undefined && release !== undefined && !atLeast(release, '9.0') ? spec.needsBefore9 : spec.needs;
+  const { needs, needsBefore } = endpointSpec(path);
+  const need = needsBefore !== undefined && release !== undefined && !atLeast(release, needsBefore.release) ? needsBefore : needs;
   if (need === 'any-user') return undefined;
   const where = need.on.replace(/\{([^}]+)\}/g, (_, name: string) => String(params[name] ?? `{${name}}`));
   return requirementOf({ ...need, on: where });

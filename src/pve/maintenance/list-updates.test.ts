@@ -23,8 +23,7 @@ describe('list_updates', () => {
     expect(text).toContain('there may be more updates');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(tableOf(text, 'nodes')[0]).not.toHaveProperty('updates');
-    // Requests that would be denied are never sent.
-    expect(h.demo.requests.filter((r) => r.path.endsWith('/apt/update'))).toEqual([]);
+    expect(h.demo.requests.filter((r) => r.path.endsWith('/apt/update')).map((r) => r.status)).toEqual([403, 403]);
     expect(
       h.demo.requests
         .filter((r) => r.path.startsWith('/nodes/'))
@@ -93,4 +92,11 @@ describe('list_updates', () => {
     expect(text).toMatch(/Problem: pve2 \(timeout\)/);
     await stuck.close();
   });
+});
+
+test('an auditor gets the whole list from an updated node', async () => {
+  const updated = await openHarness({ release: '9.3' });
+  const { structured } = await updated.call('list_updates', { node: 'pve2' }, { form: 'structured' });
+  await updated.close();
+  expect(structured?.['updates']).toContainEqual(expect.objectContaining({ package: 'openssl', origin: 'Debian' }));
 });

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { bool, deprecated, int, list, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';
@@ -59,9 +59,8 @@ export const listUpdates = defineTool({
   async run(args, call) {
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const allowed = await allowedNodes(call, nodes);
     const [updates, versions, repositories] = await Promise.all([
-      eachNode(call, allowed.nodes, readUpdates),
+      eachNode(call, nodes, readUpdates),
       eachNode(call, nodes, readNodeVersions),
       args.repositories === true ? eachNode(call, nodes, readRepositories) : undefined,
     ]);
@@ -77,7 +76,7 @@ export const listUpdates = defineTool({
     }));
     const rows = updateRows(perNode);
     const drift = findDrift(known);
-    const hiddenOn = nodes.length - allowed.nodes.length;
+    const hiddenOn = updates.gaps.problems.filter(({ kind }) => kind === 'forbidden').length;
     const read = new Set([...whole.keys(), ...known.map((k) => k.node)]).size;
     const stale = await readFailedRefreshes(call, inventory, rows.length === 0 ? [...whole.keys()] : []);
     const doubt = stale.data.length === 0 ? '' : `; the last package list update failed on ${shortList(stale.data)}`;
@@ -106,8 +105,7 @@ export const listUpdates = defineTool({
         remarks: repositories?.results.flatMap((r) => r.data.remarks.map(({ remark }) => ({ node: r.item, remark }))),
       },
       gaps: mergeGaps(
-        allowed.gaps,
-        updates.gaps,
+        deniedAsHidden(updates.gaps, 'the list of updates'),
         stale,
         deniedAsHidden(versions.gaps, 'package versions'),
         deniedAsHidden(repositories?.gaps ?? NO_GAPS, 'package sources'),
@@ -132,18 +130,6 @@ const NOTHING_KNOWN: NodeVersions = {
   runningKernel: undefined,
   newestKernel: undefined,
 };
-
-/** Returns the nodes whose updates the token can read, to avoid requests that would be denied. */
-async function allowedNodes(call: Call, nodes: readonly string[]): Promise<{ nodes: readonly string[]; gaps: Gaps }> {
-  const held = await Promise.all(nodes.map((n) => call.rights.has('Sys.Modify', `/nodes/${n}`)));
-  const hidden = nodes.flatMap((n, i) =>
-    held[i] === true ? [] : [{ what: 'the list of updates', privilege: 'Sys.Modify', path: `/nodes/${n}` }],
-  );
-  return {
-    nodes: nodes.filter((_, i) => held[i] === true),
-    gaps: { ...NO_GAPS, coverage: hidden.length === 0 ? 'complete' : 'partial', hidden },
-  };
-}
 
 /** A node that can't fetch its package lists has no updates either. */
 async function readFailedRefreshes(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<string[]>> {

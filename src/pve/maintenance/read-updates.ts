@@ -19,7 +19,7 @@ export interface Update {
 /**
  * Reads the available updates from the node's package lists. This doesn't refresh the lists, so they may be stale.
  *
- * Source: GET /nodes/{node}/apt/update (Sys.Modify on /nodes/{node}, which PVEAuditor lacks).
+ * Source: GET /nodes/{node}/apt/update (Sys.Audit on /nodes/{node}; before 9.2.31, Sys.Modify).
  */
 export async function readUpdates(call: Call, node: string): Promise<readonly Update[]> {
   return parseUpdates((await call.get('/nodes/{node}/apt/update', { node })).data);
@@ -43,7 +43,7 @@ export function isDebianFix({ origin }: { readonly origin?: string | null | unde
   return origin === 'Debian';
 }
 
-/** Returns the updates to core Proxmox VE packages, which are the only updates visible without Sys.Modify. */
+/** Returns the updates to core Proxmox VE packages, which are visible even where the list of updates isn't. */
 export function coreUpdates(versions: NodeVersions): readonly Update[] {
   return versions.packages
     .filter((p: Package) => p.installed !== undefined && p.candidate !== undefined && p.installed !== p.candidate)
