@@ -71,7 +71,7 @@ function readsTable(paths: readonly EndpointPath[]): string[] {
     '| endpoint | required privileges | also needed for full results |',
     '| --- | --- | --- |',
     ...paths.map((path) => {
-      const { needs, needsBefore: before, since, rows } = endpointSpec(path);
+      const { needs, needsBefore: before, sinceOnNode, since = sinceOnNode, rows } = endpointSpec(path);
       const releases = before
         ? ` (before ${before.release}: ${privileges(before)})`
         : since === undefined

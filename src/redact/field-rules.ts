@@ -18,7 +18,7 @@ export type Hide = (count?: number) => void;
  */
 export type FieldRule = (value: unknown, hide: Hide) => unknown;
 
-/** Omits a field that isn't secret but is too large to be useful, such as a certificate's PEM. */
+/** Omits a field that no answer needs, such as a certificate's PEM. */
 export const DROPPED: unique symbol = Symbol('dropped');
 
 /** Empty values and boolean flags (`0`, `1`, `yes`, null) only say whether something is set, so they stay readable. */

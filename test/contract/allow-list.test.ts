@@ -31,9 +31,9 @@ const has = (since: string | undefined, release: string): boolean => since === u
 describe('T1 the allow-list matches the API', () => {
   it('every endpoint exists in exactly the releases that its `since` implies', () => {
     const wrong = paths.flatMap((path) =>
-      RELEASES.filter((release) => endpointsOf(release).has(path) !== has(endpointSpec(path).since, release)).map(
-        (release) => `${path}: ${endpointsOf(release).has(path) ? 'is' : 'is not'} in ${release}`,
-      ),
+      RELEASES.filter(
+        (release) => endpointsOf(release).has(path) !== has(endpointSpec(path).since ?? endpointSpec(path).sinceOnNode, release),
+      ).map((release) => `${path}: ${endpointsOf(release).has(path) ? 'is' : 'is not'} in ${release}`),
     );
     expect(wrong).toEqual([]);
   });

@@ -83,9 +83,10 @@ function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident
   const context = inTurns([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
   const unusual = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
   const others = infos.filter(({ place }) => place === undefined);
+  const updates = infos.filter(({ source }) => source === 'update');
   const order = new Set([
     ...firsts.map(firstEventOf),
-    ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context]),
+    ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
     ...inTurns([unusual, others]).filter(({ isRoutine }) => !isRoutine),
     ...infos,
   ]);

@@ -36,6 +36,7 @@ import { replicationEvents, taskEvents } from './task-events.ts';
 import { GRADES, mergeEvents, type TimelineEvent } from './timeline.ts';
 import { type OtherTrouble, timelineHeadline } from './timeline-headline.ts';
 import { output, type Timeline, tablesOf } from './timeline-tables.ts';
+import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
 
 const DEFAULT_SPAN = '6h';
@@ -150,6 +151,7 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
     logged,
     nodeBoots,
     data.fencings.map(fencingEvent),
+    data.updates.map(updateEvent),
     logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
     ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged, deaths: data.deaths })),
   )

@@ -9,7 +9,18 @@ import type { Period } from '../../time/period.ts';
 export const GRADES = ['error', 'warning', 'info'] as const;
 export type Grade = (typeof GRADES)[number];
 
-export const EVENT_SOURCES = ['kernel', 'journal', 'metrics', 'ha', 'boot', 'task', 'replication', 'log', 'guest'] as const;
+export const EVENT_SOURCES = [
+  'kernel',
+  'journal',
+  'metrics',
+  'ha',
+  'boot',
+  'task',
+  'replication',
+  'log',
+  'guest',
+  'update',
+] as const;
 export type EventSource = (typeof EVENT_SOURCES)[number];
 
 interface StoragePart {

@@ -53,6 +53,8 @@ export interface EndpointSpec extends Endpoint {
   readonly needs: Need | 'any-user';
   /** What it required before a release, if that differs. */
   readonly needsBefore?: Need & { readonly release: string };
+  /** Like `since`, but its reader goes by the release of the node that it asks. */
+  readonly sinceOnNode?: string;
   readonly cost: Cost;
   /** All that its handler can wait for, going by Proxmox's source. The limiter keeps a worker free only if this is right. */
   readonly blocks: Wait | 'nothing';
@@ -300,7 +302,8 @@ export const endpoints = {
   },
   '/nodes/{node}/subscription': { needs: 'any-user', cost: 'proxied', blocks: 'nothing' },
   '/nodes/{node}/dns': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },
-  '/nodes/{node}/version': { needs: 'any-user', cost: 'proxied', blocks: 'nothing', cacheMs: 300_000 },
+  // Someone who is told to update a node asks again soon afterwards.
+  '/nodes/{node}/version': { needs: 'any-user', cost: 'proxied', blocks: 'nothing', cacheMs: 60_000 },
   // Its readers time the request.
   '/nodes/{node}/time': {
     needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
@@ -657,6 +660,13 @@ export const endpoints = {
     needs: { on: '/nodes/{node}', any: ['Sys.Audit', 'Sys.Modify'] },
     needsBefore: { release: '9.2.31', on: '/nodes/{node}', all: ['Sys.Modify'] },
     cost: 'slow',
+    blocks: 'nothing',
+  },
+  '/nodes/{node}/apt/history': {
+    query: { since: 'int', until: 'int' },
+    needs: { on: '/nodes/{node}', all: ['Sys.Audit'] },
+    sinceOnNode: '9.2.31',
+    cost: 'proxied',
     blocks: 'nothing',
   },
   '/nodes/{node}/apt/repositories': { needs: { on: '/nodes/{node}', all: ['Sys.Audit'] }, cost: 'proxied', blocks: 'nothing' },

@@ -73,6 +73,8 @@ export const redaction = redactionRules([
   ['/nodes/{}/ceph/configdb', { secretRow: /(?:^|[/_-])(?:key|crt)$/ }],
   ['/nodes/{}/ceph/cfg/value', { secretRow: /(?:^|[/_-])(?:key|crt)$/ }],
   ['/nodes/{}/apt/changelog', { text: 'package-text' }],
+  // A command line can hold a proxy's password, and a comment is a part of it.
+  ['/nodes/{}/apt/history', { fields: fields(['command-line', dropped], ['comment', dropped]), logText: new Set(['error']) }],
   ['/nodes/{}/apt/update', { text: 'package-text' }],
   ['/nodes/{}/apt/versions', { text: 'package-text' }],
   ['/nodes/{}/report', { text: 'secret' }],
