@@ -2,11 +2,10 @@ import { counted, shortList } from '../../../answer/units.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import { type Cause, type Finding, onNode, related } from '../../../findings/finding.ts';
 import { coreUpdates, isDebianFix, type Repository } from '../../../pve/maintenance/read-updates.ts';
+import { BACKLOG } from '../facts/updates.ts';
 import { type Check, defineCheck } from './define-check.ts';
 import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts';
 
-/** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
-const BACKLOG = 10;
 /** This many show that a node goes without updates, however often it is rebooted. */
 const NEGLECTED = 50;
 
@@ -25,14 +24,16 @@ export const updateChecks: readonly Check[] = [
     remark: "install the updates under the node's Updates, one node at a time",
     command: 'ssh <node> apt list --upgradable',
     needs: ['updates'],
-    uses: ['nodes', 'certificates'],
-    judge: ({ updates, nodes, certificates }, { now }) =>
+    uses: ['nodes', 'certificates', 'recentUpgrades'],
+    judge: ({ updates, nodes, certificates, recentUpgrades }, { now }) =>
       [...updates].flatMap(([node, list]): Finding[] => {
         const fixes = list.filter(isDebianFix).map((u) => u.name);
         if (fixes.length === 0) return [];
         const isBacklog = fixes.length >= BACKLOG && overdueUptime(node, nodes) !== undefined;
         const isNeglected = fixes.length >= NEGLECTED && isPastFirstMaintenance(certificates?.get(node), now);
-        const severity = isBacklog || isNeglected ? 'warning' : 'info';
+        // A point release of Debian brings dozens at once, also to a node that is updated every week.
+        const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= BACKLOG;
+        const severity = (isBacklog || isNeglected) && !isKeptUp ? 'warning' : 'info';
         return [{ on: onNode(node), evidence: shortList(fixes), severity, change: upgradeOf(node) }];
       }),
   }),

@@ -4,11 +4,8 @@ import { overSsh } from '../../../findings/advice.ts';
 import type { Change } from '../../../findings/finding.ts';
 import type { Node } from '../../../pve/inventory/read-inventory.ts';
 import type { Certificate } from '../../../pve/maintenance/read-certificates.ts';
-import { DAY } from '../../../time/durations.ts';
 import { shellWord } from '../../../words/shell-word.ts';
-
-/** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */
-const MAINTENANCE_INTERVAL = 45 * DAY;
+import { MAINTENANCE_INTERVAL } from '../facts/updates.ts';
 
 /** The node's uptime, if it is so long that the node has probably missed its maintenance. */
 export function overdueUptime(node: string, nodes: readonly Node[] | undefined): number | undefined {

@@ -87,6 +87,7 @@ export function whenToRead({ guest, isNode = false, needs }: Subject, { list, pa
     guestFirewalls: onlyIf(guest !== undefined),
     // It needs a privilege that can write.
     updates: 'never',
+    recentUpgrades: 'never',
     // The rest are cheap, or no check of a subject needs them to find something.
     nodes: 'at once',
     release: 'at once',
