@@ -27,6 +27,7 @@ import { node, storage, vmid } from '../../pve/tool/params.ts';
 import type { PageRequest } from '../../tool/define-tool.ts';
 import { onlyWith, phrase, see, type Words } from '../../words/phrase.ts';
 import { backupColumns, backupsByGuest } from '../backups/backups-by-guest.ts';
+import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 import { configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
 import { totalsTable } from './guest-list/disk-rows.ts';
@@ -73,6 +74,7 @@ export const listStorageContent = defineTool({
       page.after === undefined
         ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
         : NO_CONFIGURED_DISKS;
+    const retention = await readRetentionNote(call, page.after === undefined ? args : {});
     const { volumes } = listing.sections;
     const summary = disks.summary === undefined ? [] : [disks.summary];
     // A list of volumes has the same headline on every page, and only the first reads the configurations.
@@ -80,8 +82,13 @@ export const listStorageContent = defineTool({
     return {
       headline: [listing.headline, ...(hasPages ? [] : summary)].join('; '),
       sections: { ...listing.sections, ...disks.sections },
-      gaps: mergeGaps(listing.gaps, disks.gaps),
-      notes: [...(listing.notes ?? []), ...(hasPages ? summary.map((found) => `Found ${found}.`) : []), ...disks.notes],
+      gaps: mergeGaps(listing.gaps, disks.gaps, retention),
+      notes: [
+        ...(listing.notes ?? []),
+        ...retention.data,
+        ...(hasPages ? summary.map((found) => `Found ${found}.`) : []),
+        ...disks.notes,
+      ],
       next: [...(listing.next ?? []), ...disks.next],
     };
   },
@@ -116,7 +123,7 @@ async function listVolumes(call: Call, args: Filters, page: PageRequest): Promis
     headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}${orphansClause(orphans)}${doubt === undefined ? '' : `; ${doubt.text}`}`,
     sections: { volumes },
     gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
-    notes: notesFor(place, args),
+    notes: [...notesFor(place, args), ...backupsByGuestNote(reading.data)],
     next: [
       ...(doubt === undefined ? [] : [doubt.next]),
       ...(args.vmid === undefined ? nextFor(place.storage, reading, inventory) : []),
@@ -182,7 +189,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     headline: `${headline}${orphansClause(orphans)}`,
     sections: { volumes: table },
     gaps: mergeGaps(withDetails, owners),
-    notes: emptyNotes(results),
+    notes: [...emptyNotes(results), ...backupsByGuestNote(volumes)],
   };
 }
 

@@ -1,0 +1,34 @@
+import { expect, test } from 'vitest';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { parseVolumes } from '../../pve/storage/read-storage-content.ts';
+import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
+
+async function retentionWith(job: Record<string, unknown>, privilege = 'Sys.Audit') {
+  const call = stubCall((path, _, query) => {
+    if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: { [privilege]: 1 } };
+    if (path === '/storage') return [{ storage: 'nas', type: 'nfs', content: 'backup', 'prune-backups': 'keep-all=1' }];
+    return path === '/cluster/backup' ? [{ id: 'nightly', all: 1, storage: 'nas', ...job }] : [];
+  });
+  return (await readRetentionNote(call, { storage: 'nas' })).data;
+}
+
+test("the retention is the job's own, or else the storage's", async () => {
+  expect([...(await retentionWith({})), ...(await retentionWith({ 'prune-backups': 'keep-last=3' }))]).toMatchInlineSnapshot();
+});
+
+test('no retention is named unless a job is known to write there', async () => {
+  expect(await retentionWith({ enabled: 0 })).toEqual([]);
+  expect(await retentionWith({ storage: 'other' })).toEqual([]);
+  expect(await retentionWith({}, 'Datastore.Audit')).toEqual([]);
+});
+
+test('many backups are summed by guest, largest first', () => {
+  const backups = (vmid: number, length: number, size: number) =>
+    parseVolumes(Array.from({ length }, (_, at) => ({ volid: `nas:${vmid}-${at}`, content: 'backup', vmid, size })));
+  expect(backupsByGuestNote([...backups(100, 2, 1), ...backups(101, 2, 1)])).toEqual([]);
+  expect(backupsByGuestNote([...backups(100, 30, 2 ** 20), ...backups(101, 2, 2 ** 30)])).toMatchInlineSnapshot(`
+    [
+      "Backups by guest: 101 has 2 (2 GiB), 100 has 30 (30 MiB).",
+    ]
+  `);
+});
