@@ -30,7 +30,7 @@ const Endpoint = z.object({
 });
 export type EndpointFacts = z.infer<typeof Endpoint>;
 
-export const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11'];
+export const RELEASES: readonly DemoRelease[] = ['7.4', '8.4', '9.0', '9.2.11', '9.3'];
 
 const factsDirectory = new URL('../../packages/fake-proxmox/src/facts/', import.meta.url);
 const loaded = new Map<DemoRelease, ReadonlyMap<string, EndpointFacts>>();

@@ -6,6 +6,7 @@ import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 async function retentionWith(job: Record<string, unknown>, privilege = 'Sys.Audit') {
   const call = stubCall((path, _, query) => {
     if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: { [privilege]: 1 } };
+    if (path === '/cluster/resources') return [{ type: 'node', node: 'n1', status: 'online' }];
     if (path === '/storage') return [{ storage: 'nas', type: 'nfs', content: 'backup', 'prune-backups': 'keep-all=1' }];
     return path === '/cluster/backup' ? [{ id: 'nightly', all: 1, storage: 'nas', ...job }] : [];
   });
@@ -13,7 +14,12 @@ async function retentionWith(job: Record<string, unknown>, privilege = 'Sys.Audi
 }
 
 test("the retention is the job's own, or else the storage's", async () => {
-  expect([...(await retentionWith({})), ...(await retentionWith({ 'prune-backups': 'keep-last=3' }))]).toMatchInlineSnapshot();
+  expect([...(await retentionWith({})), ...(await retentionWith({ 'prune-backups': 'keep-last=3' }))]).toMatchInlineSnapshot(`
+    [
+      "Retention: job nightly keeps every backup, unless /etc/vzdump.conf prunes them.",
+      "Retention: job nightly has keep-last=3.",
+    ]
+  `);
 });
 
 test('no retention is named unless a job is known to write there', async () => {

@@ -32,7 +32,9 @@ test('a long run names the new kernel first, then what guests run on, then what 
     { action: 'install', package: 'proxmox-kernel-7.0.6-1-pve-signed', 'new-version': '7.0.6-1' },
   ];
   const [event] = await eventsOf([{ ...RUN, 'end-time': 1_100, 'requested-by': 'anna', packages }]);
-  expect(event?.what).toMatchInlineSnapshot();
+  expect(event?.what).toMatchInlineSnapshot(
+    `"package update, run by anna, 9 changes: install proxmox-kernel-7.0.6-1-pve-signed, pve-qemu-kvm 1 to 2, remove ntp, proxmox-kernel-helper 1 to 2, pve-docs 1 to 2, acl 1 to 2 and 3 more"`,
+  );
 });
 
 test('only a node that lacks the history has no runs', async () => {

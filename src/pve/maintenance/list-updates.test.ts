@@ -29,7 +29,7 @@ describe('list_updates', () => {
         .filter((r) => r.path.startsWith('/nodes/'))
         .map((r) => r.path)
         .sort(),
-    ).toEqual(['/nodes/pve1/apt/versions', '/nodes/pve2/apt/versions']);
+    ).toEqual(['/nodes/pve1/apt/update', '/nodes/pve1/apt/versions', '/nodes/pve2/apt/update', '/nodes/pve2/apt/versions']);
   });
 
   test('with the privilege, lists each update once with its nodes, Debian fixes first', async () => {
