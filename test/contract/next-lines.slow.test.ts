@@ -7,7 +7,7 @@ import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
 import { openRecordedServer, PBS_TOKENS, type PbsToken } from '../recorded/pbs/replay.ts';
-import { ALL_ROLES, BASEMENT_AT, clusterOf, loadRecordings, OFFICE_AT, RECORDED_AT, rowsOf } from '../recorded/recording-set.ts';
+import { ALL_ROLES, clusterOf, loadRecordings, rowsOf } from '../recorded/recording-set.ts';
 import { startReplayServer } from '../recorded/replay-server.ts';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { representatives } from '../support/combinations.ts';
@@ -72,8 +72,7 @@ describe('every suggested call works', () => {
   });
 
   it.each(ALL_ROLES)('in the recorded clusters as %s', async (role) => {
-    const { admin } = clusterOf(role);
-    const at = { full: RECORDED_AT, admin: BASEMENT_AT }[admin as string] ?? OFFICE_AT;
+    const { admin, at } = clusterOf(role);
     const now = () => at * 1000;
     const server = await startReplayServer({ now });
     const { id, secret } = server.token(role);

@@ -1,9 +1,10 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import type { DemoRelease } from 'fake-proxmox/types.ts';
 import { z } from 'zod';
 
 /**
- * Trimmed responses (`data/*.jsonl`) from three Proxmox VE test clusters, each queried with several tokens. Every secret in them
+ * Responses (`data/*.jsonl.gz`) from the Proxmox VE test clusters that README.md describes. Every secret in them
  * was planted and grants no access; `canaries.ts` lists the first cluster's secrets.
  */
 
@@ -32,7 +33,19 @@ export const BASEMENT_ROLES = ['admin', 'audit', 'saver'] as const;
  */
 const OFFICE_ROLES = ['office-admin', 'office-audit', 'office-pool', 'office-two'] as const;
 
-export const ALL_ROLES = [...RECORDED_ROLES, ...BASEMENT_ROLES, ...OFFICE_ROLES] as const;
+/** The clusters that were recorded with one token, `mcp@pve!assistant`, and when. Clocks and live HA heartbeats are moved to that time. */
+const SITES = {
+  shed: '2026-12-26T02:32Z',
+  garage: '2026-12-27T09:35Z',
+  barn: '2026-12-28T09:32Z',
+  'barn-healthy': '2026-12-28T09:08Z',
+  mill: '2026-12-29T05:48Z',
+  'mill-healthy': '2026-12-29T05:23Z',
+};
+
+const isSite = (role: string): role is keyof typeof SITES => role in SITES;
+
+export const ALL_ROLES = [...RECORDED_ROLES, ...BASEMENT_ROLES, ...OFFICE_ROLES, ...Object.keys(SITES).filter(isSite)] as const;
 
 export type RecordedRole = (typeof ALL_ROLES)[number];
 
@@ -45,6 +58,8 @@ export const OFFICE_AT = Date.UTC(2026, 11, 25, 18, 52) / 1000;
 
 interface RecordedCluster {
   readonly release: DemoRelease;
+  /** The time of the recording, in epoch seconds. */
+  readonly at: number;
   /** The token that sees everything. */
   readonly admin: RecordedRole;
   /** The nodes whose API doesn't respond, even if they are still listed as online. */
@@ -54,10 +69,12 @@ interface RecordedCluster {
 }
 
 export function clusterOf(role: RecordedRole): RecordedCluster {
-  if (role.startsWith('office-')) return { release: '8.4', admin: 'office-admin', silentNodes: [], commonFile: 'office' };
+  if (isSite(role)) return { release: '9.2.11', at: Date.parse(SITES[role]) / 1000, admin: role, silentNodes: [] };
+  if (role.startsWith('office-'))
+    return { release: '8.4', at: OFFICE_AT, admin: 'office-admin', silentNodes: [], commonFile: 'office' };
   if (BASEMENT_ROLES.some((name) => name === role))
-    return { release: '9.2.11', admin: 'admin', silentNodes: ['pve3'], commonFile: 'basement' };
-  return { release: '9.2.11', admin: 'full', silentNodes: ['pve2', 'pve3'] };
+    return { release: '9.2.11', at: BASEMENT_AT, admin: 'admin', silentNodes: ['pve3'], commonFile: 'basement' };
+  return { release: '9.2.11', at: RECORDED_AT, admin: 'full', silentNodes: ['pve2', 'pve3'] };
 }
 
 export type QueryValues = Readonly<Record<string, string>>;
@@ -68,7 +85,7 @@ export interface Recording {
   readonly params: QueryValues;
   readonly status: number;
   readonly reason: string;
-  /** Parsed JSON body; null if the response had no body. */
+  /** The parsed body; null if there was none, and text if it is streamed and may be unfinished. */
   readonly body: unknown;
 }
 
@@ -104,7 +121,7 @@ function pointsOf(series: Readonly<Record<string, unknown>>): Record<string, unk
 export interface RecordingSet {
   readonly role: RecordedRole;
   readonly all: readonly Recording[];
-  /** Finds the recording for a path and query. Except in the "homelab" cluster, a recorded 403 matches any query on that path. */
+  /** Finds the recording for a path and query. In "basement" and "office", a recorded 403 matches any query on that path. */
   find(path: string, params?: QueryValues): Recording | undefined;
 }
 
@@ -114,9 +131,9 @@ const loaded = new Map<RecordedRole, RecordingSet>();
 /**
  * Loads one token's recorded API responses. To keep the files small:
  * - `full` stores only what differs from `readonly`, and inherits its other responses except 403s
- * - the other clusters have a separate file for responses common to all tokens, and store one 403 per path
- * - one-day metrics of 9.2.11 keep only every fifth data point
- * - "office" stores logs as plain lines and metrics by field, and lacks the logs of some successful nightly backups
+ * - "basement" and "office" have a separate file for responses common to all tokens, and store one 403 per path
+ * - one-day metrics of "homelab" and "basement" keep only every fifth data point
+ * - "office" stores logs as plain lines and metrics by field
  */
 export function loadRecordings(role: RecordedRole): RecordingSet {
   const known = loaded.get(role);
@@ -140,8 +157,13 @@ export function loadRecordings(role: RecordedRole): RecordingSet {
   return set;
 }
 
+const fileOf = (name: string): URL => new URL(`${name}.gz`, dataDirectory);
+
+export const hasDataFile = (name: string): boolean => existsSync(fileOf(name));
+export const readDataFile = (name: string): string => gunzipSync(readFileSync(fileOf(name))).toString();
+
 function readLines(name: string): Recording[] {
-  const lines = readFileSync(new URL(`${name}.jsonl`, dataDirectory), 'utf8').split('\n');
+  const lines = readDataFile(`${name}.jsonl`).split('\n');
   return lines.flatMap((text, index) => {
     if (text === '') return [];
     const parsed = Line.safeParse(JSON.parse(text));

@@ -1,11 +1,16 @@
-import { statSync } from 'node:fs';
 import { Agent, request } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { CANARY_FORMS, RECORDED_CANARIES } from './canaries.ts';
-import { loadRecordings, objectOf, RECORDED_AT, RECORDED_ROLES, type RecordedRole, rowsOf } from './recording-set.ts';
+import {
+  loadRecordings,
+  objectOf,
+  RECORDED_AT,
+  RECORDED_ROLES,
+  type RecordedRole,
+  readDataFile,
+  rowsOf,
+} from './recording-set.ts';
 import { type ReplayServer, startReplayServer } from './replay-server.ts';
-
-const fileOf = (role: RecordedRole) => new URL(`./data/${role}.jsonl`, import.meta.url);
 
 /** The recordings that the tools need: path, query, and the status for each of the roles full, readonly and noacl. */
 const IMPORTANT: readonly (readonly [string, Record<string, string>, number, number, number])[] = [
@@ -93,7 +98,7 @@ const IMPORTANT: readonly (readonly [string, Record<string, string>, number, num
 
 describe('the recordings', () => {
   it.each(RECORDED_ROLES)('%s: every line parses, and the file is small', (role) => {
-    expect(statSync(fileOf(role)).size).toBeLessThan(300_000);
+    expect(Buffer.byteLength(readDataFile(`${role}.jsonl`))).toBeLessThan(300_000);
     const { all } = loadRecordings(role);
     expect(all.length).toBeGreaterThan(500);
     for (const { path, status, reason, body } of all) {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { objectOf, type Recording, type RecordingSet } from './recording-set.ts';
 import { LogBody, only, type ReplayRequest } from './replay-lists.ts';
 
-// Only "office" has its whole journal recorded. All of its lines are from the winter of 2026, in the time of Berlin.
+// "office" has its whole journal recorded as a response. All of its lines are from the winter of 2026, in the time of Berlin.
 
 const timeOfLine = (line: string): number => Date.parse(`${line.slice(0, 6)} 2026 ${line.slice(7, 15)} +0100`) / 1000;
 

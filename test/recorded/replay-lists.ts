@@ -124,8 +124,9 @@ export function nodeStorages(set: RecordingSet, { path, query }: ReplayRequest):
 }
 
 /** Derives a guest's prune preview from the one recorded for the whole storage. A recorded error is returned unchanged. */
-export function prunePreview(set: RecordingSet, { path, query }: ReplayRequest): Recording | undefined {
-  const whole = set.find(path, pick(query, ['prune-backups']));
+export function prunePreview(set: RecordingSet, { path, query, params }: ReplayRequest): Recording | undefined {
+  const paths = [path, ...nodesSharing(set, params).map((node) => path.replace(`/${params.node}/`, `/${node}/`))];
+  const whole = paths.map((each) => set.find(each, pick(query, ['prune-backups']))).find((found) => found !== undefined);
   const narrowed = filtered(
     whole,
     (row) =>
@@ -140,6 +141,15 @@ export function prunePreview(set: RecordingSet, { path, query }: ReplayRequest):
   if (narrowed || (whole && whole.status !== 200)) return narrowed ?? whole;
   const plain = set.find(path);
   return messageOf(plain)?.includes('does not support backups') ? plain : undefined;
+}
+
+/** A shared storage has the same content on all nodes that reach it. */
+function nodesSharing(set: RecordingSet, { node, storage }: ReplayRequest['params']): unknown[] {
+  const rows = rowsOf(set.find('/cluster/resources')) ?? [];
+  const nodes = rows
+    .filter((row) => row.storage === storage && row.shared === 1 && row.status === 'available')
+    .map((row) => row.node);
+  return nodes.includes(node) ? nodes : [];
 }
 
 export const only = (query: QueryValues, names: readonly string[]): boolean =>

@@ -34,9 +34,11 @@ export interface ReplayOptions {
   readonly authDelayMs?: number;
   /** The cluster's clock, in epoch milliseconds. Defaults to the system clock. */
   readonly now?: () => number;
+  /** Whether the prune preview is refused, as an updated cluster does for an auditor. Asked at each request. */
+  readonly refusesPreview?: () => boolean;
 }
 
-const TOKENS: Readonly<Record<RecordedRole, RecordedToken>> = {
+export const TOKENS: Readonly<Record<RecordedRole, RecordedToken>> = {
   full: { id: 'root@pam!full', secret: '11111111-1111-4111-8111-111111111111' },
   readonly: { id: 'mcp@pve!readonly', secret: '22222222-2222-4222-8222-222222222222' },
   noacl: { id: 'mcp@pve!noacl', secret: '33333333-3333-4333-8333-333333333333' },
@@ -47,6 +49,12 @@ const TOKENS: Readonly<Record<RecordedRole, RecordedToken>> = {
   'office-audit': { id: 'monitor@pve!audit', secret: 'b2b2b2b2-0002-4b02-8b02-b2b2b2b2b202' },
   'office-pool': { id: 'tyilmaz@pve!pool', secret: 'b2b2b2b2-0003-4b03-8b03-b2b2b2b2b203' },
   'office-two': { id: 'brueckner@pve!two', secret: 'b2b2b2b2-0004-4b04-8b04-b2b2b2b2b204' },
+  shed: { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0001-4c01-8c01-c3c3c3c3c301' },
+  garage: { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0002-4c02-8c02-c3c3c3c3c302' },
+  barn: { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0003-4c03-8c03-c3c3c3c3c303' },
+  'barn-healthy': { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0004-4c04-8c04-c3c3c3c3c304' },
+  mill: { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0005-4c05-8c05-c3c3c3c3c305' },
+  'mill-healthy': { id: 'mcp@pve!assistant', secret: 'c3c3c3c3-0006-4c06-8c06-c3c3c3c3c306' },
 };
 
 interface Answer {
@@ -59,7 +67,11 @@ interface Answer {
 }
 
 /** Starts the replay server on a free loopback port. */
-export async function startReplayServer({ authDelayMs = 30, now = Date.now }: ReplayOptions = {}): Promise<ReplayServer> {
+export async function startReplayServer({
+  authDelayMs = 30,
+  now = Date.now,
+  refusesPreview,
+}: ReplayOptions = {}): Promise<ReplayServer> {
   const identity = await createServerIdentity('pve1');
   const requests: LoggedRequest[] = [];
   const missing: string[] = [];
@@ -82,7 +94,7 @@ export async function startReplayServer({ authDelayMs = 30, now = Date.now }: Re
       if (hasBody(request)) return plainText(501, "Unexpected content for method 'GET'");
       const repeated = [...query].filter(([, value]) => typeof value !== 'string').map(([name]) => name);
       if (repeated.length > 0) return refused(Object.fromEntries(repeated.map((name) => [name, 'given more than once'])));
-      return answerGet(role, path, values) ?? notRecorded(`GET ${path}${queryText(values)} as ${role}`);
+      return answerGet(role, path, values, refusesPreview?.()) ?? notRecorded(`GET ${path}${queryText(values)} as ${role}`);
     };
     const notRecorded = (what: string): Answer => {
       missing.push(what);
@@ -124,7 +136,13 @@ export async function startReplayServer({ authDelayMs = 30, now = Date.now }: Re
 /** The API returns 501 for any other method. */
 const HANDLED_METHODS = new Set(['GET', 'POST', 'PUT', 'DELETE']);
 
-function answerGet(role: RecordedRole, path: string, query: QueryValues): Answer | undefined {
+/** Returns undefined if the request wasn't recorded. */
+export function answerGet(role: RecordedRole, path: string, query: QueryValues, refusesPreview = false): Answer | undefined {
+  const storage = /\/storage\/([^/]+)\/prunebackups$/.exec(path)?.[1];
+  if (refusesPreview && storage !== undefined) {
+    const privilege = query.vmid === undefined ? 'Datastore.Allocate' : 'Datastore.AllocateSpace';
+    return message(403, `Permission check failed (/storage/${storage}, ${privilege})`);
+  }
   const set = loadRecordings(role);
   const exact = set.find(path, query);
   if (exact) return fromRecording(exact);
@@ -139,6 +157,7 @@ function answerGet(role: RecordedRole, path: string, query: QueryValues): Answer
 }
 
 function fromRecording({ status, reason, body }: { status: number; reason: string; body: unknown }): Answer {
+  if (typeof body === 'string') return { status, reason, body, json: true };
   return { status, reason, body: body === null ? undefined : JSON.stringify(body), json: true };
 }
 

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { matchTemplate } from '../contract/facts.ts';
+import { journalFromFile, syslogFromFile } from './journal-files.ts';
 import {
   clusterOf,
   loadRecordings,
@@ -95,7 +96,7 @@ const RULES: Readonly<Record<string, Rule>> = {
       : undefined,
   '/nodes/{node}/ceph/log': logPage,
   '/nodes/{node}/firewall/log': logPage,
-  '/nodes/{node}/journal': journalWindow,
+  '/nodes/{node}/journal': (set, request) => journalFromFile(set, request) ?? journalWindow(set, request),
   '/nodes/{node}/lxc/{vmid}/config': currentConfig,
   '/nodes/{node}/lxc/{vmid}/firewall/aliases': emptyGuestFirewall,
   '/nodes/{node}/lxc/{vmid}/firewall/ipset': emptyGuestFirewall,
@@ -119,7 +120,7 @@ const RULES: Readonly<Record<string, Rule>> = {
   '/nodes/{node}/storage/{storage}/content': storageContent,
   '/nodes/{node}/storage/{storage}/prunebackups': prunePreview,
   '/nodes/{node}/storage/{storage}/rrddata': emptyHistory,
-  '/nodes/{node}/syslog': logPage,
+  '/nodes/{node}/syslog': (set, request) => syslogFromFile(set, request) ?? logPage(set, request),
   '/nodes/{node}/tasks': nodeTasks,
   '/nodes/{node}/tasks/{upid}/log': logPage,
   '/nodes/{node}/tasks/{upid}/status': taskStatus,
@@ -195,7 +196,8 @@ function inheritedRights(set: RecordingSet, path: string, asked: string): unknow
   const segments = asked.split('/');
   for (let depth = segments.length - 1; depth >= 1; depth -= 1) {
     const ancestor = depth === 1 ? '/' : segments.slice(0, depth).join('/');
-    const held = z.record(z.string(), z.literal([0, 1])).safeParse(objectOf(set.find(path, { path: ancestor }))?.[ancestor]);
+    const listed = objectOf(set.find(path, { path: ancestor }) ?? set.find(path));
+    const held = z.record(z.string(), z.literal([0, 1])).safeParse(listed?.[ancestor]);
     // An entry that doesn't propagate (`/nodes` here) is skipped, and the privileges are inherited from further up.
     if (held.success && Object.values(held.data).every((propagates) => propagates === 1)) return held.data;
   }
@@ -208,7 +210,7 @@ function nextId(set: RecordingSet, { query }: ReplayRequest): Recording | undefi
   const taken = guests(set).some((row) => String(row.vmid) === query.vmid);
   const known = taken ? '100' : '12345';
   // This wasn't recorded for the other clusters, but the response is the same on every cluster.
-  const example = (clusterOf(set.role).commonFile ? loadRecordings('noacl') : set).find('/cluster/nextid', { vmid: known });
+  const example = (clusterOf(set.role).admin === 'full' ? set : loadRecordings('noacl')).find('/cluster/nextid', { vmid: known });
   return example && { ...example, body: JSON.parse(JSON.stringify(example.body).replaceAll(known, query.vmid)) };
 }
 

@@ -22,7 +22,7 @@ function spelledOut(path: string): string {
 it('every referenced path exists', () => {
   const missing = texts
     // These name the files of other packages, of recorded clusters, and made-up ones that break the import rule.
-    .filter(({ file }) => !/(?:package-lock\.json|\.jsonl|layers\.test\.ts)$/.test(file))
+    .filter(({ file }) => !/(?:package-lock\.json|\.jsonl|\.gz|answers\/.*\.txt|layers\.test\.ts)$/.test(file))
     .flatMap(({ file, text }) => {
       const ofPackage = /^packages\/[^/]+\//.exec(file)?.[0] ?? '';
       const named = [...text.matchAll(PATH)].map(([path]) => spelledOut(path));

@@ -21,7 +21,7 @@ function numbered(journal: readonly JournalEntry[]): readonly Stored[] {
   const entries =
     stored.get(journal) ??
     journal.map((entry, at) => {
-      if (startsBoot(entry)) boot += 1;
+      if (entry.isFirstOfBoot || startsBoot(entry)) boot += 1;
       const { time, priority, program, pid, text } = entry;
       return { time, priority, program, pid, text, number: at + 1, boot };
     });

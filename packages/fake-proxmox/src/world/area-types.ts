@@ -346,6 +346,8 @@ export interface JournalEntry {
   readonly program: string;
   readonly pid: number | undefined;
   readonly text: string;
+  /** Marks a reboot in a journal that has no lines from the kernel. */
+  readonly isFirstOfBoot?: boolean;
 }
 
 export interface MaintenanceArea {

@@ -1,0 +1,66 @@
+/** Keeps whole answers to the recordings as files, so that every change shows as a diff. `npm run answers` renews them. */
+import { readdirSync } from 'node:fs';
+import { beforeAll, expect, it } from 'vitest';
+import { catalog } from '../../src/catalog.ts';
+import { readForReport } from '../../src/server/read-for-report.ts';
+import { reportOf } from '../support/reports.ts';
+import { stretchTimeLimits } from '../support/stretch-time-limits.ts';
+import { backupCalls, backupServerCalls, broadCalls, type Calls, firstCalls } from './answer-calls.ts';
+import { BASEMENT_QUESTIONS } from './basement-questions.ts';
+import { type OpenRecording, openRecording, type RecordingOptions } from './open-recording.ts';
+import type { RecordedRole } from './recording-set.ts';
+
+interface Scene extends RecordingOptions {
+  readonly role: RecordedRole;
+  readonly calls: (role: RecordedRole) => Calls;
+}
+
+const SCENES: Readonly<Record<string, Scene>> = {
+  shed: { role: 'shed', calls: broadCalls },
+  'shed-preview-refused': { role: 'shed', calls: backupCalls, refusesPreview: true },
+  garage: { role: 'garage', calls: broadCalls },
+  barn: { role: 'barn', calls: broadCalls },
+  'barn-healthy': { role: 'barn-healthy', calls: firstCalls },
+  mill: { role: 'mill', calls: broadCalls },
+  'mill-healthy': { role: 'mill-healthy', calls: firstCalls },
+  'mill-preview-refused': { role: 'mill', calls: backupCalls, refusesPreview: true },
+  office: { role: 'office-audit', calls: broadCalls },
+  'office-preview-refused': { role: 'office-audit', calls: backupCalls, refusesPreview: true },
+  'office-backup-server': { role: 'office-audit', calls: backupServerCalls, hasBackupServer: true },
+  'office-admin': { role: 'office-admin', calls: firstCalls },
+  'office-one-pool': { role: 'office-pool', calls: firstCalls },
+  basement: { role: 'audit', calls: () => BASEMENT_QUESTIONS },
+};
+
+/** Each answer starts with an empty cache, so that its count of requests doesn't depend on the calls before it. */
+async function entry(scene: Scene, title: string, ask: (recording: OpenRecording) => Promise<string>): Promise<string> {
+  const recording = openRecording(scene.role, scene);
+  const text = await ask(recording).finally(recording.close);
+  const missing = [...new Set(recording.missing)].sort().map((request) => `# not recorded: ${request}`);
+  const repeatable = text.replace(/upstream-text-[\da-f]{16}/g, 'upstream-text').replace(/cursor="[\w-]+"/g, 'cursor="…"');
+  return [`=== ${title}`, `# requests: ${recording.requests.length}`, ...missing, repeatable.trimEnd(), ''].join('\n');
+}
+
+async function firstReport({ runtime, session }: OpenRecording): Promise<string> {
+  const unhurried = { ...session, isUnhurried: true };
+  const data = await readForReport({ ...runtime, session: () => unhurried }, false, { budgetMs: 300_000 });
+  if ('error' in data) throw new Error(data.error);
+  return reportOf(data).text;
+}
+
+beforeAll(stretchTimeLimits);
+
+it.each(Object.entries(SCENES))('%s', async (name, scene) => {
+  const entries = [await entry(scene, 'report', firstReport)];
+  for (const [tool, calls] of Object.entries(scene.calls(scene.role)))
+    for (const args of calls)
+      entries.push(await entry(scene, `${tool} ${JSON.stringify(args)}`, async ({ call }) => (await call(tool, args)).text));
+  await expect(entries.join('\n'), 'run `npm run answers`, and read the diff').toMatchFileSnapshot(`answers/${name}.txt`);
+});
+
+it('every tool is called, and every file has its scene', () => {
+  const called = Object.values(SCENES).flatMap(({ calls, role }) => Object.keys(calls(role)));
+  expect(new Set(called)).toEqual(new Set(catalog.map(({ name }) => name)));
+  const files = readdirSync(new URL('answers', import.meta.url));
+  expect(files.filter((file) => !(file.replace('.txt', '') in SCENES))).toEqual([]);
+});
