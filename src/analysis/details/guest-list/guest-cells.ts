@@ -16,6 +16,7 @@ import { shortNotes } from '../../../pve/guests/short-notes.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import type { VlanOfVnet } from '../../../pve/sdn/read-address-sources.ts';
 import type { LastChange } from '../../../pve/tasks/last-change.ts';
+import { SOURCE_ABOUT } from '../../backups/copy.ts';
 import type { GuestCoverage } from '../../backups/coverage.ts';
 import { isSetting } from '../../placement/obstacles/known-settings.ts';
 
@@ -113,6 +114,7 @@ const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
     needs: ['backups'],
     cell: ({ backups }) => backups?.state ?? UNKNOWN,
   },
+  backup_source: { column: text(SOURCE_ABOUT), needs: ['backups'], cell: ({ backups }) => backups?.source ?? UNKNOWN },
 };
 
 export const readColumns = Object.fromEntries(Object.entries(READ_COLUMNS).map(([name, { column }]) => [name, extra(column)]));

@@ -23,6 +23,7 @@ import { NO_GAPS } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import type { PageRequest } from '../../../tool/define-tool.ts';
+import { BY_LOGS_NOTE } from '../../backups/logs/log-evidence.ts';
 import { SETTING_NAMES } from '../../placement/obstacles/known-settings.ts';
 import type { FieldRules, Fields } from './fields.ts';
 import { GUEST_ALIASES, isSettingOf, PENDING_NOTE, readColumnOf, readColumns } from './guest-cells.ts';
@@ -74,7 +75,7 @@ export async function guestRows<R extends object>(
     return { output: { guests }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
 
   const rest = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
-  const { cells, gaps, why } = await readColumnsPage(
+  const { cells, gaps, why, isByLogs } = await readColumnsPage(
     call,
     inventory,
     rest.map(({ guest }) => guest),
@@ -100,6 +101,7 @@ export async function guestRows<R extends object>(
       times.length === 0 ? undefined : { guests: { ...section, rows: rows.map((row) => withAges(row, times, call.now())) } },
     gaps,
     notes: [
+      ...(isByLogs ? [BY_LOGS_NOTE] : []),
       ...(toRead.some((name) => readColumnOf(name).needs.includes('config')) ? [PENDING_NOTE] : []),
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
     ],

@@ -14,7 +14,7 @@ import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts'
 import { readVlansOfVnets } from '../../../pve/sdn/read-address-sources.ts';
 import { readGuestTasks } from '../../../pve/tasks/read-guest-tasks.ts';
 import type { PageRequest } from '../../../tool/define-tool.ts';
-import type { GuestCoverage } from '../../backups/coverage.ts';
+import { type GuestCoverage, restsOnLogs } from '../../backups/coverage.ts';
 import { readClusterBackups } from '../../backups/read-coverage.ts';
 import { readCoveragePage } from '../../backups/read-coverage-page.ts';
 import { guestsPerCall } from '../../backups/scan-servers.ts';
@@ -27,6 +27,8 @@ export interface ColumnsPage {
   /** The cells of the first guests, in their order. */
   readonly cells: readonly Row[];
   readonly gaps: Gaps;
+  /** True if a cell about backups rests on the tasks' logs. */
+  readonly isByLogs: boolean;
   /** Set if the page ends early for another reason than `limit`. */
   readonly why: string | undefined;
 }
@@ -66,6 +68,7 @@ export async function readColumnsPage(
       unreadGaps(needs.includes('backups') && !mayJudge, 'backups were not read, because this caller lacks the backups tools'),
       unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
     ),
+    isByLogs: facts.some((known) => known.backups !== undefined && restsOnLogs(known.backups)),
     why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, most),
   };
 }
