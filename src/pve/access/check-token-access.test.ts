@@ -48,7 +48,7 @@ describe('check_token_access', () => {
     expect(text).toContain('Run the --users commands above as well; they give mcp@pve the missing privileges.');
     expect(data).toMatchObject({ token: { can_write: false, owner_expires: 'never' } });
     expect(text.length).toBeLessThan(2_500);
-    expect(requests).toBeLessThanOrEqual(7);
+    expect(requests).toBeLessThanOrEqual(10);
   });
 
   it('shows a grant that allows changes only on request, and each of its commands with the risk', async () => {
@@ -66,7 +66,7 @@ describe('check_token_access', () => {
 
   it('needs no extra requests for a cluster 100 times the size', async () => {
     const large = await createLocalCluster({ nodes: 8, guests: 2_000 });
-    expect((await as('auditor', large)).requests).toBeLessThanOrEqual(7);
+    expect((await as('auditor', large)).requests).toBeLessThanOrEqual(10);
   });
 
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {

@@ -1,6 +1,7 @@
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, byText, isRaw, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, type Hidden, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { atLeast, type Release } from '../../api/release.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import type { Call } from '../api/call.ts';
@@ -108,6 +109,11 @@ export async function readDryRun(
       cause: thrown,
     });
   }
+}
+
+/** Whether the release is newer than the last one that is known to allow auditors the dry run. */
+export function mayRefuseDryRun(release: Release): boolean {
+  return atLeast(release, '9.2.12');
 }
 
 /** A backup, whichever product listed it. */
