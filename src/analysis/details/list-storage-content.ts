@@ -18,7 +18,7 @@ import { checkSegment } from '../../pve/api/segments.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { hiddenDetails } from '../../pve/storage/read-backups.ts';
+import { hiddenDetails, mayRefuseDryRun } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import { locateStorage, type StorageLocation, seesStorage } from '../../pve/storage/storage-location.ts';
@@ -118,6 +118,8 @@ async function listVolumes(call: Call, args: Filters, page: PageRequest): Promis
   const isFiltered = args.content !== undefined || args.vmid !== undefined;
   const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
   const asked = inventory.nodes.filter(({ node }) => node === place.node);
+  const byGuest =
+    args.vmid === undefined && !mayRefuseDryRun(await call.release()) ? nextFor(place.storage, reading, inventory) : [];
   const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
   return {
     headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}${orphansClause(orphans)}${doubt === undefined ? '' : `; ${doubt.text}`}`,
@@ -126,7 +128,9 @@ async function listVolumes(call: Call, args: Filters, page: PageRequest): Promis
     notes: [...notesFor(place, args), ...backupsByGuestNote(reading.data)],
     next: [
       ...(doubt === undefined ? [] : [doubt.next]),
-      ...(args.vmid === undefined ? nextFor(place.storage, reading, inventory) : []),
+      ...(byGuest.length > 0
+        ? byGuest
+        : stepsPastHiddenBackups({ content: args.content ?? place.storage.content.join() }, reading)),
     ],
   };
 }
@@ -170,8 +174,9 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
           ),
         ),
     };
+  const toCoverage = stepsPastHiddenBackups(args, withGaps(volumes, all));
   const { gaps: owners, orphans, ...table } = await volumeTable(call, volumes, inventory);
-  if (args.summed === true && args.content === 'backup') {
+  if (args.summed === true && args.content === 'backup' && toCoverage.length === 0) {
     const rows = backupsByGuest(table.rows, call.now() / 1000);
     const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
     const judged = volumes.filter((v) => v.backup?.source === 'content').length;
@@ -190,7 +195,13 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     sections: { volumes: table },
     gaps: mergeGaps(withDetails, owners),
     notes: [...emptyNotes(results), ...backupsByGuestNote(volumes)],
+    next: toCoverage,
   };
+}
+
+function stepsPastHiddenBackups({ content }: Filters, { data, hidden }: Reading<readonly unknown[]>) {
+  const isHidden = content === 'backup' && data.length === 0 && hidden.length > 0;
+  return isHidden ? [see('check_backup_coverage', "shows each guest's last backup, also where this token can't list them")] : [];
 }
 
 /** Lists the storages with no matches. Skips those with hidden content, which may include a match. */
