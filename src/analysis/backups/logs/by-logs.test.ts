@@ -172,6 +172,14 @@ test("a backup's time is its own start, whatever the node's time zone", async ()
   expect(guests).toMatchObject([{ last_backup: `${iso(1_000)}Z` }]);
 });
 
+test.each([
+  [0, 'fresh'],
+  [5, 'old'],
+])('a nightly script that last ran %i days ago is held to its own rhythm', async (days, today) => {
+  const runs = upTo(10).map((day) => ({ ...byHand('--storage nas'), ago: NIGHT + (days + day) * DAY }));
+  expect((await ask({ runs, jobs: [] }, undefined, { fields: ['today'] })).guests).toMatchObject([{ today }]);
+});
+
 test('500 guests cost one long log, and one refusal per storage', async () => {
   const vmids = upTo(500).map((at) => 100 + at);
   const lines = vmids.flatMap((vmid) => saved(vmid, ...upTo(55).map((done) => `INFO: ${done}%`)));
@@ -189,6 +197,19 @@ test.each<[Run[], string[]]>([
 ])('the health check warns only of what the logs prove: %#', async (runs, severities) => {
   const { answer } = await ask({ runs }, 'check_health', { check: ['B09', 'B10'] });
   expect(rowsOf(answer['findings']).map((row) => row['severity'])).toEqual(severities);
+});
+
+test.each([{ content: 'backup' }, { storage: 'nas' }, { storage: 'pbs' }])(
+  'a hidden list leads to the coverage: %j',
+  async (args) => {
+    const { answer } = await ask({ runs: [] }, 'list_storage_content', args);
+    expect(answer['next']).toEqual([expect.stringMatching(/^check_backup_coverage /)]);
+  },
+);
+
+test('list_guests names the source', async () => {
+  const { guests } = await ask({ runs: [good()] }, 'list_guests', { fields: ['backup_state', 'backup_source'] });
+  expect(guests).toMatchObject([{ backup_state: 'covered', backup_source: 'task-logs' }]);
 });
 
 test('get_guest names the source, and gives no count', async () => {

@@ -13,13 +13,13 @@ import { readVisibleJobs, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
 import { ALL_TASKS } from '../../../pve/tasks/read-kept-since.ts';
-import { newestTaskFirst, readTasks, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../../time/durations.ts';
 import { allowedAge } from '../../../time/schedule.ts';
 import type { BackupCopy } from '../copy.ts';
 import type { LogHistory } from './log-evidence.ts';
 import { type BackupSettings, isConclusive, loggedCopies, type UnlistedPlace, unlistedPlace } from './logged-copies.ts';
-import { mayHaveSaved, runsByHand, runsOfFormerJobs, runsOfJob } from './runs-to-read.ts';
+import { mayHaveSaved, runsBeside, runsByHand, runsOfFormerJobs, runsOfJob, runsOfScript } from './runs-to-read.ts';
 
 /** Maximum number of logs to read per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;
@@ -95,8 +95,14 @@ async function searchOwnNode(search: Search, node: string, guests: readonly Gues
   const runs = await listRuns(search, node);
   await searchRuns(search, runs, guests);
   const hasJob = (guest: Guest): boolean => search.jobs.some((job) => jobSelects(job, guest) === true);
-  if (guests.every((guest) => guest.template || hasJob(guest))) return;
-  for (const task of runsOfFormerJobs(runs, search.now)) if (isReadable(search, task)) await readLog(search, task);
+  const withoutJob = guests.filter((guest) => !guest.template && !hasJob(guest));
+  const byVmid = groupBy(runs.filter(hasSucceeded), taskVmid);
+  const further = [
+    ...(withoutJob.length === 0 ? [] : runsOfFormerJobs(runs, search.now)),
+    ...guests.flatMap(({ vmid }) => runsBeside(byVmid.get(vmid) ?? [], search.now)),
+    ...withoutJob.flatMap(({ vmid }) => runsOfScript(byVmid.get(vmid) ?? [], search.now)),
+  ];
+  for (const task of further) if (isReadable(search, task)) await readLog(search, task);
 }
 
 /** The guests may have been migrated since their last backup. */

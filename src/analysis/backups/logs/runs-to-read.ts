@@ -7,6 +7,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, ranSince, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../time/schedule.ts';
+import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 
 /** How many runs of a job are searched for a backup that is too old anyway. */
 const MAX_OVERDUE_RUNS = 14;
@@ -51,6 +52,17 @@ export function runsByHand(runs: readonly Task[]): readonly Task[] {
     ...ofOne.filter(hasSucceeded).slice(0, SAMPLE),
     ...latestPerTimeOfDay(ofSeveral).slice(0, SAMPLE),
   ]);
+}
+
+/** A guest's recent runs of its own, which may have made a second copy. */
+export function runsBeside(own: readonly Task[], now: number): readonly Task[] {
+  return latestPerTimeOfDay(own.filter((task) => ranSince(task, now - UNKNOWN_SCHEDULE))).slice(0, SAMPLE);
+}
+
+/** The runs that show how often a script saved a guest, if it may have stopped. */
+export function runsOfScript(own: readonly Task[], now: number): readonly Task[] {
+  const age = now - (own[0]?.start ?? now);
+  return age > MIN_AGE_WITHOUT_JOB && age <= UNKNOWN_SCHEDULE ? own.slice(0, MAX_FORMER_RUNS) : [];
 }
 
 /** The runs that show whether a guest in no job was in one lately, and how often that saved it. */
