@@ -1,14 +1,11 @@
-import { afterEach, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
+import { remembering } from '../pve/api/call.ts';
 import { oncePerCall, sharingResponses } from './ask-once.ts';
 import { ApiError } from './errors.ts';
 
 const STATUS = '/nodes/{node}/status';
 const n1 = { node: 'n1' };
-
-afterEach(() => {
-  vi.useRealTimers();
-});
 
 /** A call whose server answers at once with responses of this size and age. */
 function served(chars: number, ageMs = 0) {
@@ -23,26 +20,24 @@ function served(chars: number, ageMs = 0) {
 test('a call sends each request once, also through a copy of it', async () => {
   const call = stubCall(() => []);
   await call.get(STATUS, n1);
-  await call.remembering(1_000).get(STATUS, n1, {});
+  await remembering(call, 1_000).get(STATUS, n1, {});
   expect(call.stats.requests).toBe(1);
   await call.get(STATUS, { node: 'n2' });
   expect(call.stats.requests).toBe(2);
 });
 
 test('a request that has failed is not repeated, however long the call takes', async () => {
-  vi.useFakeTimers();
   const call = stubCall(() => new ApiError('timeout', 'It hangs.'));
   await expect(call.get(STATUS, n1)).rejects.toMatchObject({ kind: 'timeout' });
-  vi.advanceTimersByTime(300_000);
+  await call.session.clock.sleep(300_000);
   await expect(call.get(STATUS, n1)).rejects.toMatchObject({ kind: 'timeout' });
   expect(call.stats.requests).toBe(1);
 });
 
 test('a long call reads again', async () => {
-  vi.useFakeTimers();
   const call = stubCall(() => []);
   await call.get(STATUS, n1);
-  vi.advanceTimersByTime(21_000);
+  await call.session.clock.sleep(21_000);
   await call.get(STATUS, n1);
   expect(call.stats.requests).toBe(2);
 });

@@ -1,6 +1,7 @@
 /** Within a call, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
 
 import { LRUCache } from 'lru-cache';
+import { LIMIT_MS } from '../time/limits.ts';
 import { type Endpoints, endpointIn } from './allow-list.ts';
 import type { Call } from './call.ts';
 import type { ApiResponse } from './response.ts';
@@ -8,7 +9,7 @@ import type { ApiResponse } from './response.ts';
 /** A call that reads thousands of guests keeps only the responses that it used last. */
 const MAX_CHARS = 8 * 1024 * 1024;
 /** As long as an ordinary call can take. A longer one, such as a report's, reads again. */
-const MAX_AGE_MS = 20_000;
+const MAX_AGE_MS = LIMIT_MS.call;
 
 /**
  * Makes a function run once per call, so that all parts of an answer rest on the same result.

@@ -1,5 +1,7 @@
 /** Sends the requests that can block a worker. The node goes on with them when their caller stops waiting, so we go on listening. */
-import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
+
+import { type Clock, waitAtMost } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import { phrase } from '../words/phrase.ts';
 import { isDropped, isGivenUp } from './blame.ts';
 import type { ApiRequest, EntryNodes, Result } from './entry-nodes.ts';
@@ -9,8 +11,6 @@ import { isLost, type NodeLedger } from './node-ledger.ts';
 import type { Outcome, OwnRequest } from './request-files.ts';
 import { isUnsent, TransportError, timeoutError } from './transport-error.ts';
 
-/** A node's proxy gives up after 30 s and says so. If not even that has arrived by now, the connection is dead. */
-export const LISTEN_MS = 45_000;
 /** A proxy that fails sooner than this hasn't passed the request on. */
 const REFUSED_MS = 1_000;
 /** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
@@ -29,8 +29,8 @@ export interface BlockingRequests {
   close(): Promise<unknown>;
 }
 
-export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, now: () => number): BlockingRequests {
-  const acquire = createLimiter(ledger, now);
+export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, clock: Clock): BlockingRequests {
+  const acquire = createLimiter(ledger, clock);
   const recorded = new Set<Promise<unknown>>();
   const unsent = new Set<OwnRequest>();
   let isClosed = false;
@@ -48,8 +48,8 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       const listening = listen(request, claim, slot);
       if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
       void Promise.allSettled([listening]).then(() => recorded.delete(listening));
-      const result = await withTimeout(waitMs, listening);
-      if (result !== TIMED_OUT) return result;
+      const result = await waitAtMost(clock, waitMs, listening);
+      if (result !== undefined) return result;
       const cause = timeoutError('timeout', waitMs);
       if (claim.blocking.isBounded) return { blame: 'part', response: cause, received: cause };
       throw new ApiError('timeout', phrase`${request.route.part}: ${cause.words}.`, { hint: WAIT_HINT, cause });
@@ -63,8 +63,8 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
   }
 
   async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
-    const started = performance.now();
-    const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LISTEN_MS });
+    const started = clock.elapsed();
+    const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
     if (blocking.isBounded) return asked.finally(() => slot.end('answered'));
     const result = await asked.catch((thrown: unknown) => {
       // Unless the program is closing, the response was too large or malformed.
@@ -72,7 +72,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       throw thrown;
     });
     const { received } = result;
-    const outcome = outcomeOf(received, performance.now() - started);
+    const outcome = outcomeOf(received, clock.elapsed() - started);
     const isProof = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
     if (isProof && outcome === 'answered' && clearance.despite.length > 0)
       for (const earlier of ledger.list(clearance.node))

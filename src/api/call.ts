@@ -1,4 +1,6 @@
 import { setMaxListeners } from 'node:events';
+import { type Clock, systemClock, waitAtMost } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import type { MissingTools } from '../words/phrase.ts';
 import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-list.ts';
 import { type ApiError, lacksResponse, toApiError } from './errors.ts';
@@ -6,11 +8,6 @@ import type { GateReader, GateRequest, Product } from './product.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
 import type { Requester, Session } from './session.ts';
-
-/** Time limit for a tool call, in milliseconds. */
-const CALL_BUDGET_MS = 20_000;
-/** Time reserved for building the answer, capped at a tenth of the budget. */
-const RESERVE_MS = 1_500;
 
 /** Running totals for a call. */
 export interface CallStats {
@@ -33,6 +30,8 @@ export interface CallContext {
   now(): number;
   /** Milliseconds left for API requests. A fan-out stops when this reaches zero. */
   remaining(): number;
+  /** Waits for a read until the deadline. Undefined if it is late; it then goes on, because other readers may share it. */
+  wait<T>(read: Promise<T>): Promise<T | undefined>;
   /** Reports the progress of a long read to a waiting client. */
   progress(done: number, total: number): void;
   readonly missing?: MissingTools | undefined;
@@ -68,9 +67,10 @@ export interface Call<E extends Endpoints> extends CallContext {
   failure(): ApiError | undefined;
 }
 
-interface ReadOptions extends Pick<Requester, 'memory' | 'patienceMs'> {
-  /** Gives the request up after this many milliseconds, if the call lasts that long. */
-  readonly withinMs?: number | undefined;
+/** What derived calls add to a request. Each passes on those of the others, so they can be derived in any order. */
+export interface ReadOptions extends Pick<Requester, 'memory' | 'isImpatient'> {
+  /** The time that `within` has given, and when it ends. */
+  readonly limit?: { readonly ms: number; readonly deadline: number };
 }
 
 export interface CallOptions {
@@ -86,10 +86,10 @@ export interface CallOptions {
 }
 
 export function createCallContext(sessions: readonly Session[], options: CallOptions = {}): CallContext {
-  const now = sessions[0]?.now ?? Date.now;
-  const budget = options.budgetMs ?? CALL_BUDGET_MS;
+  const clock = sessions[0]?.clock ?? systemClock;
+  const budget = options.budgetMs ?? LIMIT_MS.call;
   // `remaining()` and all requests share this deadline, so that no read outlives its call.
-  const deadline = now() + budget - Math.min(RESERVE_MS, budget / 10);
+  const deadline = clock.now() + budget - Math.min(LIMIT_MS.reserve, budget / 10);
   const signal = options.signal ?? new AbortController().signal;
   // Every in-flight read adds an abort listener, so having dozens is normal and not a leak.
   setMaxListeners(0, signal);
@@ -98,8 +98,8 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
   const context: CallContext = {
     stats: { requests: 0, redacted: 0 },
     signal,
-    now,
-    remaining: () => deadline - now(),
+    now: clock.now,
+    ...endingAt(clock, deadline),
     progress: options.progress ?? (() => undefined),
     missing: options.missing,
     access: JSON.stringify([
@@ -119,6 +119,25 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
   return context;
 }
 
+/**
+ * Returns the same call with less time, so that a slow part leaves some for the rest of the answer. A read that others share, as
+ * through `oncePerCall`, keeps the whole call, and is only waited for: `within(call, ms).wait(read(call))`.
+ */
+export function within<C extends Call<Record<never, never>>>(call: C, ms: number): C {
+  const limit = { ms, deadline: call.now() + Math.min(ms, call.remaining()) };
+  const get: C['get'] = (path, params, query, options) => call.get(path, params, query, { limit, ...options });
+  return { ...call, ...endingAt(call.session.clock, limit.deadline), get };
+}
+
+function endingAt(clock: Clock, deadline: number): Pick<CallContext, 'remaining' | 'wait'> {
+  const remaining = (): number => deadline - clock.now();
+  return { remaining, wait: (read) => waitAtMost(clock, remaining() + LIMIT_MS.slack, read) };
+}
+
+export function isOutOfTime(call: CallContext): boolean {
+  return call.remaining() <= LIMIT_MS.slack;
+}
+
 /** The result accepts any path; `callsOn` narrows that to the product's allow-list, which the session also enforces. */
 function callOn(session: Session, context: CallContext, deadline: number) {
   const { stats, signal } = context;
@@ -135,9 +154,8 @@ function callOn(session: Session, context: CallContext, deadline: number) {
   };
 
   async function get(path: string, params: Params, query: Query = {}, options: ReadOptions = {}): Promise<ApiResponse> {
-    const { memory, patienceMs, withinMs = Number.POSITIVE_INFINITY } = options;
-    const until = Math.min(deadline, context.now() + withinMs);
-    const read = session.get(path, params, query, { ...requester, deadline: until, memory, patienceMs });
+    const { memory, isImpatient, limit } = options;
+    const read = session.get(path, params, query, { ...requester, deadline: limit?.deadline ?? deadline, memory, isImpatient });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
       if (lacksResponse(error)) firstFailure ??= error;

@@ -3,6 +3,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { clusterAt, openSmallServer } from '../../test/support/small-server.ts';
 import { createCall } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
+import { systemClock } from '../time/clock.ts';
 import { SILENCE_MS } from './breaker.ts';
 import { createConnection } from './connection.ts';
 import { createSession, type Session } from './session.ts';
@@ -132,7 +133,7 @@ describe.each([
   test('keeps its kind of error and its outage while it is skipped, and while it is probed', async () => {
     let clock = 0;
     let asked = 0;
-    const stopwatch = vi.spyOn(performance, 'now').mockImplementation(() => clock);
+    const stopwatch = vi.spyOn(performance, 'now').mockImplementation({ ...systemClock, now: () => clock });
     opened.push({ close: () => stopwatch.mockRestore() });
     const server = await openSmallServer((request, response) => {
       if (!(request.url ?? '').includes('/pve2/')) return void response.end('{"data":{}}');
@@ -141,7 +142,7 @@ describe.each([
       // The probe gets no response.
       if (asked < 2) response.writeHead(status, reason).end();
     });
-    const connection = createConnection(pve, clusterAt([server.url], 60_000), () => clock);
+    const connection = createConnection(pve, clusterAt([server.url], 60_000), { ...systemClock, now: () => clock });
     opened.push(server, connection);
     const session = createSession(connection, 'mcp@pve!ro', '99999999-0000-4000-8000-000000000000');
     const read = () =>
@@ -159,14 +160,14 @@ describe.each([
 
 test('a skipped node whose cluster file system is down is never reported as "not found"', async () => {
   let clock = 0;
-  const stopwatch = vi.spyOn(performance, 'now').mockImplementation(() => clock);
+  const stopwatch = vi.spyOn(performance, 'now').mockImplementation({ ...systemClock, now: () => clock });
   opened.push({ close: () => stopwatch.mockRestore() });
   const server = await openSmallServer((request, response) => {
     if (!(request.url ?? '').includes('/pve2/')) return void response.end('{"data":{}}');
     clock += 3_000;
     response.writeHead(500, 'ipcc_send_rec[1] failed: No such file or directory').end();
   });
-  const connection = createConnection(pve, clusterAt([server.url], 60_000), () => clock);
+  const connection = createConnection(pve, clusterAt([server.url], 60_000), { ...systemClock, now: () => clock });
   opened.push(server, connection);
   const read = (tokenId: string) =>
     createCall(createSession(connection, tokenId, '99999999-0000-4000-8000-000000000000')).get('/nodes/{node}/status', {

@@ -1,11 +1,12 @@
 import { headerSecrets } from '../config/secrets.ts';
 import type { ConnectionSettings } from '../config/settings.ts';
-import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
 import { type KnownSecrets, knownSecrets } from '../redact/known-secrets.ts';
+import { type Clock, systemClock, waitAtMost } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import { phrase } from '../words/phrase.ts';
 import type { Params, Query } from './allow-list.ts';
 import { isGivenUp } from './blame.ts';
-import { createBlockingRequests, LISTEN_MS } from './blocking-requests.ts';
+import { createBlockingRequests } from './blocking-requests.ts';
 import { createBreaker, type Dependency, nodeIn, SILENCE_MS } from './breaker.ts';
 import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
@@ -16,8 +17,6 @@ import type { Clearance, HostResponse, Product, Route } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
 
-/** Connection timeout in milliseconds. Short if there is another entry node to try, otherwise long enough for a distant node. */
-const CONNECT_MS = { several: 4_000, only: 12_000 };
 /**
  * If a tool call ends while still waiting for a component, the component is marked as unresponsive, provided that the wait lasted
  * at least this many milliseconds.
@@ -28,21 +27,17 @@ const FAIR_WAIT_MS = 8_000;
  * little.
  */
 const SLOW_MS = 1_500;
-/** How long a call waits to see whether an unresponsive node or component has recovered, in milliseconds. */
-const PROBE_MS = 1_000;
 /** How many times as long an unhurried connection waits. By default that is 30 s, after which a node's own proxy gives up. */
 const UNHURRIED = 3;
 /** A queue outlasts the timeout of the request ahead by this factor, so that a disk that spins up costs only its own data. */
 const QUEUE_PATIENCE = 1.4;
-/** The longest that closing waits. */
-const CLOSE_MS = 30_000;
 
 interface SessionRequest extends Omit<ApiRequest, 'route'> {
   readonly params: Params;
   readonly query: Query;
   readonly clearance: Clearance | undefined;
   /** See `Requester`. */
-  readonly patienceMs: number | undefined;
+  readonly isImpatient: boolean | undefined;
   /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
   /** Called when the request leaves the queue; throws if it should no longer be sent. */
@@ -64,7 +59,7 @@ export interface Connection {
   readonly isUnhurried: boolean;
   /** What must not appear in a response, besides the token that it was read with. */
   readonly secrets: KnownSecrets;
-  now(): number;
+  readonly clock: Clock;
   send(request: SessionRequest): Promise<HostResponse>;
   /** Gives `work` some time to end before `close` cancels its requests. Only the latest counts. */
   closeAfter(work: Promise<unknown>): void;
@@ -74,22 +69,25 @@ export interface Connection {
 export function createConnection(
   product: Product,
   settings: Omit<ConnectionSettings, 'tokenId' | 'tokenSecret'>,
-  now: () => number = Date.now,
+  clock: Clock = systemClock,
   open: OpenSender = createSender,
   secrets: KnownSecrets = knownSecrets(headerSecrets(settings)),
 ): Connection {
   const { name, urls, tls, headers, timeoutMs, stateFolder, isUnhurried = false } = settings;
   const stretch = isUnhurried ? UNHURRIED : 1;
   const limits = createLimits();
-  const breaker = createBreaker(product, now);
-  const connectMs = Math.min(timeoutMs, product.connectMs ?? (urls.length > 1 ? CONNECT_MS.several : CONNECT_MS.only));
-  const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help });
-  const entryNodes = createEntryNodes(product, createUrlBackoff(urls, now), sender, timeoutMs, stretch);
-  const ledger = createNodeLedger(settings, now);
-  const blockingRequests = createBlockingRequests(entryNodes, ledger, now);
+  const breaker = createBreaker(product, clock.now);
+  const connectMs = Math.min(
+    timeoutMs,
+    product.connectMs ?? (urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only),
+  );
+  const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help, clock });
+  const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, stretch);
+  const ledger = createNodeLedger(settings, clock);
+  const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
   const slowMs = Math.min(timeoutMs * 0.5, SLOW_MS);
   const fairWaitMs = Math.min(timeoutMs * 0.8, FAIR_WAIT_MS);
-  /** When any request last got a response, according to the process clock. */
+  /** When any request last got a response, by the stopwatch. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
   let awaited: Promise<unknown> = Promise.resolve();
 
@@ -105,10 +103,10 @@ export function createConnection(
     if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
     const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal } = request;
     // A report waits for the outcome, because only that tells a hang from a slow disk.
-    const usualMs = isUnhurried ? LISTEN_MS + timeoutMs : timeoutMs;
-    const { patienceMs = usualMs * QUEUE_PATIENCE } = request;
-    const claim = { blocking, clearance, key, signal, patienceMs };
-    return blockingRequests.withSlot(claim, Math.min(usualMs * (route.timeouts ?? 1), patienceMs), (ask) =>
+    const usualMs = isUnhurried ? LIMIT_MS.listen + timeoutMs : timeoutMs;
+    const overdueMs = request.isImpatient ? LIMIT_MS.impatient : usualMs * QUEUE_PATIENCE;
+    const claim = { blocking, clearance, key, signal, overdueMs };
+    return blockingRequests.withSlot(claim, Math.min(usualMs * (route.timeouts ?? 1), overdueMs), (ask) =>
       sendQueued(request, route, ask),
     );
   }
@@ -122,8 +120,8 @@ export function createConnection(
       const response = sendAndTrackFailures({ ...request, route }, ask);
       if (probed === undefined) return response;
       // Let the trial request finish in the background, so that even a slow response resets the circuit breaker.
-      const quick = await withTimeout(PROBE_MS, response);
-      if (quick !== TIMED_OUT) return quick;
+      const quick = await waitAtMost(clock, LIMIT_MS.recovery, response);
+      if (quick !== undefined) return quick;
       limits.linger(laneOf(route), response);
       throw new ApiError(probed.kind, phrase`${probed.label} is still not responding.`, { broken: probed.outage });
     });
@@ -137,8 +135,8 @@ export function createConnection(
     const { route } = request;
     // The API delays each refusal, so a timeout proves nothing unless the token is known to be good.
     const isGoodToken = request.unverifiedCaller === undefined;
-    const started = performance.now();
-    const waited = (): number => performance.now() - started;
+    const started = clock.elapsed();
+    const waited = (): number => clock.elapsed() - started;
     const { blame, response } = await ask(request).catch((thrown: unknown) => {
       // The tool call ended before the response arrived. After a long wait, assume that the queried component (such as a storage)
       // is hanging. A dead node would have been detected earlier.
@@ -146,7 +144,7 @@ export function createConnection(
       if (isGoodToken && waited() >= fairWaitMs) breaker.trip(route, 'part');
       throw thrown;
     });
-    if (!(response instanceof Error)) lastResponseAt = performance.now();
+    if (!(response instanceof Error)) lastResponseAt = clock.elapsed();
     const result = resultOf(response, blame === 'node' ? nodeIn(product, route) : undefined, route, waited());
     if (blame === 'nobody') {
       breaker.reset(route);
@@ -196,12 +194,12 @@ export function createConnection(
     ledger,
     isUnhurried,
     secrets,
-    now,
+    clock,
     send,
     closeAfter(work) {
       awaited = work;
     },
-    close: () => Promise.all([withTimeout(CLOSE_MS, awaited), blockingRequests.close()]).then(() => sender.close()),
+    close: () => Promise.all([waitAtMost(clock, LIMIT_MS.close, awaited), blockingRequests.close()]).then(() => sender.close()),
   };
 }
 

@@ -1,6 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { EndpointPath } from '../pve/api/endpoints.ts';
 import { pve } from '../pve/api/product.ts';
+import { systemClock } from '../time/clock.ts';
 import { createEntryNodes } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import type { Sender } from './http-client.ts';
@@ -61,7 +62,7 @@ async function ask(path: EndpointPath, a: Behaviour, b?: Behaviour, times = 1, c
     [...behaviours.keys()].map((host) => `https://${host}`),
     () => 0,
   );
-  const entryNodes = createEntryNodes(pve, urls, sender, TIMEOUT_MS);
+  const entryNodes = createEntryNodes(pve, urls, sender, systemClock, TIMEOUT_MS);
   const pathAndQuery = path.replace('{node}', 'pve3');
   const question = {
     path,
@@ -176,7 +177,7 @@ test('a cancelled call does not try another entry node', async () => {
     get: () => Promise.reject(new ApiError('cancelled', 'gone')),
     close: async () => undefined,
   };
-  const entryNodes = createEntryNodes(pve, createUrlBackoff(['https://a', 'https://b'], Date.now), sender, 1_000);
+  const entryNodes = createEntryNodes(pve, createUrlBackoff(['https://a', 'https://b'], Date.now), sender, systemClock, 1_000);
   const question = {
     path: OWN,
     route: pve.routeOf(OWN, {}),

@@ -1,4 +1,5 @@
-import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
+import { type Clock, waitAtMost } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import { type AllowedPath, allowedPath, allowedUrl } from './allow-list.ts';
 import { type Blame, blame, isDropped, type Outcome, type State, stateOf } from './blame.ts';
 import type { ApiError } from './errors.ts';
@@ -11,10 +12,6 @@ import { isUnsent, TransportError, timeoutError } from './transport-error.ts';
 import { unreachableError } from './unreachable-error.ts';
 import type { UrlBackoff } from './url-backoff.ts';
 
-/** After this many milliseconds without a response, check whether the entry node and the target node are still responding. */
-const CHECK_AFTER_MS = 3_000;
-/** Timeout for a node check. It allows for the 3 s that a node takes to reject a token. */
-const STATE_MS = 4_000;
 /** How long the result of a node check is cached, in milliseconds. */
 const KNOWN_MS = 2_000;
 
@@ -61,13 +58,23 @@ interface Failure {
 }
 
 /** @param stretch multiplies the time that any request gets */
-export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sender, timeoutMs: number, stretch = 1): EntryNodes {
+export function createEntryNodes(
+  product: Product,
+  urls: UrlBackoff,
+  sender: Sender,
+  clock: Clock,
+  timeoutMs: number,
+  stretch = 1,
+): EntryNodes {
   const { relay } = product;
   const versionPath = allowedPath(product, product.versionPath);
   /** In-flight and recent node checks. */
   const states = new Map<string, Promise<State>>();
   const names = new Map<number, string>();
-  const [checkAfterMs, stateMs] = [Math.min(CHECK_AFTER_MS, timeoutMs * 0.3), Math.min(STATE_MS, timeoutMs * 0.4)];
+  const [checkAfterMs, stateMs] = [
+    Math.min(LIMIT_MS.beforeNodeCheck, timeoutMs * 0.3),
+    Math.min(LIMIT_MS.nodeCheck, timeoutMs * 0.4),
+  ];
 
   /** Returns a transport error instead of throwing it. A cancelled request still throws, as does a response that is too large. */
   async function send(index: number, { pathAndQuery, authorization, signal }: ApiRequest, ms = timeoutMs): Promise<SendResult> {
@@ -102,7 +109,7 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
         // `send` rejects only if this program closes its connections.
         () => 'silent' as const,
       )
-      .finally(() => void setTimeout(() => states.delete(key), KNOWN_MS).unref());
+      .finally(() => void clock.after(KNOWN_MS, () => states.delete(key), { inBackground: true }));
     states.set(key, state);
     return state;
   }
@@ -121,8 +128,8 @@ export function createEntryNodes(product: Product, urls: UrlBackoff, sender: Sen
     const other = request.route.node;
     const stop = new AbortController();
     const response = sendAgain(index, { ...request, signal: AbortSignal.any([request.signal, stop.signal]) });
-    const soon = await withTimeout(checkAfterMs, response);
-    if (soon !== TIMED_OUT) {
+    const soon = await waitAtMost(clock, checkAfterMs, response);
+    if (soon !== undefined) {
       const isRefused = other !== undefined && !(soon instanceof TransportError) && soon.status === 401;
       return { received: soon, entry: isRefused ? await stateAt(index, versionPath, request) : undefined };
     }

@@ -94,6 +94,11 @@ export function outOfTimeError(): ApiError {
   return new ApiError('timeout', 'The call ran out of time.');
 }
 
+/** @param what the subject of a sentence: `The journal of pve1` */
+export function lateError(what: string): ApiError {
+  return new ApiError('timeout', `${what} was not read in time.`);
+}
+
 const NO_RESPONSE: ReadonlySet<ErrorKind> = new Set(['unreachable', 'tls', 'timeout', 'malformed-answer', 'too-large']);
 
 /** Whether the server gave no usable response, not even an error. */

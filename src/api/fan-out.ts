@@ -1,5 +1,4 @@
-import { TIMED_OUT, withTimeout } from '../promises/with-timeout.ts';
-import type { CallContext } from './call.ts';
+import { type CallContext, isOutOfTime } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
 import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Where } from './reading.ts';
 
@@ -29,10 +28,8 @@ export async function fanOut<K, T>(
     items.map(async (item) => {
       if (call.remaining() <= 0) return { item, state: 'left' as const };
       try {
-        // Stops waiting while there is still time to build the answer. A read of several requests first returns what it has.
-        const data = await withTimeout(call.remaining() + SLACK_MS, read(item));
-        if (data === TIMED_OUT) return { item, state: 'late' as const };
-        return { item, state: 'read' as const, data };
+        const outcome = read(item).then((data) => ({ item, state: 'read' as const, data }));
+        return (await call.wait(outcome)) ?? { item, state: 'late' as const };
       } catch (thrown) {
         const { kind } = toApiError(thrown);
         if (kind === 'cancelled') throw thrown;
@@ -83,10 +80,3 @@ function asReadError(thrown: unknown): unknown {
   const error = toApiError(thrown);
   return error.kind === 'bad-argument' ? new ApiError('malformed-answer', error.words, { cause: error }) : error;
 }
-
-export function isOutOfTime(call: CallContext): boolean {
-  return call.remaining() <= SLACK_MS;
-}
-
-/** Timers for the same deadline fire up to this many milliseconds apart. */
-const SLACK_MS = 50;

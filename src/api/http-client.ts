@@ -4,6 +4,7 @@ import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import type { ExtraHeaders, TlsSettings } from '../config/settings.ts';
+import type { Clock } from '../time/clock.ts';
 import type { AllowedUrl } from './allow-list.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError, cancelledError } from './errors.ts';
@@ -45,6 +46,7 @@ interface SenderSettings {
   /** Limits each attempt to connect, including TLS. */
   readonly connectMs: number;
   readonly help: ConnectionHelp;
+  readonly clock: Clock;
 }
 
 export type OpenSender = (settings: SenderSettings) => Sender;
@@ -108,7 +110,7 @@ class VerifiedAgent extends Agent {
 }
 
 /** Sends over HTTPS, or over plain HTTP to loopback. */
-export const createSender: OpenSender = ({ tls, headers, connectMs, help }) => {
+export const createSender: OpenSender = ({ tls, headers, connectMs, help, clock }) => {
   const connections = openConnections(tls, help);
   const inFlight = new Set<AbortController>();
   let closed = false;
@@ -122,8 +124,8 @@ export const createSender: OpenSender = ({ tls, headers, connectMs, help }) => {
       if (signal.aborted) cancel();
       signal.addEventListener('abort', cancel, { once: true });
       inFlight.add(stop);
-      const connecting = endAfter(stop, 'connect', Math.min(connectMs, timeoutMs));
-      const waiting = endAfter(stop, 'timeout', timeoutMs);
+      const connected = endAfter(clock, stop, 'connect', Math.min(connectMs, timeoutMs));
+      const ended = endAfter(clock, stop, 'timeout', timeoutMs);
       try {
         const requestOptions: AbortableRequestOptions = {
           agent: connections.agentFor(url),
@@ -132,13 +134,13 @@ export const createSender: OpenSender = ({ tls, headers, connectMs, help }) => {
           stop: stop.signal,
         };
         const outgoing = request(new URL(url), requestOptions);
-        outgoing.once('socket', () => clearTimeout(connecting));
+        outgoing.once('socket', connected);
         return await readResponse(await responseTo(outgoing, stop.signal));
       } catch (thrown) {
         throw transportError(stop.signal.aborted ? stop.signal.reason : thrown, help);
       } finally {
-        clearTimeout(connecting);
-        clearTimeout(waiting);
+        connected();
+        ended();
         signal.removeEventListener('abort', cancel);
         inFlight.delete(stop);
       }
@@ -151,8 +153,8 @@ export const createSender: OpenSender = ({ tls, headers, connectMs, help }) => {
   };
 };
 
-function endAfter(stop: AbortController, phase: 'connect' | 'timeout', ms: number): NodeJS.Timeout {
-  return setTimeout(() => stop.abort(timeoutError(phase, ms)), ms).unref();
+function endAfter(clock: Clock, stop: AbortController, phase: 'connect' | 'timeout', ms: number): () => void {
+  return clock.after(ms, () => stop.abort(timeoutError(phase, ms)), { inBackground: true });
 }
 
 /** Sends a request and resolves when the response headers arrive. On abort, it rejects immediately and closes the connection. */

@@ -129,7 +129,7 @@ describe('a healthy node is read again, without an alarm', () => {
     await lab.run(busy);
     for (const [file, text] of left) {
       writeFileSync(file, text);
-      utimesSync(file, 0, Date.now() / 1000);
+      utimesSync(file, 0, lab.clock.now() / 1000);
     }
     await expectHealthy(lab);
   });

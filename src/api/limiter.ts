@@ -7,6 +7,7 @@
  * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that loss.
  */
 import { setImmediate } from 'node:timers/promises';
+import type { Clock } from '../time/clock.ts';
 import { phrase, variable } from '../words/phrase.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { textOf } from './lenient.ts';
@@ -27,7 +28,7 @@ export interface Claim {
   readonly key: string;
   readonly signal: AbortSignal;
   /** The claim is refused once the request that it waits for is this old, in milliseconds. */
-  readonly patienceMs: number;
+  readonly overdueMs: number;
 }
 
 /** A request has been lost since the gate cleared this one, so the gate must decide again. */
@@ -49,24 +50,24 @@ interface Queue {
   waiters: Waiter[];
   /** The milliseconds that the requests of each rank have taken. */
   readonly spent: Map<number, number>;
-  timer?: NodeJS.Timeout;
+  cancelPoll?: () => void;
 }
 
-export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
+export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
   const queues = new Map<string, Queue>();
   const firstSeen = new WeakMap<RecordedRequest, number>();
 
-  /** The process's own clock goes on even if the date is set back. */
+  /** The stopwatch goes on even if the date is set back. */
   function ageOf(request: RecordedRequest): number {
-    const seenAt = firstSeen.get(request) ?? performance.now();
+    const seenAt = firstSeen.get(request) ?? clock.elapsed();
     firstSeen.set(request, seenAt);
-    return Math.max(now() - request.sentAt, performance.now() - seenAt);
+    return Math.max(clock.now() - request.sentAt, clock.elapsed() - seenAt);
   }
 
   function advance(node: string): void {
     const queue = queues.get(node);
     if (queue === undefined) return;
-    clearTimeout(queue.timer);
+    queue.cancelPoll?.();
     let held = ledger.list(node);
     for (const waiter of inTurn(queue.waiters.splice(0), queue)) {
       let verdict = judge(waiter, held, ageOf);
@@ -85,16 +86,16 @@ export function createLimiter(ledger: NodeLedger, now: () => number): Limiter {
     }
     if (queue.waiters.length === 0) queues.delete(node);
     // Two processes that have met mustn't meet again.
-    else queue.timer = setTimeout(advance, POLL_MS * (0.5 + Math.random()), node);
+    else queue.cancelPoll = clock.after(POLL_MS * (0.5 + Math.random()), () => advance(node));
   }
 
   function advancingAfter({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
-    const started = performance.now();
+    const started = clock.elapsed();
     return {
       name: slot.name,
       end(outcome) {
         slot.end(outcome);
-        spent.set(rank, (spent.get(rank) ?? 0) + performance.now() - started);
+        spent.set(rank, (spent.get(rank) ?? 0) + clock.elapsed() - started);
         // The requests that follow from this answer, such as those for each disk in a list, must join the queue first.
         void setImmediate().then(() => advance(clearance.node));
       },
@@ -135,7 +136,7 @@ function judge(
   const rival = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
   const ahead = rival ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
   if (ahead === undefined) return 'go';
-  return ageOf(ahead) < claim.patienceMs ? 'wait' : stillWaitingError(clearance.node, ahead);
+  return ageOf(ahead) < claim.overdueMs ? 'wait' : stillWaitingError(clearance.node, ahead);
 }
 
 export const WAIT_HINT = 'It may only be slow. In a minute, the same call shows whether the node has answered.';

@@ -1,8 +1,9 @@
 /** Tests how much the program asks of a node, using a fake clock and no network. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
-import { createCall } from '../pve/api/call.ts';
+import { createCall, remembering } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
+import { systemClock } from '../time/clock.ts';
 import { createConnection } from './connection.ts';
 import { toApiError } from './errors.ts';
 import type { OpenSender } from './http-client.ts';
@@ -33,7 +34,7 @@ function clusterThat(react: (path: string, nth: number) => { ms?: number; status
     },
     close: async () => undefined,
   });
-  const session = createSession(createConnection(pve, clusterAt(['https://a:8006'], 10_000), Date.now, open), 'a@b!c', '');
+  const session = createSession(createConnection(pve, clusterAt(['https://a:8006'], 10_000), systemClock, open), 'a@b!c', '');
   return { asked, load, call: () => createCall(session) };
 }
 
@@ -101,28 +102,28 @@ test('a request that is always dropped is sent only twice', async () => {
 
 test('a remembering call reuses a response until it is too old, and tells its age', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  const { at } = await call().remembering(60_000).get(CONFIG, GUEST);
+  const { at } = await remembering(call(), 60_000).get(CONFIG, GUEST);
   await sleep(50_000);
-  const later = call().remembering(60_000);
+  const later = remembering(call(), 60_000);
   await later.get(CONFIG, GUEST);
   expect({ requests: asked.length, at: later.oldestResponseAt() }).toEqual({ requests: 1, at });
   await sleep(11_000);
-  await call().remembering(60_000).get(CONFIG, GUEST);
+  await remembering(call(), 60_000).get(CONFIG, GUEST);
   expect(asked).toHaveLength(2);
 });
 
 test('other calls read anew, and what they read replaces the remembered response', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  await call().remembering(60_000).get(CONFIG, GUEST);
+  await remembering(call(), 60_000).get(CONFIG, GUEST);
   await call().get(CONFIG, GUEST);
   const fresh = await call().get(CONFIG, GUEST);
-  expect(await call().remembering(60_000).get(CONFIG, GUEST)).toBe(fresh);
+  expect(await remembering(call(), 60_000).get(CONFIG, GUEST)).toBe(fresh);
   expect(asked).toHaveLength(3);
 });
 
 test('the inventory is never remembered', async () => {
   const { asked, call } = clusterThat(() => ({}));
-  for (const pause of [0, 3_000]) await sleep(pause).then(() => call().remembering(60_000).get('/cluster/resources', {}));
+  for (const pause of [0, 3_000]) await sleep(pause).then(() => remembering(call(), 60_000).get('/cluster/resources', {}));
   expect(asked).toHaveLength(2);
 });
 
@@ -131,7 +132,7 @@ test.each([
   ['something else', 2],
 ])('after the failure "%s", two remembering calls send %i requests', async (reason, requests) => {
   const { asked, call } = clusterThat(() => ({ status: 500, reason }));
-  const ask = () => outcome(call().remembering(60_000).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
+  const ask = () => outcome(remembering(call(), 60_000).get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', GUEST));
   expect(await ask()).toBe(await ask());
   expect(asked).toHaveLength(requests);
 });

@@ -1,5 +1,6 @@
 /** The requests that may hold a node's workers, from all tokens and all of this user's processes. */
 import type { ConnectionSettings } from '../config/settings.ts';
+import type { Clock } from '../time/clock.ts';
 import { numberOf, type Raw } from './lenient.ts';
 import {
   createRequestMemory,
@@ -35,8 +36,9 @@ export function isBounded({ detail }: RecordedRequest): boolean {
 
 export function createNodeLedger(
   { stateFolder, urls, tls }: Pick<ConnectionSettings, 'stateFolder' | 'urls' | 'tls'>,
-  now: () => number,
+  clock: Clock,
 ): NodeLedger {
+  const server = { stateFolder, prefix: 'node', urls, fingerprints: tls.fingerprints };
   const memory = createRequestMemory();
   const boots = new Map<string, number>();
   /** Requests that are known to have ended. The file stays if the request was sent to another URL. */
@@ -44,9 +46,8 @@ export function createNodeLedger(
   let opened: { readonly files: RequestFiles; readonly at: number } | undefined;
 
   function files(): RequestFiles {
-    const at = performance.now();
-    if (opened === undefined || at - opened.at > REOPEN_MS)
-      opened = { files: openRequestFiles({ stateFolder, prefix: 'node', urls, fingerprints: tls.fingerprints }, memory), at };
+    const at = clock.elapsed();
+    if (opened === undefined || at - opened.at > REOPEN_MS) opened = { files: openRequestFiles(server, memory, clock), at };
     return opened.files;
   }
 
@@ -70,7 +71,7 @@ export function createNodeLedger(
       own.filter(isBounded).filter(isLost).forEach(remove);
       return own.filter(({ name }) => !ended.has(name)).sort((a, b) => a.sentAt - b.sentAt);
     },
-    add: (node, detail) => files().add({ ...detail, node, bootedAt: boots.get(node) }, now()),
+    add: (node, detail) => files().add({ ...detail, node, bootedAt: boots.get(node) }, clock.now()),
     needsBoot: (node) =>
       !boots.has(node) &&
       files()

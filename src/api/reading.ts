@@ -1,5 +1,6 @@
 import { phrase, type Words } from '../words/phrase.ts';
-import { ApiError, type ErrorKind, toApiError } from './errors.ts';
+import type { CallContext } from './call.ts';
+import { ApiError, type ErrorKind, lateError, toApiError } from './errors.ts';
 import type { Outage } from './outage.ts';
 import type { Requirement } from './requirement.ts';
 import { TransportError } from './transport-error.ts';
@@ -163,6 +164,17 @@ export function visiblePrefix(gaps: Gaps): string {
 export async function attemptReading<T>(read: () => Promise<Reading<T>>, where: Where = {}): Promise<Reading<T | undefined>> {
   const outcome = await attempt(where, read);
   return outcome.data === undefined ? { ...outcome, data: undefined } : outcome.data;
+}
+
+/** Like {@link attemptReading}, and a read that outlasts the call is a problem too, which names `what`. */
+export async function attemptPart<T>(
+  call: CallContext,
+  what: string,
+  read: Promise<Reading<T>>,
+  where: Where = {},
+): Promise<Reading<T | undefined>> {
+  const reading = await call.wait(attemptReading(() => read, where));
+  return reading ?? { data: undefined, ...gapFrom(lateError(what), where) };
 }
 
 /** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */

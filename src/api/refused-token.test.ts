@@ -3,6 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
 import { createCall } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
+import { systemClock } from '../time/clock.ts';
 import { createConnection } from './connection.ts';
 import { cancelledError, toApiError } from './errors.ts';
 import type { OpenSender } from './http-client.ts';
@@ -40,7 +41,7 @@ test.each([
   { what: 'refusals that outlast the call', nodes: 8, timeoutMs: 10_000, caller: 'alice', gets: 'timeout' },
 ])('$what does not affect another token', async ({ nodes, timeoutMs, caller, gets }) => {
   const urls = Array.from({ length: nodes }, (_, i) => `https://pve${i}.test:8006`);
-  const connection = createConnection(pve, clusterAt(urls, timeoutMs), Date.now, open);
+  const connection = createConnection(pve, clusterAt(urls, timeoutMs), systemClock, open);
   expect(await ask(createSession(connection, 'alice@pve!typo', '', undefined, caller))).toBe(gets);
   await new Promise((resolve) => setTimeout(resolve, 3_000));
   expect(await ask(createSession(connection, 'bob@pve!good', ''))).toBe('ok');

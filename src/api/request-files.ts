@@ -16,6 +16,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { Clock } from '../time/clock.ts';
 import { commaList, numberOf, type Raw, rawOf } from './lenient.ts';
 
 export interface RecordedRequest {
@@ -79,6 +80,7 @@ export function createRequestMemory(): RequestMemory {
 export function openRequestFiles(
   { stateFolder, prefix, urls, fingerprints }: Server,
   { unwritten, awaited }: RequestMemory,
+  clock: Clock,
 ): RequestFiles {
   const folder = stateFolder !== undefined && ifPossible(() => isPrivateFolder(stateFolder)) ? stateFolder : undefined;
   const server = { urls: urls.map(hashOf), certificates: fingerprints.map(hashOf) };
@@ -99,7 +101,7 @@ export function openRequestFiles(
     if (awaited.has(name)) return awaited.get(name);
     const stats = lstatSync(file);
     if (!stats.isFile()) return undefined;
-    const isRenewed = Math.abs(Date.now() - stats.mtimeMs) < DEAD_AFTER_MS;
+    const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
     const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
     const sentAt = numberOf(raw['sentAt']);
     // It is being written, or is damaged and may be about any server.
@@ -121,11 +123,15 @@ export function openRequestFiles(
     const request: RecordedRequest = { ...server, name, detail, state: 'awaited', sentAt };
     if (!write(request, 'wx')) unwritten.set(name, request);
     awaited.set(name, request);
-    const renewal = setInterval(update, RENEW_MS, request).unref();
+    let cancelRenewal = clock.after(RENEW_MS, renew, { inBackground: true });
+    function renew(): void {
+      update(request);
+      cancelRenewal = clock.after(RENEW_MS, renew, { inBackground: true });
+    }
     return {
       name,
       end(outcome) {
-        clearInterval(renewal);
+        cancelRenewal();
         awaited.delete(name);
         if (outcome === 'answered') remove(request);
         else update({ ...request, state: outcome });
@@ -150,7 +156,7 @@ export function openRequestFiles(
         mode: 0o600,
       });
       // A network file system would use its server's clock.
-      ifPossible(() => utimesSync(file, Date.now() / 1000, Date.now() / 1000));
+      ifPossible(() => utimesSync(file, clock.now() / 1000, clock.now() / 1000));
       return true;
     });
     return isWritten === true;

@@ -1,6 +1,8 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { clockShowing } from '../../test/support/clocks.ts';
 import { clusterAt } from '../../test/support/small-server.ts';
 import { pve } from '../pve/api/product.ts';
+import type { Clock } from '../time/clock.ts';
 import { createConnection } from './connection.ts';
 import type { OpenSender } from './http-client.ts';
 import { createSession } from './session.ts';
@@ -13,8 +15,8 @@ const open: OpenSender = () => ({
   close: async () => undefined,
 });
 
-async function sessionWithInventory(now?: () => number) {
-  const session = createSession(createConnection(pve, clusterAt(['https://a:8006']), now, open), 'a@b!c', '');
+async function sessionWithInventory(clock?: Clock) {
+  const session = createSession(createConnection(pve, clusterAt(['https://a:8006']), clock, open), 'a@b!c', '');
   const caller = { signal: new AbortController().signal, deadline: Date.now() + 20_000, sent: () => undefined };
   await session.get('/cluster/resources', {}, {}, caller);
   expect(session.cacheSize()).toBeGreaterThan(0);
@@ -29,7 +31,7 @@ test('an idle session frees a response when it expires', async () => {
 
 test('a clock that stands still leaves no timer behind', async () => {
   const time = Date.now();
-  await sessionWithInventory(() => time);
+  await sessionWithInventory(clockShowing(() => time));
   vi.advanceTimersByTime(24 * 3_600_000);
   expect(vi.getTimerCount()).toBe(0);
 });

@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import { type Clock, systemClock } from '../time/clock.ts';
 import type { ApiError } from './errors.ts';
 import type { ApiResponse } from './response.ts';
 
@@ -28,17 +29,17 @@ export interface ResponseCache {
   clear(): void;
 }
 
-export function createResponseCache(now: () => number): ResponseCache {
-  const clock = { ttlResolution: 0, perf: { now } };
+export function createResponseCache(clock: Clock): ResponseCache {
+  const timing = { ttlResolution: 0, perf: clock };
   // Evict entries as soon as they expire. Otherwise hundreds of idle sessions could each keep a cluster inventory in memory.
   // That takes the real clock: with one that stands still, each entry's timer would be set again for ever.
-  const ttlAutopurge = now === Date.now;
-  const responses = new LRUCache<string, ApiResponse | Failure>({ maxSize: MAX_CHARS, ttlAutopurge, ...clock });
-  const denials = new LRUCache<string, ApiError>({ max: MAX_DENIALS, ttl: DENIED_MS, ...clock });
+  const ttlAutopurge = clock === systemClock;
+  const responses = new LRUCache<string, ApiResponse | Failure>({ maxSize: MAX_CHARS, ttlAutopurge, ...timing });
+  const denials = new LRUCache<string, ApiError>({ max: MAX_DENIALS, ttl: DENIED_MS, ...timing });
   return {
     find(key, maxAgeMs) {
       const response = maxAgeMs > 0 ? responses.get(key) : undefined;
-      if (response !== undefined && now() - response.at <= maxAgeMs) {
+      if (response !== undefined && clock.now() - response.at <= maxAgeMs) {
         if ('error' in response) throw response.error;
         return response;
       }

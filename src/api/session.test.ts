@@ -1,9 +1,12 @@
 import type { ServerResponse } from 'node:http';
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { afterEach, describe, expect, test } from 'vitest';
+import { clockShowing } from '../../test/support/clocks.ts';
 import { clusterAt, openSmallServer, type SmallServer } from '../../test/support/small-server.ts';
 import { createCall, NEWEST_KNOWN } from '../pve/api/call.ts';
 import { endpointSpec, endpoints, isEndpoint } from '../pve/api/endpoints.ts';
 import { pve } from '../pve/api/product.ts';
+import type { Clock } from '../time/clock.ts';
 import type { QuerySpec } from './allow-list.ts';
 import { createConnection } from './connection.ts';
 import { atLeast, parseRelease } from './release.ts';
@@ -21,10 +24,10 @@ function send(response: ServerResponse, data: unknown): void {
 /** Creates a session against a local server that handles each request by calling `answer`. */
 async function sessionAt(
   answer: (path: string, response: ServerResponse) => void,
-  now?: () => number,
+  clock: Clock = createSimulatedClock(Date.now()),
 ): Promise<{ server: SmallServer; session: Session }> {
   const server = await openSmallServer((request, response) => answer(request.url ?? '', response));
-  const connection = createConnection(pve, clusterAt([server.url]), now);
+  const connection = createConnection(pve, clusterAt([server.url]), clock);
   opened.push(server, connection);
   return { server, session: createSession(connection, 'mcp@pve!ro', '99999999-0000-4000-8000-000000000000') };
 }
@@ -37,7 +40,7 @@ const outcome = (read: Promise<unknown>): Promise<string> =>
 
 describe('callers that share a request', () => {
   test('one caller timing out does not affect the others', async () => {
-    const { server, session } = await sessionAt((_path, response) => setTimeout(() => send(response, []), 600));
+    const { server, session } = await sessionAt((_path, response) => session.clock.sleep(600).then(() => send(response, [])));
     const short = outcome(createCall(session, { budgetMs: 100 }).get('/cluster/resources', {}));
     const long = outcome(createCall(session).get('/cluster/resources', {}));
     expect(await Promise.all([short, long])).toEqual(['timeout', 'ok']);
@@ -73,7 +76,7 @@ describe('callers that share a request', () => {
     let clock = 1_000_000;
     const { server, session } = await sessionAt(
       (_path, response) => send(response, []),
-      () => clock,
+      clockShowing(() => clock),
     );
     const call = createCall(session, { budgetMs });
     expect(await outcome(call.get('/cluster/resources', {}))).toBe('ok');
@@ -147,7 +150,7 @@ describe('a rejected token', () => {
         response.writeHead(401, 'Authentication failed!');
         response.end();
       },
-      () => clock,
+      clockShowing(() => clock),
     );
     const ask = (vmid: number) => outcome(createCall(session).get('/nodes/{node}/qemu/{vmid}/config', { node: 'pve1', vmid }));
     const outcomes = await Promise.all(Array.from({ length: 50 }, (_, i) => ask(100 + i)));

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type HealthSettings, NO_HEALTH } from '../config/settings.ts';
 import type { Scrubber } from '../redact/scrub-text.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import { allowedPath, endpointIn, type Params, type Query } from './allow-list.ts';
 import type { Connection } from './connection.ts';
 import { type ApiError, cancelledError, outOfTimeError } from './errors.ts';
@@ -15,8 +16,6 @@ import { createSharedRequests, type Patience } from './shared-requests.ts';
 
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
-/** The time limit for a read that the gate makes on no call's behalf, in milliseconds. */
-const ALONE_MS = 5_000;
 
 /** What a session needs from a tool call. */
 export interface Requester extends Patience {
@@ -26,8 +25,8 @@ export interface Requester extends Patience {
   readonly failures?: Map<string, unknown>;
   /** Lengthens the endpoint's own cache lifetime. */
   readonly memory?: Memory | undefined;
-  /** How long a request that can block is waited for, in milliseconds. It also applies to the one ahead in the queue. */
-  readonly patienceMs?: number | undefined;
+  /** Whether the answer can do without a request that can block, which then gets less time. */
+  readonly isImpatient?: boolean | undefined;
 }
 
 /** For costly reads that needn't be fresh. */
@@ -59,7 +58,7 @@ export interface Session {
   readonly scrubber: Scrubber;
   /** The administrator's settings for health checks; the same for every session. */
   readonly health: HealthSettings;
-  now(): number;
+  readonly clock: Connection['clock'];
   /** @param path a template on the product's allow-list */
   get(path: string, params: Params, query: Query, requester: Requester): Promise<ApiResponse>;
   /** The last response of an endpoint without parameters, however old, if it is still kept. Good for a guess, never for an answer. */
@@ -90,14 +89,17 @@ export function createSession(
   health: HealthSettings = NO_HEALTH,
   suppliedBy?: string,
 ): Session {
-  const { product, name, now, ledger } = connection;
+  const { product, name, clock, ledger } = connection;
+  const { now } = clock;
   const authorization = product.authorization(tokenId, secret);
   const scrubber = connection.secrets.including(secret);
-  const cache = createResponseCache(now);
-  const share = createSharedRequests<ApiResponse>(now);
+  const cache = createResponseCache(clock);
+  const share = createSharedRequests<ApiResponse>(clock);
   const releases = createReleaseGate(product);
   const readAlone: GateReader = (...request) =>
-    gateReaderFor({ signal: new AbortController().signal, deadline: now() + ALONE_MS, sent: () => undefined })(...request);
+    gateReaderFor({ signal: new AbortController().signal, deadline: now() + LIMIT_MS.gateAlone, sent: () => undefined })(
+      ...request,
+    );
   const gate = product.createGate?.({ now, ledger, readAlone });
   let lastRefusal: { readonly error: ApiError; readonly until: number } | undefined;
   let unverifiedCaller = suppliedBy;
@@ -135,11 +137,11 @@ export function createSession(
   ): Promise<ApiResponse> {
     const pathAndQuery = allowedPath(product, path, params, query);
     const { cacheMs = 0, keepMs = 0 } = endpointIn(product.endpoints, path);
-    const { patienceMs } = requester;
+    const { isImpatient } = requester;
     return share(pathAndQuery, requester, async (signal) => {
       requester.sent(path);
       const request = { path, params, query, pathAndQuery, authorization, signal };
-      const raw = await connection.send({ ...request, clearance, patienceMs, unverifiedCaller, throwIfRefused });
+      const raw = await connection.send({ ...request, clearance, isImpatient, unverifiedCaller, throwIfRefused });
       // A caller's token that has been revoked is unverified again.
       unverifiedCaller = raw.status === 401 ? suppliedBy : undefined;
       if (raw.status !== 200) throw noteFailure(request, raw, requester.memory);
@@ -195,7 +197,7 @@ export function createSession(
     key: sessionKey(name, tokenId, secret),
     scrubber,
     health,
-    now,
+    clock,
     get,
     last: cache.last,
     release: (requester) => releases.current(readerFor(requester)),

@@ -1,3 +1,4 @@
+import type { Clock } from '../time/clock.ts';
 import { cancelledError, outOfTimeError } from './errors.ts';
 
 /** How long a caller is willing to wait. */
@@ -19,7 +20,7 @@ interface InFlight<T> {
  */
 export type ShareRequest<T> = (key: string, patience: Patience, start: (signal: AbortSignal) => Promise<T>) => Promise<T>;
 
-export function createSharedRequests<T>(now: () => number): ShareRequest<T> {
+export function createSharedRequests<T>(clock: Clock): ShareRequest<T> {
   const inFlight = new Map<string, InFlight<T>>();
 
   function startRequest(key: string, start: (signal: AbortSignal) => Promise<T>): InFlight<T> {
@@ -37,15 +38,15 @@ export function createSharedRequests<T>(now: () => number): ShareRequest<T> {
     if (signal.aborted) return Promise.reject(cancelledError());
     const running = inFlight.get(key);
     const request = running === undefined || running.abort.signal.aborted ? startRequest(key, start) : running;
-    return waitFor(request, signal, deadline - now());
+    return waitFor(request, { signal, deadline }, clock);
   };
 }
 
-function waitFor<T>(request: InFlight<T>, signal: AbortSignal, ms: number): Promise<T> {
+function waitFor<T>(request: InFlight<T>, { signal, deadline }: Patience, clock: Clock): Promise<T> {
   request.waiting += 1;
   return new Promise<T>((resolve, reject) => {
     const stopWatching = (): void => {
-      clearTimeout(timer);
+      cancelTimer();
       signal.removeEventListener('abort', onAbort);
     };
     const giveUp = (error: Error): void => {
@@ -55,7 +56,7 @@ function waitFor<T>(request: InFlight<T>, signal: AbortSignal, ms: number): Prom
       reject(error);
     };
     const onAbort = (): void => giveUp(cancelledError());
-    const timer = setTimeout(() => giveUp(outOfTimeError()), Math.max(0, ms));
+    const cancelTimer = clock.after(deadline - clock.now(), () => giveUp(outOfTimeError()));
     signal.addEventListener('abort', onAbort, { once: true });
     request.result.then(resolve, reject).finally(stopWatching);
   });

@@ -2,6 +2,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
 import { pve } from '../pve/api/product.ts';
+import { systemClock } from '../time/clock.ts';
 import { createConnection } from './connection.ts';
 import { cancelledError } from './errors.ts';
 import type { OpenSender } from './http-client.ts';
@@ -28,7 +29,7 @@ function answering(msFor: (url: string) => number): OpenSender {
 }
 
 function sessionWith(open: OpenSender, timeoutMs = 10_000): Session {
-  return createSession(createConnection(pve, clusterAt(['https://a:8006'], timeoutMs), Date.now, open), 'a@b!c', '');
+  return createSession(createConnection(pve, clusterAt(['https://a:8006'], timeoutMs), systemClock, open), 'a@b!c', '');
 }
 
 /** Creates a cluster in which pve2 takes `takesMs` milliseconds to respond. */

@@ -178,7 +178,7 @@ function askAll(
     ...options,
     stats,
     scrub: combineScrubbers([runtime.secrets, ...sessions.map((session) => session.scrubber)]),
-    now: () => sessions[0]?.now() ?? Date.now(),
+    now: runtime.clock.now,
   };
 
   return respond(around, () => {
@@ -244,8 +244,8 @@ function withLimits(answer: Answer, limited: boolean): Answer {
   };
 }
 
-function failure(thrown: unknown, { secrets }: Runtime, options: RunOptions): Promise<ToolOutcome> {
-  return respond({ ...options, stats: { requests: 0, redacted: 0 }, scrub: secrets, now: Date.now }, () => {
+function failure(thrown: unknown, { secrets, clock }: Runtime, options: RunOptions): Promise<ToolOutcome> {
+  return respond({ ...options, stats: { requests: 0, redacted: 0 }, scrub: secrets, now: clock.now }, () => {
     throw thrown;
   });
 }

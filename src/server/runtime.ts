@@ -9,10 +9,12 @@ import { pbs } from '../pbs/api/product.ts';
 import { pve } from '../pve/api/product.ts';
 import { knownSecrets } from '../redact/known-secrets.ts';
 import type { Scrubber } from '../redact/scrub-text.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
 
 /** The settings, connections and sessions that all calls share. Nothing is opened before the first request needs it. */
 export interface Runtime {
   readonly settings: Settings;
+  readonly clock: Clock;
   /** True if `settings` was limited to a caller that can't query all of the clusters. */
   readonly lacksClusters?: boolean;
   /** True if it was limited to a caller whose own list of toolsets lacks `logs`. */
@@ -46,18 +48,15 @@ const MAX_UNVERIFIED_SESSIONS = 100;
  */
 const MAX_CALLER_CACHE_CHARS = 64 * 1024 * 1024;
 
-/**
- * @param now epoch milliseconds; tests and generated docs use their own clock
- * @param open replaces the HTTPS connections to the clusters, for tests
- */
-export function createRuntime(settings: Settings, now: () => number = Date.now, open?: OpenSender): Runtime {
+/** @param open replaces the HTTPS connections to the clusters, for tests */
+export function createRuntime(settings: Settings, clock: Clock = systemClock, open?: OpenSender): Runtime {
   const secrets = knownSecrets(configuredSecrets(settings));
   hideInReports(secrets);
   const connections = new Map<string, Connection>();
   const own = new Map<string, Session>();
   let servers: readonly { readonly connection: Connection; readonly session: Session }[] | undefined;
   // Idle sessions are evicted, and their token secrets with them. A call in progress can keep using an evicted session.
-  const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: { now } };
+  const lifetime = { ttl: CALLER_IDLE_MS, updateAgeOnGet: true, ttlAutopurge: true, perf: clock };
   const callerSessions = new LRUCache<string, Session>({ max: MAX_CALLER_SESSIONS, ...lifetime });
   const unverifiedSessions = new LRUCache<string, Session>({ max: MAX_UNVERIFIED_SESSIONS, ...lifetime });
 
@@ -79,7 +78,7 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
   function connectionTo(cluster: ClusterSettings): Connection {
     let existing = connections.get(cluster.name);
     if (existing === undefined) {
-      existing = createConnection(pve, cluster, now, open, secrets);
+      existing = createConnection(pve, cluster, clock, open, secrets);
       connections.set(cluster.name, existing);
     }
     return existing;
@@ -87,6 +86,7 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
 
   return {
     settings,
+    clock,
     secrets,
     session(name) {
       const cluster = clusterSettings(name);
@@ -114,7 +114,7 @@ export function createRuntime(settings: Settings, now: () => number = Date.now, 
     },
     backupServers() {
       servers ??= [...settings.backupServers.values()].map((server) => {
-        const connection = createConnection(pbs, server, now, open, secrets);
+        const connection = createConnection(pbs, server, clock, open, secrets);
         return { connection, session: createSession(connection, server.tokenId, server.tokenSecret.reveal(), settings.health) };
       });
       return servers.map(({ session }) => session);

@@ -2,13 +2,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { CallOptions } from '../api/call.ts';
-import { inTime } from '../api/in-time.ts';
+import { type CallOptions, within } from '../api/call.ts';
 import { attempt } from '../api/reading.ts';
 import { toolsOf } from '../catalog.ts';
 import { ENVIRONMENT_CLUSTER, type Settings } from '../config/settings.ts';
 import { createCall } from '../pve/api/call.ts';
 import { readClusterStatus } from '../pve/inventory/read-cluster-status.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import type { RunOptions } from '../tool/run-tool.ts';
 import type { Answer, Question, Reply } from '../view/answers.ts';
 import { livePage, type Subject } from '../view/page.ts';
@@ -20,8 +20,6 @@ import type { Runtime } from './runtime.ts';
 
 const HOST = '127.0.0.1';
 const MAX_TEXT = 1_000;
-/** The browser shows nothing meanwhile. */
-const NAME_PATIENCE_MS = 1_000;
 
 /** Calls a tool as a client would, but returns the complete structured answer instead of text. */
 async function callForView(runtime: Runtime, question: Question, options: CallOptions = {}): Promise<Reply> {
@@ -58,8 +56,9 @@ export function subjectOf({ clusters, backupServers }: Settings): Subject {
 async function readSubject(runtime: Runtime): Promise<Subject> {
   const subject = subjectOf(runtime.settings);
   if (subject.name !== '') return subject;
-  const read = attempt({}, () => readClusterStatus(createCall(runtime.session())));
-  const { data: status } = await inTime(read, { what: "The cluster's name", ms: NAME_PATIENCE_MS });
+  const call = createCall(runtime.session());
+  const read = attempt({}, () => readClusterStatus(call));
+  const status = (await within(call, LIMIT_MS.clusterName).wait(read))?.data;
   return { ...subject, name: (status?.clustered ? status.name : status?.members[0]?.node) ?? '' };
 }
 

@@ -6,9 +6,6 @@ import { type Moment, momentsMeant } from '../time/typed-moment.ts';
 import { ambiguityText, isoDay } from '../time/typed-times.ts';
 import { fromLocal, localMinute, offsetText, type TimeZone, toLocal, UTC } from '../time/zone.ts';
 
-/** How long to wait for a server's zone. One that hangs must leave the call time for its answer. */
-export const ZONE_PATIENCE_MS = 2_500;
-
 export interface PeriodArguments {
   readonly since?: string | undefined;
   readonly until?: string | undefined;

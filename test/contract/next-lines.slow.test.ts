@@ -9,6 +9,7 @@ import { runTool } from '../../src/tool/run-tool.ts';
 import { openRecordedServer, PBS_TOKENS, type PbsToken } from '../recorded/pbs/replay.ts';
 import { ALL_ROLES, clusterOf, loadRecordings, rowsOf } from '../recorded/recording-set.ts';
 import { startReplayServer } from '../recorded/replay-server.ts';
+import { clockShowing } from '../support/clocks.ts';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { representatives } from '../support/combinations.ts';
 import { type Args, examplesFor, examplesOf } from '../support/examples.ts';
@@ -78,7 +79,7 @@ describe('every suggested call works', () => {
     const { id, secret } = server.token(role);
     const tls = { verify: true, caPem: server.ca, fingerprints: [] };
     const cluster = { name: role, urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 30_000 };
-    const runtime = createRuntime(settingsFor(cluster), now);
+    const runtime = createRuntime(settingsFor(cluster), clockShowing(now));
     const ask = asking(runtime.session());
     const rows = rowsOf(loadRecordings(admin).find('/cluster/resources')) ?? [];
     const named = (key: string, ...types: string[]): Args[] =>

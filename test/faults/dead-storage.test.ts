@@ -9,6 +9,7 @@ import { endpoints } from '../../src/pve/api/endpoints.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { routeOf } from '../../src/pve/api/routes.ts';
 import { parseInventory } from '../../src/pve/inventory/read-inventory.ts';
+import { systemClock } from '../../src/time/clock.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
 import { scopeOf } from '../support/health-facts.ts';
 import { jobOf } from '../support/node-workers.ts';
@@ -63,12 +64,7 @@ function callTo(dataFor) {
     const data = await dataFor(template, /\/storage\/([^/]+)/.exec(path)?.[1], query);
     return { status: 200, reason: '', contentType: '', body: JSON.stringify({ data }), serverTime: undefined };
   }
-  const connection = createConnection(
-    pve,
-    clusterAt(['https://a:8006'], 10_000),
-    () => Date.now(),
-    () => ({ get }),
-  );
+  const connection = createConnection(pve, clusterAt(['https://a:8006'], 10_000), systemClock, () => ({ get }));
   return createCall(createSession(connection, 'tester@pve!t', 'secret-of-the-test'));
 }
 

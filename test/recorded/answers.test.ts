@@ -1,10 +1,9 @@
 /** Keeps whole answers to the recordings as files, so that every change shows as a diff. `npm run answers` renews them. */
 import { readdirSync } from 'node:fs';
-import { beforeAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { catalog } from '../../src/catalog.ts';
 import { readForReport } from '../../src/server/read-for-report.ts';
 import { reportOf } from '../support/reports.ts';
-import { stretchTimeLimits } from '../support/stretch-time-limits.ts';
 import { backupCalls, backupServerCalls, broadCalls, type Calls, firstCalls } from './answer-calls.ts';
 import { BASEMENT_QUESTIONS } from './basement-questions.ts';
 import { type OpenRecording, openRecording, type RecordingOptions } from './open-recording.ts';
@@ -47,8 +46,6 @@ async function firstReport({ runtime, session }: OpenRecording): Promise<string>
   if ('error' in data) throw new Error(data.error);
   return reportOf(data).text;
 }
-
-beforeAll(stretchTimeLimits);
 
 it.each(Object.entries(SCENES))('%s', async (name, scene) => {
   const entries = [await entry(scene, 'report', firstReport)];

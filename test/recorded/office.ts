@@ -1,6 +1,7 @@
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
+import { clockShowing } from '../support/clocks.ts';
 import { type Harness, settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { OFFICE_AT } from './recording-set.ts';
@@ -20,7 +21,7 @@ export async function openOffice(token: 'admin' | 'audit' | 'pool' | 'two' = 'au
   const { id, secret } = server.token(`office-${token}`);
   const tls = { verify: true, caPem: server.ca, fingerprints: [] };
   const cluster = { name: 'office', urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 30_000 };
-  const runtime = createRuntime(settingsFor(cluster), now);
+  const runtime = createRuntime(settingsFor(cluster), clockShowing(now));
   const session = runtime.session();
   return {
     server,

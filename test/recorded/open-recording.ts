@@ -2,6 +2,7 @@ import type { OpenSender } from '../../src/api/http-client.ts';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/tool/run-tool.ts';
+import { clockShowing } from '../support/clocks.ts';
 import { type Harness, settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { openRecordedServer } from './pbs/replay.ts';
@@ -44,7 +45,7 @@ export function openRecording(role: RecordedRole, options: RecordingOptions = {}
   const urls = ['https://127.0.0.1:8006'];
   const cluster = { name: role, urls, tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 30_000 };
   const servers = options.hasBackupServer ? [openRecordedServer().session] : [];
-  const runtime = { ...createRuntime(settingsFor(cluster), now, open), backupServers: () => servers };
+  const runtime = { ...createRuntime(settingsFor(cluster), clockShowing(now), open), backupServers: () => servers };
   const session = runtime.session();
   return {
     runtime,

@@ -1,6 +1,5 @@
-import { beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { rowsOf } from '../../src/api/lenient.ts';
-import { stretchTimeLimits } from '../support/stretch-time-limits.ts';
 import { openRecording } from './open-recording.ts';
 import type { RecordedRole } from './recording-set.ts';
 
@@ -14,8 +13,6 @@ async function guestsInJobs(role: RecordedRole, refusesPreview: boolean) {
   const guests = await ask(role, refusesPreview, 'check_backup_coverage', 'guests');
   return guests.filter(({ state }) => state !== 'no-job').sort((a, b) => Number(a['vmid']) - Number(b['vmid']));
 }
-
-beforeAll(stretchTimeLimits);
 
 test("the barn's job has never run, so its guests are unknown, and not without a backup", async () => {
   expect((await guestsInJobs('barn', true)).map(({ state }) => state)).toEqual(Array(13).fill('hidden'));

@@ -2,6 +2,7 @@ import { expect } from 'vitest';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
 import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { clockShowing } from '../support/clocks.ts';
 import { settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { CANARY_FORMS } from './canaries.ts';
@@ -24,7 +25,7 @@ export async function openReplaySessions(clock?: () => number): Promise<ReplaySe
     const { id, secret } = server.token(role);
     const tls = { verify: true, caPem: server.ca, fingerprints: [] };
     const cluster = { name: role, urls: [server.url], tokenId: id, tokenSecret: new Secret(secret), tls, timeoutMs: 10_000 };
-    runtimes.set(role, createRuntime(settingsFor(cluster), clock));
+    runtimes.set(role, createRuntime(settingsFor(cluster), clockShowing(clock ?? Date.now)));
   }
   return {
     server,

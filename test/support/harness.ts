@@ -8,6 +8,7 @@ import { demoClusterSettings, demoServerSettings } from '../../src/cli/demo-sett
 import type { ClusterSettings, OutputForm, Settings } from '../../src/config/settings.ts';
 import { TOOLSETS } from '../../src/config/toolsets.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
+import { systemClock } from '../../src/time/clock.ts';
 import { type RunOptions, runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
 import { inProcess } from './in-process.ts';
 import { toolNamed } from './tool-named.ts';
@@ -24,7 +25,7 @@ export interface HarnessOptions extends DemoOptions {
   readonly settings?: Partial<Settings>;
   /** Adds the in-process backup server behind the cluster's `pbs` storage, named `pbs`. `{}` gives the usual one. */
   readonly backupServer?: ServerOptions & { readonly role?: ServerRole; readonly timeoutMs?: number };
-  /** The program's clock, epoch milliseconds; defaults to the cluster's clock. */
+  /** The date on the program's clock, in epoch milliseconds; defaults to the cluster's. */
   readonly clock?: () => number;
 }
 
@@ -74,7 +75,9 @@ export async function openHarness(options: HarnessOptions = {}): Promise<Harness
 }
 
 function harnessAt(demo: Harness['demo'], options: HarnessOptions, server?: LocalBackupServer): Harness {
-  const { role, cluster, settings, clock = demo.now } = options;
+  const { role, cluster, settings, clock: now = demo.now } = options;
+  // Over HTTPS, the cluster's delays take real time.
+  const clock = { ...('url' in demo ? systemClock : demo.clock), now };
   const own = demoClusterSettings({ entryNodes: [{ url: 'https://127.0.0.1:8006' }], ca: '', ...demo }, role);
   const toCluster = 'url' in demo ? createSender : inProcess(demo);
   const open: OpenSender = (sender) =>

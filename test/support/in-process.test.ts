@@ -10,7 +10,7 @@ const AT = { now: Date.UTC(2026, 10, 30, 12), frozenClock: true, authDelayMs: 0 
 const served = await startDemoCluster(AT);
 const local = await createLocalCluster(AT);
 const tls = { verify: true, caPem: served.ca, fingerprints: [] };
-const ways = [createSender, inProcess(local)].map((open) => open({ tls, connectMs: 5_000, help: pve.help }));
+const ways = [createSender, inProcess(local)].map((open) => open({ tls, connectMs: 5_000, help: pve.help, clock: local.clock }));
 
 afterAll(async () => {
   await Promise.all(ways.map((way) => way.close()));

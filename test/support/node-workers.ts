@@ -1,10 +1,9 @@
-/** The demo cluster behind three workers per node, which cancel nothing, and a proxy that gives up after 30 s. The clock is faked. */
+/** The demo cluster behind three workers per node, which cancel nothing, and a proxy that gives up after 30 s. */
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { onTestFinished, vi } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { cancelledError } from '../../src/api/errors.ts';
 import { TransportError, timeoutError } from '../../src/api/transport-error.ts';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
@@ -34,18 +33,18 @@ export function jobOf(url: string): Job {
 }
 
 export async function openWorkers() {
-  vi.useFakeTimers({ now: NOON, toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'] });
   const stateFolder = mkdtempSync(join(tmpdir(), 'workers-'));
   onTestFinished(() => {
-    vi.useRealTimers();
     rmSync(stateFolder, { recursive: true, force: true });
   });
   const demo = await createLocalCluster({ authDelayMs: 0, now: NOON, coarseHistory: true });
   const running = new Map<Job, () => void>();
-  let computing = 0;
+  const { clock } = demo;
+  const { run } = clock;
 
   const lab = {
     demo,
+    clock,
     stateFolder,
     sent: [] as Job[],
     /** The most workers that were busy on one node at once. */
@@ -73,30 +72,17 @@ export async function openWorkers() {
       for (const end of running.values()) end();
     },
     run,
-    pass: (seconds: number) => run(new Promise((done) => setTimeout(done, 1000 * seconds))),
+    pass: (seconds: number) => clock.sleep(1000 * seconds),
     /** Moves the date on, while nothing is under way. */
-    skip: (seconds: number) => vi.setSystemTime(Date.now() + 1000 * seconds),
+    skip: (seconds: number) => clock.skip(1000 * seconds),
     start,
   };
 
-  /** Lets time pass until the work is done. A response takes none. */
-  async function run<T>(work: Promise<T>): Promise<T> {
-    let isDone = false;
-    void Promise.allSettled([work]).then(() => {
-      isDone = true;
-    });
-    for (let idle = 0; !isDone; idle = computing > 0 ? 0 : idle + 1) {
-      await setImmediate();
-      if (idle > 2 && computing === 0 && !isDone) vi.advanceTimersByTime(100);
-    }
-    return work;
-  }
-
   function withUptimes({ template, node }: Job, data) {
-    const uptimeAt = (at = Date.now()) => Math.floor((at - lab.bootedAt) / 1000);
+    const uptimeAt = (at = clock.now()) => Math.floor((at - lab.bootedAt) / 1000);
     if (template === '/nodes/{node}/status' && node === 'pve1') return { ...data, uptime: uptimeAt() };
     if (template !== '/cluster/resources') return data;
-    const hasExpired = Date.now() - (lab.stalledAt ?? Date.now()) > 300_000;
+    const hasExpired = clock.now() - (lab.stalledAt ?? clock.now()) > 300_000;
     return data.map((row) => {
       if (row.node !== 'pve1') return row;
       if (hasExpired) return { ...row, status: 'unknown', uptime: undefined };
@@ -110,13 +96,11 @@ export async function openWorkers() {
       await new Promise<void>((end) => {
         running.set(job, end);
         lab.peak = Math.max(lab.peak, lab.held(job.node));
-        if (Number.isFinite(ms)) setTimeout(end, ms);
+        if (Number.isFinite(ms)) clock.after(ms, end);
       });
       running.delete(job);
     }
-    computing += 1;
-    const response = { ...(await demo.get(target, authorization)), serverTime: Date.now() };
-    computing -= 1;
+    const response = { ...(await demo.get(target, authorization)), serverTime: clock.now() };
     if (response.status !== 200) return response;
     const body = JSON.parse(response.body);
     const data = lab.change(job, withUptimes(job, body.data));
@@ -128,18 +112,20 @@ export async function openWorkers() {
     const { pathname, search } = new URL(url);
     const job = jobOf(url);
     lab.sent.push(job);
-    const timers: NodeJS.Timeout[] = [];
+    const timers: (() => void)[] = [];
     return new Promise((resolve, reject) => {
       const network = lab.network(job);
       const deliver = (response) => network === 'up' && resolve(response);
       if (network === 'reset') reject(new TransportError('lost', 'the connection was lost'));
       signal.addEventListener('abort', () => reject(cancelledError()));
       timers.push(
-        setTimeout(deliver, 30_000, lab.givenUp),
-        setTimeout(() => reject(timeoutError('timeout', timeoutMs)), timeoutMs),
+        clock.after(30_000, () => deliver(lab.givenUp)),
+        clock.after(timeoutMs, () => reject(timeoutError('timeout', timeoutMs))),
       );
       work(job, pathname + search, authorization).then(deliver, reject);
-    }).finally(() => timers.forEach(clearTimeout));
+    }).finally(() => {
+      for (const cancel of timers) cancel();
+    });
   }
 
   /** Starts what shares only the state folder with the others, as a process does. */
@@ -150,11 +136,7 @@ export async function openWorkers() {
       timeoutMs: 10_000,
       ...own,
     };
-    const runtime = createRuntime(
-      settingsFor(cluster),
-      () => Date.now(),
-      () => ({ get, close: async () => undefined }),
-    );
+    const runtime = createRuntime(settingsFor(cluster), clock, () => ({ get, close: async () => undefined }));
     const session = runtime.session();
     const call = (tool: string, args = {}) =>
       runTool(toolNamed(tool), args, [session], { form: 'structured', maxChars: 100_000 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createLocalBackupServer, type LocalBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { Manner, ServerDatastore, ServerRole } from 'fake-proxmox/pbs/types.ts';
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert } from 'vitest';
 import { createCallContext } from '../../src/api/call.ts';
@@ -29,7 +30,8 @@ export const LATER_MS = 20_000;
 
 /** The demo's server with its healthy datastores `main` and `second`, and `nas1` and `nas2` on one mount. */
 export function serverWithNas() {
-  const server = createLocalBackupServer(demo);
+  const clock = createSimulatedClock(demo.now());
+  const server = createLocalBackupServer({ ...demo, clock });
   const { world } = server;
   const snapshots = [{ time: SECONDS - 3_600, size: 1e9, archives: ['drive-scsi0.img.fidx'], cryptMode: 'none' as const }];
   const groups = ['100', '101'].map((id) => ({ type: 'vm' as const, id, owner: 'pve@pbs!nas', snapshots }));
@@ -48,7 +50,6 @@ export function serverWithNas() {
   world.datastores.push(...nas);
   // They would only make each answer slower.
   for (const list of [world.tasks, world.jobs]) list.length = 0;
-  const clock = { now: demo.now() };
   const hooks = {
     before: (_target: string): unknown => undefined,
     /** Stands for a reverse proxy. */
@@ -56,7 +57,7 @@ export function serverWithNas() {
   };
   const stateFolder = join(mkdtempSync(join(tmpdir(), 'state-')), 'mcp-proxmox');
 
-  /** Like a new process: it shares only the state folder. The time limit is simulated, so that a busy machine makes no healthy request late. */
+  /** Like a new process: it shares only the state folder. */
   function newProcess(changes: Partial<ConnectionSettings> = {}) {
     const settings = {
       name: 'pbs',
@@ -72,7 +73,7 @@ export function serverWithNas() {
         return hooks.after(target, await server.get(target, authorization, { signal, timeoutMs: 5 }));
       },
     });
-    const connection = createConnection(pbs, settings, () => clock.now, open);
+    const connection = createConnection(pbs, settings, clock, open);
     const sessionOf = (role: ServerRole = 'auditor'): Session =>
       createSession(connection, server.token(role).id, server.token(role).secret);
     return Object.assign(sessionOf, { exit: () => connection.close() });

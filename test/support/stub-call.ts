@@ -1,3 +1,4 @@
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import type { Query } from '../../src/api/allow-list.ts';
 import { ApiError } from '../../src/api/errors.ts';
 import { createNodeLedger } from '../../src/api/node-ledger.ts';
@@ -6,6 +7,7 @@ import type { ApiResponse } from '../../src/api/response.ts';
 import { type Call, createCall } from '../../src/pve/api/call.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { createScrubber } from '../../src/redact/scrub-text.ts';
+import type { Clock } from '../../src/time/clock.ts';
 import type { PagePosition } from '../../src/tool/define-tool.ts';
 
 /** Paging position of the first page, for tests that call a tool directly. */
@@ -22,23 +24,23 @@ export type StubAnswer = (
  * Creates a call with stubbed reads, for cases that the demo cluster can't simulate, such as missing packages or unusual rows. If
  * the stub returns an `ApiError`, the read throws it. Returning `undefined` (an unknown path) fails the test.
  */
-export function stubCall(answer: StubAnswer, release = '9.2.11'): Call {
+export function stubCall(answer: StubAnswer, release = '9.2.11', clock: Clock = createSimulatedClock(Date.now())): Call {
   return createCall({
     product: pve,
     name: 'stub',
     address: { urls: [], fingerprints: [] },
-    ledger: createNodeLedger({ urls: ['stub'], tls: { fingerprints: [] } }, () => Date.now()),
+    ledger: createNodeLedger({ urls: ['stub'], tls: { fingerprints: [] } }, clock),
     identity: 'tester@pve!t',
     key: 'stub',
     scrubber: createScrubber([]),
     health: { ignore: [], thresholds: {} },
-    now: () => Date.now(),
+    clock,
     async get(path, params, query, caller): Promise<ApiResponse> {
       caller.sent(path);
       const data = await answer(path, params, query);
       if (data instanceof ApiError) throw data;
       if (data === undefined) throw new Error(`no stubbed answer for ${path}`);
-      return { data, total: undefined, changes: undefined, chars: 1, redacted: 0, clockOffset: 0, at: Date.now() };
+      return { data, total: undefined, changes: undefined, chars: 1, redacted: 0, clockOffset: 0, at: clock.now() };
     },
     last: () => undefined,
     release: async () => parseRelease(release),

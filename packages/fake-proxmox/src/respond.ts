@@ -44,10 +44,11 @@ const REAL_AUTH_DELAY_MS = 3000;
 
 const METHODS: ReadonlySet<string> = new Set(['GET', 'POST', 'PUT', 'DELETE']);
 
-export function createResponder(options: ResponderOptions): Responder {
+/** @param time moves the cluster's clock, in milliseconds */
+export function createResponder(options: ResponderOptions, time = (): number => Date.now()): Responder {
   const { world, release, latencyMs = 0, authDelayMs = REAL_AUTH_DELAY_MS } = options;
-  const started = Date.now();
-  const now = options.frozenClock === true ? () => world.now : () => world.now + (Date.now() - started);
+  const started = time();
+  const now = options.frozenClock === true ? () => world.now : () => world.now + (time() - started);
   const onCrash = options.onCrash ?? ((error, path) => console.error(`embedded cluster, ${path}:`, error));
   const faults = createFaultBoard(now);
   const stateOf = (node: string) => options.stateOf(node, faults.outages());

@@ -1,14 +1,15 @@
+import { within } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import type { ServerGroup } from '../../pbs/survey/read-survey.ts';
-import { withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
 import { type Backup, listedGuests, readDryRun } from '../../pve/storage/read-backups.ts';
 import { readByGuest } from '../../pve/tool/guest-by-guest.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { phrase, variable } from '../../words/phrase.ts';
 import { backupLocations } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
@@ -149,9 +150,6 @@ export const NO_SERVER: ServerBackups = {
   gaps: NO_GAPS,
 };
 
-/** A refusal comes at once, so a slow first answer needn't hold up the other guests. */
-const REFUSAL_MS = 500;
-
 /**
  * Queries backup servers one guest at a time. Each request starts a client process on a node, so the requests are spread across the
  * nodes.
@@ -177,7 +175,8 @@ export async function readServerBackups(
       refused.add(place.storage);
       return [];
     });
-    if (first === undefined) firstReads.set(place.storage, withTimeout(REFUSAL_MS, Promise.allSettled([read])));
+    if (first === undefined)
+      firstReads.set(place.storage, within(call, LIMIT_MS.previewRefusal).wait(Promise.allSettled([read])));
     return read;
   };
   const { results, gaps, stoppedAfter } = await readByGuest(

@@ -1,9 +1,7 @@
-import { formatDuration } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import type { CallContext } from '../../api/call.ts';
-import { ApiError, toApiError } from '../../api/errors.ts';
+import { toApiError } from '../../api/errors.ts';
 import { deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import { pbs } from './product.ts';
 import type { ServerCall } from './server-call.ts';
 import { withWorkerGuard } from './worker-guard.ts';
@@ -45,21 +43,5 @@ export function labelled(given: Gaps, server: string): Gaps {
     hidden: gaps.hidden.map((hidden) => ({ ...hidden, what: `${hidden.what} on backup server ${server}` })),
     why: gaps.why?.map((why) => `backup server ${server}: ${why}`),
     whyAt: gaps.whyAt?.map((where) => ({ ...where, server })),
-  };
-}
-
-/** Returns the same call with less time, so that a slow server or datastore leaves some for the rest of the answer. */
-export function withDeadline(call: ServerCall, ms: number): ServerCall {
-  const reserve = call.remaining() - ms;
-  const remaining = (): number => call.remaining() - reserve;
-  return {
-    ...call,
-    remaining,
-    async get(...request) {
-      const response = remaining() > 0 ? await withTimeout(remaining(), call.get(...request)) : TIMED_OUT;
-      if (response === TIMED_OUT)
-        throw new ApiError('timeout', `It did not respond within ${formatDuration(Math.max(0, ms) / 1000)}.`);
-      return response;
-    },
   };
 }

@@ -1,5 +1,4 @@
 /** The server counts who reads a datastore. A request stays in that count until it ends or the server restarts. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { ApiError } from '../../api/errors.ts';
 import { intOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
@@ -35,7 +34,7 @@ export async function judgeReaders(call: ServerCall, store: string, waitMs = 0, 
     let left = Math.max(MIN_WAIT_MS, waitMs);
     for (let pause = FIRST_PAUSE_MS; (await countSurplus(call, store)) > countOwn(); pause *= 2) {
       if (left <= 0) return rights.has('Sys.Audit', '/system/tasks') ? 'unexplained' : 'unknown';
-      await sleep(Math.min(pause, left));
+      await call.session.clock.sleep(Math.min(pause, left));
       left -= pause;
     }
     return 'explained';

@@ -1,8 +1,9 @@
 /** Notices that a datastore, or the whole server, has stopped responding. */
 import { formatDuration } from '../../answer/units.ts';
+import { isOutOfTime, within } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { withTimeout } from '../../promises/with-timeout.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 
 /**
@@ -10,13 +11,8 @@ import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
  * datastore that has responded has no such limit, because cold disks can take longer than a call to list it.
  */
 const FAIR_WAIT_MS = { unopened: 3_000, small: 8_000, server: 5_000 };
-const SPIN_UP_MS = 15_000;
-/** When a request has waited this long, the server is asked whether it still responds at all. */
-const PING_AFTER_MS = 2_000;
 /** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
 const PAUSE_MS = { first: 8_000, longest: 3_600_000 };
-/** Timers can end a request a little before the call's deadline. */
-const EARLY_MS = 50;
 /** Stands for the server itself. No datastore can have this name. */
 const SERVER = '';
 
@@ -55,7 +51,7 @@ export function createWatch(call: UnguardedCall): Watch {
   let ping: Promise<unknown> | undefined;
 
   async function over(part: string | undefined, response: Promise<ApiResponse>): Promise<ApiResponse> {
-    const timer = setTimeout(sendPing, PING_AFTER_MS).unref();
+    const cancelPing = call.session.clock.after(LIMIT_MS.beforePing, sendPing, { inBackground: true });
     try {
       const answer = await (part === undefined ? response : waitFor({ part, since: call.now(), response }));
       answeredAt.set(SERVER, call.now());
@@ -64,7 +60,7 @@ export function createWatch(call: UnguardedCall): Watch {
       if (mayStillRun(toApiError(thrown))) sendPing();
       throw thrown;
     } finally {
-      clearTimeout(timer);
+      cancelPing();
     }
   }
 
@@ -85,7 +81,7 @@ export function createWatch(call: UnguardedCall): Watch {
 
   function showsSilence(wait: Wait, error: ApiError): boolean {
     if (!mayStillRun(error)) return false;
-    if (call.remaining() <= EARLY_MS) return isOverdue(wait);
+    if (isOutOfTime(call)) return isOverdue(wait);
     // A connection that fails says something about the server, and nothing about a datastore.
     const isConnectionFailure = error.kind !== 'timeout' && error.status === undefined;
     return wait.part === SERVER || !isConnectionFailure;
@@ -125,11 +121,11 @@ export function createWatch(call: UnguardedCall): Watch {
     isSmall: (store) => small.has(store),
     awaitSpinUp(maxMs) {
       const first = [...ownWaits].filter(({ part }) => !answeredAt.has(part));
-      const left = ({ since }: Wait): number => Math.min(maxMs, since + SPIN_UP_MS - call.now());
-      return Promise.allSettled(first.map((wait) => withTimeout(left(wait), wait.response)));
+      const left = ({ since }: Wait): number => Math.min(maxMs, since + LIMIT_MS.spinUp - call.now());
+      return Promise.allSettled(first.map((wait) => within(call, left(wait)).wait(wait.response)));
     },
     async hasStopped() {
-      if (ping !== undefined && !isSilent(SERVER)) await withTimeout(Math.min(call.remaining(), FAIR_WAIT_MS.server), ping);
+      if (ping !== undefined && !isSilent(SERVER)) await within(call, FAIR_WAIT_MS.server).wait(ping);
       return isSilent(SERVER);
     },
     throwIfSilent(store) {

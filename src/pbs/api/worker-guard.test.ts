@@ -70,7 +70,7 @@ describe.each<[string, Manner]>([
     expect(silenceIn(await ask(session))).toEqual([]);
     hang(manner);
     for (let call = 0; call < 2; call += 1) {
-      clock.now += LATER_MS;
+      clock.skip(LATER_MS);
       expect(silenceIn(await ask(session))).toEqual(BOTH_SILENT);
     }
     expect(world.blockedWorkers).toBe(0);
@@ -122,7 +122,7 @@ test.each([1, 3, 5])('a mount that dies after %i requests takes one worker at mo
   hang({ on: 'open', after });
   const session = newSession();
   await ask(session);
-  clock.now += LATER_MS;
+  clock.skip(LATER_MS);
   const later = [await ask(session), await ask(newSession())];
   expect(world.blockedWorkers).toBeLessThanOrEqual(1);
   expect(later.map(silenceIn)).toEqual([BOTH_SILENT, BOTH_SILENT]);
@@ -134,7 +134,7 @@ test('a probe that has expired in the queue is made again', async () => {
   await Promise.all(['main', 'nas1'].map((store) => call.get(NAMESPACES, { store })));
   hooks.before = (target) => {
     if (!target.endsWith('/main/status')) return;
-    clock.now += 6_000;
+    clock.skip(6_000);
     hang({}, nas);
   };
   const status = (store: string) => call.get('/admin/datastore/{store}/status', { store });
@@ -148,12 +148,12 @@ describe('after a request has taken a worker', () => {
     const as = server.newProcess();
     const session = as();
     const healthy = await ask(session, 'list_backup_snapshots', { datastore: 'main' });
-    server.clock.now += LATER_MS;
+    server.clock.skip(LATER_MS);
     server.hangAt('/nas1/groups');
     await expect(readerOn(session).get(GROUPS, { store: 'nas1' }, { ns: 'site' })).rejects.toMatchObject({ kind: 'timeout' });
     expect(server.world.blockedWorkers).toBe(1);
     server.hooks.before = () => undefined;
-    server.clock.now += LATER_MS;
+    server.clock.skip(LATER_MS);
     server.requests.length = 0;
     const readMain = (asker = session) => readerOn(asker).get(NAMESPACES, { store: 'main' });
     return { ...server, as, session, healthy, readMain };
@@ -258,7 +258,7 @@ test.each([
   const whileWaiting: boolean[] = [];
   hooks.before = (target) => {
     if (!target.includes(part)) return;
-    clock.now += ms;
+    clock.skip(ms);
     whileWaiting.push(call.silence.isSilent('nas1'));
   };
   await call.get(NAMESPACES, { store: 'nas1' });
@@ -287,7 +287,7 @@ test('a caller who disconnects pauses nothing, and the request keeps its turn un
   hooks.before = async (target) => {
     if (target.endsWith('/second/status')) order.push('next sent');
     if (!target.endsWith('/main/namespace')) return;
-    clock.now += 4_000;
+    clock.skip(4_000);
     leaving.abort();
     next ??= others.get('/admin/datastore/{store}/status', { store: 'second' });
     await others.get('/nodes/localhost/time', {});

@@ -5,12 +5,16 @@
  * Such a request needs its turn (worker-turn.ts), so that we never hold more than one. A probe comes first (probe.ts), so that we
  * rarely hold any.
  */
+
+import { formatDuration } from '../../answer/units.ts';
 import { endpointIn, type Params, type PathParams, type Query } from '../../api/allow-list.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { lateError } from '../../api/in-time.ts';
+import { type ReadOptions, within } from '../../api/call.ts';
+import { ApiError, lateError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
+import { waitAtMost } from '../../time/clock.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { isReadable, readListedDatastores } from './listed-datastores.ts';
 import { createProbes } from './probe.ts';
@@ -23,13 +27,12 @@ const NAMESPACES = '/admin/datastore/{store}/namespace';
 const GROUPS = '/admin/datastore/{store}/groups';
 /** The part of a call's time that one step can take, so that the rest of the answer is still read. */
 const SHARE = 0.55;
-/** Longer than any request's own timeout. */
-const UNHURRIED_MS = 3_600_000;
 
 type Path = keyof typeof endpoints;
 type Request<P extends Path = Path> = readonly [path: P, params: PathParams<P>, query?: Query | undefined];
 
 export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
+  const { clock } = unguarded.session;
   const watch = createWatch(unguarded);
   const call: ServerCall = { ...unguarded, silence: watch, get };
   const stepMs = call.remaining() * SHARE;
@@ -45,7 +48,16 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
     (store, ns) => `${store}/${ns}`,
   );
 
-  async function get(...request: Request): Promise<ApiResponse> {
+  /** A shorter deadline ends only the wait. The request goes on, so that the watch learns whether its datastore is silent. */
+  async function get(path: Path, params: PathParams<Path>, query?: Query, { limit }: ReadOptions = {}): Promise<ApiResponse> {
+    if (limit === undefined) return send(path, params, query);
+    const left = limit.deadline - clock.now();
+    const response = left > 0 ? await waitAtMost(clock, left, send(path, params, query)) : undefined;
+    if (response !== undefined) return response;
+    throw new ApiError('timeout', `It did not respond within ${formatDuration(Math.max(0, limit.ms) / 1000)}.`);
+  }
+
+  async function send(...request: Request): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
     const { opens } = endpointIn<BackupServerEndpoint>(endpoints, path);
     if (opens === 'no-datastore') return watch.over(undefined, unguarded.get(...request));
@@ -57,7 +69,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       return isWhole ? listAll(call, store, namespace) : watch.over(store, unguarded.get(...request));
     }
     const groupsOf = path === GROUPS ? namespace : undefined;
-    if (path === NAMESPACES || path === GROUPS) await inTime(probeListing(store, groupsOf));
+    if (path === NAMESPACES || path === GROUPS) await asStep(probeListing(store, groupsOf));
     const response = await sendInTurn(request, store, [store]);
     if (path === GROUPS) watch.noteListed(store);
     return response;
@@ -74,26 +86,30 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
   /** The probe comes before the queue, so that a dead datastore holds up no other. If it expires there, it is made again. */
   async function sendInTurn(request: Request, store: string | undefined, stores: readonly string[]): Promise<ApiResponse> {
     const [path, params, query = {}] = request;
-    await inTime(Promise.all(stores.map(probes.lookUp)));
+    await asStep(Promise.all(stores.map(probes.lookUp)));
     // The session may ask for the release first, and a failure of that says nothing about the datastore.
     if (endpointIn<BackupServerEndpoint>(endpoints, path).since !== undefined) await call.release();
     let response: Promise<ApiResponse> | undefined;
     await turns.take(stores, () => {
       if (!stores.every(probes.isFresh)) return undefined;
       // The session sends the two as one request. The second goes on if the caller leaves, as the server does.
-      response = inTime(unguarded.get(path, params, query));
+      response = asStep(unguarded.get(path, params, query));
       // The caller gets a failure below, once the turn is over.
       void Promise.allSettled([response]);
-      const unhurried = { signal: new AbortController().signal, deadline: call.now() + UNHURRIED_MS, sent: () => undefined };
+      const unhurried = {
+        signal: new AbortController().signal,
+        deadline: call.now() + LIMIT_MS.listenToBackupServer,
+        sent: () => undefined,
+      };
       return watch.over(store, call.session.get(path, params, query, unhurried));
     });
     return response ?? sendInTurn(request, store, stores);
   }
 
-  async function inTime<T>(step: Promise<T>): Promise<T> {
-    const result = await withTimeout(stepMs, step);
-    if (result === TIMED_OUT) throw lateError('It');
-    return result;
+  async function asStep<T>(step: Promise<T>): Promise<T> {
+    const ended = await within(call, stepMs).wait(Promise.allSettled([step]));
+    if (ended === undefined) throw lateError('It');
+    return step;
   }
 
   return call;

@@ -10,10 +10,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerRole } from 'fake-proxmox/pbs/types.ts';
-import { assert, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { assert, describe, expect, test, vi } from 'vitest';
 import { findingsIn } from '../../../test/recorded/pbs/answers.ts';
 import { ask, GROUPS, NAMESPACES, readerOn, SECONDS, serverWithNas, silenceIn } from '../../../test/support/server-with-nas.ts';
 import { cancelledError } from '../../api/errors.ts';
@@ -191,7 +190,7 @@ describe('after a process was killed', () => {
     await killProcess();
     hangOneFile();
     await sendRaw('/admin/datastore/nas1/groups?ns=site');
-    clock.now += 60_000;
+    clock.skip(60_000);
     await expect(list(newSession(role))).rejects.toBeInstanceOf(HeldBack);
     expect(world.blockedWorkers).toBe(1);
   });
@@ -214,7 +213,7 @@ describe('after a process was killed', () => {
     await killProcess();
     hangOneFile();
     await sendRaw('/admin/datastore/nas1/groups?ns=site');
-    clock.now += ms;
+    clock.skip(ms);
     const call = readerOn(newSession(), undefined, SHORT_CALL_MS);
     await expect(call.get(NAMESPACES, { store: 'main' })).rejects.toBeInstanceOf(HeldBack);
     await expect(call.get(NAMESPACES, { store: 'second' })).rejects.toMatchObject({ busy: ['nas1'] });
@@ -263,10 +262,8 @@ describe('on a healthy server', () => {
     const seen: unknown[] = [];
     hooks.before = async (target) => {
       if (!target.includes('/groups')) return;
-      const ticking = setInterval(() => (clock.now += 1_000), 20);
       seen.push(await other.get(NAMESPACES, { store: 'main' }).catch((thrown: unknown) => thrown));
-      clearInterval(ticking);
-      clock.now += 30_000;
+      clock.skip(30_000);
       seen.push(slow.silence.isSilent('nas1'), other.silence.isSilent('nas1'));
     };
     await slow.get(GROUPS, { store: 'nas1' });
@@ -279,14 +276,14 @@ describe('on a healthy server', () => {
     ['namespace', true],
     ['auditor', false],
   ])('whether a process with the token %s waits for a slow list before it ends: %s', async (role, waits) => {
-    const { hooks, files, list, newProcess } = largeServer();
+    const { clock, hooks, files, list, newProcess } = largeServer();
     const program = newProcess();
     const events: string[] = [];
     let exit: Promise<unknown> | undefined;
     hooks.before = async (target) => {
       if (!target.includes('/groups')) return;
       exit = program.exit().then(() => events.push('ended'));
-      await sleep(1);
+      await clock.sleep(1);
       events.push('answered');
     };
     await list(program(role));
@@ -298,11 +295,11 @@ describe('on a healthy server', () => {
     const { clock, hooks, newSession } = largeServer();
     const call = readerOn(newSession());
     const started = new Promise((resolve) => {
-      hooks.before = (target) => target.includes('/nas1/snapshots') && Promise.all([resolve(undefined), sleep(20)]);
+      hooks.before = (target) => target.includes('/nas1/snapshots') && Promise.all([resolve(undefined), clock.sleep(20)]);
     });
     const listing = call.get(NAMESPACES, { store: 'nas1' });
     await started;
-    clock.now += 10_000;
+    clock.skip(10_000);
     const before = call.silence.isSilent('nas1');
     await call.silence.awaitSpinUp(call.remaining());
     expect([before, call.silence.isSilent('nas1')]).toEqual([true, false]);
@@ -322,20 +319,18 @@ describe('on a healthy server', () => {
 
 describe("a pending request's file", () => {
   function pendingRequest() {
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const { newSession } = largeServer();
+    const { clock, newSession } = largeServer();
     const pending = openPendingRequests(readerOn(newSession()), []);
-    const own = pending.add({ stores: ['nas1'] }, Date.now());
+    const own = pending.add({ stores: ['nas1'] }, clock.now());
     const another = openPendingRequests(readerOn(newSession()), []);
-    return { own, file: pending.fileOf(own.name) ?? '', states: () => another.list().map(({ state }) => state) };
+    return { clock, own, file: pending.fileOf(own.name) ?? '', states: () => another.list().map(({ state }) => state) };
   }
 
-  test.each([-60, 60])('is renewed while its process waits, after the clock has jumped by %i s', (seconds) => {
-    const { file, states } = pendingRequest();
-    utimesSync(file, 0, Date.now() / 1000 - seconds);
+  test.each([-60, 60])('is renewed while its process waits, after the clock has jumped by %i s', async (seconds) => {
+    const { clock, file, states } = pendingRequest();
+    utimesSync(file, 0, clock.now() / 1000 - seconds);
     const before = states();
-    vi.advanceTimersByTime(1_000);
+    await clock.sleep(1_000);
     expect([before, states()]).toEqual([['left'], ['awaited']]);
   });
 
@@ -366,7 +361,7 @@ describe('the state folder', () => {
     writeFileSync(stateFolder, '');
     const session = newSession('namespace');
     await loseRequest(session);
-    clock.now += 60_000;
+    clock.skip(60_000);
     await expect(list(session)).rejects.toBeInstanceOf(HeldBack);
   });
 

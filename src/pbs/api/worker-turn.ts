@@ -2,13 +2,12 @@
  * The one rule: while a request of ours may hold one of a server's workers, no process sends it another that can. A request that is
  * under way is waited for. One that nobody waits for any more blocks the rest until the server is known to be done with it.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
 import { inSentence } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
+import { within } from '../../api/call.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
 import { type Outcome, type OwnRequest, shownPath } from '../../api/request-files.ts';
-import { withTimeout } from '../../promises/with-timeout.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
 import { openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
@@ -51,7 +50,7 @@ export interface Turns {
 }
 
 export function createTurns(call: ServerCall, watch: Watch): Turns {
-  const patienceMs = call.remaining() * PATIENCE;
+  const turnMs = call.remaining() * PATIENCE;
   const oneAtATime = pLimit(1);
   const firstSeen = new Map<string, number>();
   const ended = new Set<string>();
@@ -69,7 +68,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
     );
     // Without the count, only the answer shows that a slow server is done, so a command that has finished still waits for it.
     if (!stores.every((store) => canCount(rights, store))) call.session.closeAfter(ending);
-    await withTimeout(patienceMs, ending);
+    await within(call, turnMs).wait(ending);
   }
 
   async function waitForTurn(stores: readonly string[]): Promise<OwnRequest> {
@@ -89,10 +88,10 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       for (const { name } of earlier) {
         const since = firstSeen.get(name) ?? call.now();
         firstSeen.set(name, since);
-        if (call.now() - since >= patienceMs)
+        if (call.now() - since >= turnMs)
           throw new HeldBack('an earlier request is still under way; try again in a minute', { isBlocked: false });
       }
-      await sleep(POLL_MS * Math.random());
+      await call.session.clock.sleep(POLL_MS * Math.random());
     }
   }
 
@@ -107,7 +106,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       const [pending, visible] = await Promise.all([pendingOf(call), readDatastoreNames(call)]);
       const stores = request.stores.length > 0 ? request.stores : visible;
       const untilOverdue = (): number => (request.state === 'failed' ? 0 : request.sentAt + OVERDUE_MS - call.now());
-      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(untilOverdue(), patienceMs))));
+      const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, Math.min(untilOverdue(), turnMs))));
       // No probe can stand in for the count: only a worker opens a group's notes.
       if (readers.every((one) => one === 'explained')) {
         pending.remove(request);
@@ -126,9 +125,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
   /** Without files, only the count shows what other processes have sent. */
   const throwIfUnexplained = oncePerCall(async (_: ServerCall): Promise<void> => {
     const stores = await readDatastoreNames(call);
-    const readers = await Promise.all(
-      stores.map((store) => judgeReaders(call, store, patienceMs, () => watch.countWaiting(store))),
-    );
+    const readers = await Promise.all(stores.map((store) => judgeReaders(call, store, turnMs, () => watch.countWaiting(store))));
     const held = stores.filter((_, index) => readers[index] === 'unexplained');
     if (held.length === 0) return;
     throw new HeldBack(

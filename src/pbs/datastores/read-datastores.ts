@@ -1,4 +1,5 @@
 import { oncePerCall } from '../../api/ask-once.ts';
+import { within } from '../../api/call.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, listOf, textOf } from '../../api/lenient.ts';
@@ -12,7 +13,7 @@ import {
   truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
-import { type ServerCall, withDeadline } from '../api/call.ts';
+import type { ServerCall } from '../api/call.ts';
 import { isReadable, type ListedDatastore, readDatastoreNames, readListedDatastores } from '../api/listed-datastores.ts';
 import { hiddenGaps, listableNamespace, type Rights, readRights } from '../api/rights.ts';
 import { HeldBack } from '../api/worker-turn.ts';
@@ -110,7 +111,7 @@ const readNamespaces = oncePerCall(
   async (call: ServerCall, store: string): Promise<Reading<Pick<Datastore, 'namespaces' | 'likelyNamespaces'>>> => {
     try {
       // This is the first request that opens the datastore. If it hangs, the others need the rest of the time.
-      const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
+      const { data } = await within(call, call.remaining() / 2).get('/admin/datastore/{store}/namespace', { store });
       const namespaces = listOf(data, 'the namespaces')
         .map((row) => textOf(row['ns']) ?? '')
         .sort(byText);

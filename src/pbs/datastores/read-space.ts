@@ -1,7 +1,8 @@
+import { within } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { type ServerCall, withDeadline } from '../api/call.ts';
+import type { ServerCall } from '../api/call.ts';
 import { hiddenGaps } from '../api/rights.ts';
 import { forecastOf, historySpanOf } from './forecast.ts';
 import { type Datastore, isReadable } from './read-datastores.ts';
@@ -49,7 +50,7 @@ export function isSameFileSystem(a: Pick<Space, 'used' | 'free'>, b: Pick<Space,
 
 async function readTogether(call: ServerCall): Promise<ReadonlyMap<string, Raw>> {
   // This waits for every datastore of the server, also those that the answer isn't about.
-  const { data } = await withDeadline(call, call.remaining() / 4).get('/status/datastore-usage', {});
+  const { data } = await within(call, call.remaining() / 4).get('/status/datastore-usage', {});
   const rows = listOf(data, 'the usage of datastores');
   return new Map(rows.map((row) => [textOf(row['store']) ?? '', row]));
 }

@@ -1,8 +1,7 @@
 /** The `group-filter` of sync and tape jobs: `type:vm`, `group:ct/200` or `regex:^vm/1`, each optionally after `exclude:`. */
 import { Script } from 'node:vm';
+import { LIMIT_MS } from '../../time/limits.ts';
 
-/** The pattern is the administrator's, and one that the server matches in linear time can take years here. */
-const REGEX_MS = 200;
 const MATCH_ALL = new Script('names.map((name) => pattern.test(name))');
 
 /**
@@ -38,7 +37,7 @@ function matchesOf(filter: string, names: readonly string[]): readonly boolean[]
   try {
     // The flag `u` turns escapes that only Rust knows into errors; `\-` and `\_` are harmless.
     const pattern = new RegExp(value.replaceAll('\\-', '\\x2d').replaceAll('\\_', '_'), 'u');
-    return MATCH_ALL.runInNewContext({ pattern, names }, { timeout: REGEX_MS });
+    return MATCH_ALL.runInNewContext({ pattern, names }, { timeout: LIMIT_MS.groupFilter });
   } catch {
     return undefined;
   }

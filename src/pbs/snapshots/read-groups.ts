@@ -1,10 +1,11 @@
 import { oncePerCall } from '../../api/ask-once.ts';
+import { within } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { groupBy } from '../../collections/group-by.ts';
-import { type ServerCall, withDeadline } from '../api/call.ts';
+import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
 import { HeldBack } from '../api/worker-turn.ts';
 import { type Place, placeText } from '../datastores/place.ts';
@@ -91,7 +92,7 @@ async function readGroupRows(call: ServerCall, { datastore, namespace }: Place):
     // A server that is merely slow is spared a long list.
     if (!thrown.isBlocked && !call.silence.isSmall(datastore)) throw thrown;
     // This holds no worker, but it opens every snapshot, and may hang like the request before it.
-    const { data } = await withDeadline(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
+    const { data } = await within(call, call.remaining() / 2).get('/admin/datastore/{store}/snapshots', params, query);
     return groupRowsFrom(listOf(data, 'the snapshots'));
   }
 }

@@ -2,16 +2,17 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatTime } from '../../answer/units.ts';
+import { within } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { inTime } from '../../api/in-time.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../collections/group-by.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { defineToolFor } from '../../tool/define-tool.ts';
 import { noSuch } from '../../tool/no-such.ts';
-import { type AskedPeriod, parsePeriod, ZONE_PATIENCE_MS } from '../../tool/time-param.ts';
+import { type AskedPeriod, parsePeriod } from '../../tool/time-param.ts';
 import { see } from '../../words/phrase.ts';
 import { backupServersOf, onServer, type ServerCall } from '../api/call.ts';
 import { pbs } from '../api/product.ts';
@@ -140,12 +141,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
 
 /** In the zone of the first server. */
 async function readPeriod([call]: readonly ServerCall[], since: string, now: number): Promise<AskedPeriod> {
-  const zone =
-    call &&
-    (await inTime(
-      attempt({}, () => readZone(call)),
-      { what: 'The time zone', ms: ZONE_PATIENCE_MS },
-    ));
+  const zone = call && (await within(call, LIMIT_MS.timeZone).wait(attempt({}, () => readZone(call))));
   return parsePeriod({ since }, { now, zone: zone?.data, of: call?.session.name ?? 'the server' });
 }
 

@@ -1,5 +1,6 @@
-import { inTime } from '../../api/in-time.ts';
-import { attemptReading, complete, type Reading } from '../../api/reading.ts';
+import { within } from '../../api/call.ts';
+import { attemptPart, attemptReading, complete, type Reading } from '../../api/reading.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { Call } from '../api/call.ts';
 import { queryableStorages, readInventory } from '../inventory/read-inventory.ts';
 import { mayRefuseDryRun, readStorageBackups } from '../storage/read-backups.ts';
@@ -23,5 +24,5 @@ export async function readIsListRefused(call: Call): Promise<Reading<boolean | u
     }
     return complete(false);
   });
-  return inTime(read, { what: 'A list of backups' });
+  return attemptPart(within(call, LIMIT_MS.optionalPart), 'A list of backups', read);
 }

@@ -20,11 +20,6 @@ export interface Call extends ProductCall<typeof endpoints> {
   release(): Promise<Release>;
   /** Checks whether a missing guest has migrated to another node. If so, retrying the call will find it there. */
   guestMoved(): Promise<boolean>;
-  /**
-   * Returns the same call for costly reads: it accepts responses from nodes that are up to `ms` milliseconds old, and keeps new ones
-   * that long. Cluster-wide lists and privileges stay fresh.
-   */
-  remembering(ms: number): RememberingCall;
 }
 
 export interface RememberingCall extends Call {
@@ -75,28 +70,27 @@ function clusterCall(base: ProductCall<typeof endpoints>): Call {
     return hasMoved;
   }
 
-  const call: Call = {
+  return {
     ...base,
     get,
     rights: createRights(get, session.identity),
     release: async () => (await base.release()) ?? NEWEST_KNOWN,
     guestMoved,
-    remembering: (ms) => remembering(call, ms),
   };
-  return call;
 }
-
-/** How long an answer about something else waits for a node's pools and disks, in milliseconds. */
-const IMPATIENT_MS = 6_000;
 
 /** Returns the same call, except that it gives up early on requests without a bound, so that the answer isn't lost to them. */
 export function impatient<C extends Call>(call: C): C {
   const get: Call['get'] = (path, params, query, options) =>
-    call.get(path, params, query, isUnbounded(path) ? { ...options, patienceMs: IMPATIENT_MS } : options);
-  return { ...call, get, remembering: (ms: number) => impatient(call.remembering(ms)) };
+    call.get(path, params, query, isUnbounded(path) ? { ...options, isImpatient: true } : options);
+  return { ...call, get };
 }
 
-function remembering(call: Call, ms: number): RememberingCall {
+/**
+ * Returns the same call for costly reads: it accepts responses from nodes that are up to `ms` milliseconds old, and keeps new ones
+ * that long. Cluster-wide lists and privileges stay fresh.
+ */
+export function remembering(call: Call, ms: number): RememberingCall {
   // Each request to a silent agent blocks one of the node's workers for 3 s.
   const memory = { ms, isLasting: isAgentSilent };
   let oldest: number | undefined;
@@ -105,7 +99,7 @@ function remembering(call: Call, ms: number): RememberingCall {
     async get(path, params, query, options) {
       // A page of a journal is large, and seldom asked for twice.
       if (!path.startsWith('/nodes/') || path === '/nodes/{node}/journal') return call.get(path, params, query, options);
-      const response = await call.get(path, params, query, { ...options, memory });
+      const response = await call.get(path, params, query, { memory, ...options });
       oldest = Math.min(oldest ?? response.at, response.at);
       return response;
     },

@@ -13,6 +13,5 @@ export function assumingFullView<C extends Call>(call: C): C {
     if (isHeld === undefined) return call.rights.canSeeAll(question);
     return isHeld ? NO_GAPS : { problems: [], coverage: 'partial', hidden: [{ what, privilege, path: under }] };
   };
-  const remembering: Call['remembering'] = (...how) => assumingFullView(call.remembering(...how));
-  return { ...call, rights: { ...call.rights, canSeeAll }, remembering };
+  return { ...call, rights: { ...call.rights, canSeeAll } };
 }

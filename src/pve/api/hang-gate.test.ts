@@ -25,7 +25,7 @@ async function hangsIn(lab, client = lab.start()): Promise<string[]> {
 describe('while pvestatd has stalled', () => {
   test.each([90, 600])('for %i s, nothing that it runs is asked for, and that is a finding', async (seconds) => {
     const lab = await openWorkers();
-    lab.stalledAt = Date.now() - 1000 * seconds;
+    lab.stalledAt = lab.clock.now() - 1000 * seconds;
     for (const [tool, args] of [
       ['get_cluster_overview'],
       ['get_node_status', { node: 'pve1' }],
@@ -39,14 +39,14 @@ describe('while pvestatd has stalled', () => {
 
   test('a shared storage is listed through another node', async () => {
     const lab = await openWorkers();
-    lab.stalledAt = Date.now() - 90_000;
+    lab.stalledAt = lab.clock.now() - 90_000;
     await lab.run(lab.start().call('list_storage_content', { ...NAS, node: 'pve1', content: 'backup' }));
     expect([lab.count(BLOCKING), lab.count(/pve2.*content/)]).toEqual([0, 1]);
   });
 
   test('because it is stopped, everything is read', async () => {
     const lab = await openWorkers();
-    lab.stalledAt = Date.now() - 600_000;
+    lab.stalledAt = lab.clock.now() - 600_000;
     lab.change = changing('/services', (rows) =>
       rows.map((row) => (row.service === 'pvestatd' ? { ...row, state: 'dead' } : row)),
     );
@@ -113,7 +113,7 @@ describe('after LVM has hung', () => {
   async function hung({ stalls }) {
     const lab = await openWorkers();
     lab.hang(/disks\/(?:list|lvm)|local-lvm\/content/);
-    if (stalls) lab.stalledAt = Date.now();
+    if (stalls) lab.stalledAt = lab.clock.now();
     await lose(lab, 'disks/lvm');
     return lab;
   }
@@ -155,29 +155,33 @@ describe('after LVM has hung', () => {
     const lab = await hung({ stalls: true });
     for (const ago of [undefined, 90, undefined, 90, undefined]) {
       lab.skip(3_600);
-      lab.stalledAt = ago && Date.now() - 1000 * ago;
+      lab.stalledAt = ago && lab.clock.now() - 1000 * ago;
       await lose(lab, 'disks/lvm');
     }
     expect([lab.peak, lab.files().length]).toEqual([2, 2]);
   });
 
-  const restart = (ago: number) => ({
+  const restart = (lab, ago: number) => ({
     node: 'pve1',
     type: 'srvrestart',
     id: 'pvedaemon',
     status: 'OK',
-    starttime: Math.floor(Date.now() / 1000) - ago,
+    starttime: Math.floor(lab.clock.now() / 1000) - ago,
   });
 
   test.each([
-    ['a reboot', (lab) => (lab.bootedAt = Date.now() - 60_000), 'read'],
-    ['a restart of pvedaemon', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(60)])), 'read'],
+    ['a reboot', (lab) => (lab.bootedAt = lab.clock.now() - 60_000), 'read'],
+    ['a restart of pvedaemon', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(lab, 60)])), 'read'],
     [
       'a restart on another node',
-      (lab) => (lab.change = changing('/cluster/tasks', () => [{ ...restart(60), node: 'pve2' }])),
+      (lab) => (lab.change = changing('/cluster/tasks', () => [{ ...restart(lab, 60), node: 'pve2' }])),
       'lost request',
     ],
-    ['a restart before the request', (lab) => (lab.change = changing('/cluster/tasks', () => [restart(3_600)])), 'lost request'],
+    [
+      'a restart before the request',
+      (lab) => (lab.change = changing('/cluster/tasks', () => [restart(lab, 3_600)])),
+      'lost request',
+    ],
   ])('and %s, the outcome is as expected', async (_, happen, outcome) => {
     const lab = await hung({ stalls: false });
     lab.recover();
@@ -237,11 +241,8 @@ describe('a listing that always takes 40 s', () => {
 });
 
 test.each([
-  ['it was seen inactive', NAS_INACTIVE],
-  [
-    'its history has a gap',
-    changing('{storage}/rrddata', () => [{ time: Date.now() / 1000 - 60 }, { time: Date.now() / 1000, total: 1 }]),
-  ],
+  ['it was seen inactive', () => NAS_INACTIVE],
+  ['its history has a gap', (now) => changing('{storage}/rrddata', () => [{ time: now - 60 }, { time: now, total: 1 }])],
 ])('a mount that hung is read again when it is back, if %s', async (_, change) => {
   const lab = await openWorkers();
   lab.hang(/nas-backup\/content/);
@@ -249,7 +250,7 @@ test.each([
   lab.recover();
   lab.skip(600);
   const usual = lab.change;
-  lab.change = change;
+  lab.change = change(lab.clock.now() / 1000);
   await lab.start().ask('disks/lvm');
   lab.change = usual;
   expect([await lab.start().ask(CONTENT, NAS), lab.files()]).toEqual(['read', []]);
@@ -278,10 +279,10 @@ test("in a report, a disk that hangs doesn't hide what an earlier look saw of an
 test("an answer about a node isn't lost to a list of pools that hangs", async () => {
   const lab = await openWorkers();
   lab.hang(/disks\/zfs/);
-  const started = Date.now();
+  const started = lab.clock.now();
   const { structured } = await lab.run(lab.start().call('get_node_status', { node: 'pve1' }));
   expect(structured.problems).toContainEqual(expect.objectContaining({ kind: 'timeout' }));
-  expect(Date.now() - started).toBeLessThan(10_000);
+  expect(lab.clock.now() - started).toBeLessThan(10_000);
 });
 
 test('a request that only waited for a worker costs one slot, until pvedaemon answers again', async () => {
@@ -304,7 +305,7 @@ test.each([
   lab.network = (job) => (job.path.includes('/disks/') && lab.count(/disks/) === 1 ? 'reset' : 'up');
   await lose(lab, path);
   expect(lab.held()).toBe(2);
-  lab.stalledAt = Date.now();
+  lab.stalledAt = lab.clock.now();
   lab.skip(90);
   await lose(lab, path);
   lab.recover();
@@ -317,7 +318,7 @@ test("a stall of pvestatd that begins a day after two losses doesn't give the la
   await lose(lab, 'disks/lvm');
   await lose(lab, 'disks/zfs');
   lab.skip(86_400);
-  for (const stalledAt of [Date.now() - 90_000, undefined]) {
+  for (const stalledAt of [lab.clock.now() - 90_000, undefined]) {
     lab.stalledAt = stalledAt;
     await lose(lab, 'disks/lvm');
   }
@@ -336,7 +337,7 @@ test.each([
   await lose(lab, 'disks/zfs');
   lab.recover();
   lab.skip(600);
-  const at = new Date(Date.now() - 1000 * ago);
+  const at = new Date(lab.clock.now() - 1000 * ago);
   const cursor = `s=1;i=1;b=1;m=1;t=${(1000 * at.getTime()).toString(16)};x=1`;
   lab.change = changing('/journal', () => [cursor, `Nov 30 ${at.toISOString().slice(11, 19)} pve1 ${line}`, cursor]);
   expect(await hangsIn(lab)).toEqual(findings);
@@ -346,9 +347,9 @@ test("a journal that doesn't come leaves the health check its time", async () =>
   const lab = await openWorkers();
   lab.hang(/disks\/zfs|journal/);
   await lose(lab, 'disks/zfs');
-  const started = Date.now();
+  const started = lab.clock.now();
   await lab.run(readHealthBase(createCall(lab.start().session)));
-  expect(Date.now() - started).toBeLessThan(5_000);
+  expect(lab.clock.now() - started).toBeLessThan(5_000);
 });
 
 test("storages that hang are a finding even if the call's time ends before the request's", async () => {
@@ -373,7 +374,7 @@ test.each([
 test("a pvestatd that is only late because of an unreachable share isn't stuck", async () => {
   const lab = await openWorkers();
   lab.change = NAS_INACTIVE;
-  lab.stalledAt = Date.now() - 35_000;
+  lab.stalledAt = lab.clock.now() - 35_000;
   expect(await lab.start().ask('disks/lvm')).toBe('read');
 });
 
@@ -385,7 +386,7 @@ test('after two losses, a reboot is noticed by a request to Ceph too', async () 
   lab.recover();
   lab.skip(600);
   expect(signOf(await lab.start().ask('ceph/osd'))).toBe('lost request');
-  lab.bootedAt = Date.now() - 60_000;
+  lab.bootedAt = lab.clock.now() - 60_000;
   expect(await lab.start().ask('ceph/osd')).toBe('read');
 });
 
@@ -420,7 +421,7 @@ test('a reboot is noticed by the shorter uptime, although our clock has stood st
   lab.hang(/disks\/zfs/);
   await lose(lab, 'disks/zfs');
   lab.recover();
-  lab.bootedAt = Date.now() - 3_600_000;
+  lab.bootedAt = lab.clock.now() - 3_600_000;
   expect(await lab.start().ask('disks/zfs')).toBe('read');
 });
 
@@ -480,12 +481,12 @@ test.each([
 
 test("a report of pvestatd that has given up on a ZFS pool isn't the pool's recovery", async () => {
   const lab = await openWorkers();
-  const hungAt = Date.now() / 1000;
+  const hungAt = lab.clock.now() / 1000;
   const point = (time: number) => ({ time, total: 1 });
   lab.hang(/disks\/zfs/);
   lab.change = changing('{storage}/rrddata', () => [point(hungAt - 60), point(hungAt), { time: hungAt + 60 }]);
   const losing = lab.start().ask('disks/zfs');
-  lab.stalledAt = Date.now();
+  lab.stalledAt = lab.clock.now();
   await losing;
   await lab.pass(40);
   lab.stalledAt = undefined;

@@ -49,8 +49,8 @@ export function lostOn(ledger: NodeLedger, node: string): readonly HeldRequest[]
 }
 
 /** The lost requests, and a pending one that is late. */
-export function overdueOn({ ledger, now }: Pick<Session, 'ledger' | 'now'>, node: string): readonly HeldRequest[] {
-  return heldOn(ledger, node).filter((held) => isLost(held) || now() - held.sentAt >= LATE_MS);
+export function overdueOn({ ledger, clock }: Session, node: string): readonly HeldRequest[] {
+  return heldOn(ledger, node).filter((held) => isLost(held) || clock.now() - held.sentAt >= LATE_MS);
 }
 
 function requestOf({ detail }: RecordedRequest): HeldRequest['request'] {

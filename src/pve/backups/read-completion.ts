@@ -4,8 +4,9 @@
  */
 
 import { oncePerCall } from '../../api/ask-once.ts';
-import { inTime } from '../../api/in-time.ts';
-import { complete, type Reading } from '../../api/reading.ts';
+import { within } from '../../api/call.ts';
+import { attemptPart, complete, type Reading } from '../../api/reading.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, isOnline, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import type { Backup } from '../storage/read-backups.ts';
@@ -16,8 +17,6 @@ import { readBackupHistory } from './read-last-runs.ts';
 
 /** Maximum number of logs read in one call: two months of failed nights. None is read while all runs succeed. */
 const MAX_LOGS = 64;
-/** A node that doesn't answer must not cost the answer its backups. */
-const WAIT_MS = 3_000;
 
 const SNAPSHOT = /:backup\/(?:vm|ct)\//;
 
@@ -134,11 +133,11 @@ function withoutOutcome(task: Task, log: BackupLog | undefined, guest: Guest | u
 }
 
 const readRunsOn = oncePerCall(
-  (call: Call, node: string, inventory: Inventory) => soon(readBackupHistory(call, inventory, node)),
+  (call: Call, node: string, inventory: Inventory) => soon(call, readBackupHistory(call, inventory, node)),
   (node) => node,
 );
 
-const readLatestTasks = oncePerCall((call: Call) => soon(readClusterTasks(call).then(complete)));
+const readLatestTasks = oncePerCall((call: Call) => soon(call, readClusterTasks(call).then(complete)));
 
 const logsOf = oncePerCall((_: Call) => ({
   byUpid: new Map<string, Promise<Reading<BackupLog | undefined>>>(),
@@ -149,14 +148,14 @@ const logsOf = oncePerCall((_: Call) => ({
 async function readLog({ call, inventory }: Search, task: Task): Promise<BackupLog | undefined> {
   const { byUpid, lateNodes } = logsOf(call);
   const isAnswering = isOnline(inventory.nodes, task.node) && !lateNodes.has(task.node);
-  const isAffordable = byUpid.size < MAX_LOGS && call.remaining() > WAIT_MS;
+  const isAffordable = byUpid.size < MAX_LOGS && call.remaining() > LIMIT_MS.backupRun;
   if (!byUpid.has(task.upid) && isAnswering && isAffordable)
-    byUpid.set(task.upid, soon(readBackupLog(call, task).then(complete)));
+    byUpid.set(task.upid, soon(call, readBackupLog(call, task).then(complete)));
   const log = await byUpid.get(task.upid);
   if (log?.problems.some(({ kind }) => kind === 'timeout')) lateNodes.add(task.node);
   return log?.data;
 }
 
-function soon<T>(read: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  return inTime(read, { what: 'The backup run', ms: WAIT_MS });
+function soon<T>(call: Call, read: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
+  return attemptPart(within(call, LIMIT_MS.backupRun), 'The backup run', read);
 }

@@ -4,7 +4,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import { toApiError } from '../../api/errors.ts';
 import { SLOTS } from '../../api/limiter.ts';
 import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
-import type { Call } from '../api/call.ts';
+import { type Call, remembering } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import { statusOf } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
@@ -43,7 +43,7 @@ export type InsideReader = (guest: Guest, config: GuestConfig | undefined) => Pr
 /** A silent agent holds a worker for 3 s. From a node's first one on, its agents are asked one at a time. */
 export function insideReader(call: Call, parts: readonly InsidePart[]): InsideReader {
   const lanes = new Map<string, LimitFunction>();
-  const remembering = call.remembering(REMEMBER_MS);
+  const lasting = remembering(call, REMEMBER_MS);
   // Any command shows whether the agent responds.
   const commands = parts.length > 1 ? parts.filter((part) => part !== 'ping') : parts;
 
@@ -62,7 +62,7 @@ export function insideReader(call: Call, parts: readonly InsidePart[]): InsideRe
     const lane = lanes.get(guest.node) ?? pLimit(SLOTS);
     lanes.set(guest.node, lane);
     return lane(async () => {
-      const reading = await askAgent(remembering, guest, commands);
+      const reading = await askAgent(lasting, guest, commands);
       if (reading.data.responds === false) lane.concurrency = 1;
       return reading;
     });

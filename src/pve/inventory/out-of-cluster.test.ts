@@ -1,11 +1,9 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { createWorld } from 'fake-proxmox/world/create-world.ts';
-import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { type Harness, type HarnessOptions, openHarness } from '../../../test/support/harness.ts';
 import { createCall } from '../api/call.ts';
 import { readInventoryAbout } from './out-of-cluster.ts';
-
-afterEach(() => vi.useRealTimers());
 
 async function open(options: HarnessOptions): Promise<Harness> {
   const harness = await openHarness(options);
@@ -35,15 +33,11 @@ test('a node that is out of the cluster is asked only once', async () => {
 });
 
 test('a dead node is given up within three seconds, and nothing else is blamed', async () => {
-  const harness = await open({ role: 'full' });
+  const harness = await open({ role: 'full', authDelayMs: 3_000 });
   harness.demo.faults.add('link-down');
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-  const settled = vi.fn();
-  const asked = askPve2(harness).finally(settled);
-  for (let ms = 0; ms < 2_900; ms += 100) await vi.advanceTimersByTimeAsync(100);
-  expect(settled).toHaveBeenCalled();
-  vi.useRealTimers();
-  expect(await asked).toMatchObject({ status: 'offline', responds: false, silence: expect.stringContaining('within 2 s') });
+  const node = await askPve2(harness);
+  expect(harness.runtime.clock.elapsed()).toBeLessThan(2_900);
+  expect(node).toMatchObject({ status: 'offline', responds: false, silence: expect.stringContaining('within 2 s') });
   expect((await harness.call('list_node_network', { node: 'pve1' })).isError).toBe(false);
 });
 

@@ -1,19 +1,14 @@
 /** Finds out what the inventory can't know about nodes that are out of the cluster. For the rest of the call, `readInventory` has it. */
 
+import { within } from '../../api/call.ts';
 import { attempt, type Gaps, NO_GAPS, type Problem } from '../../api/reading.ts';
 import { derive } from '../../collections/derive.ts';
 import { unique } from '../../collections/unique.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { Words } from '../../words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { readClusterStatus, readCorosyncNodes } from './read-cluster-status.ts';
 import { correctionsOf, type Inventory, readInventory } from './read-inventory.ts';
-
-/**
- * How long a node has to respond, in milliseconds; it takes a healthy one less than 100. The entry node relays without looking at
- * membership, and tries for up to 30 s, which holds a socket there but no worker. We give up before a slow request makes
- * `entry-nodes.ts` check on the nodes.
- */
-const PATIENCE_MS = 2_000;
 
 /** Reads the inventory for an answer about one node, and asks that node if it isn't online. */
 export async function readInventoryAbout(call: Call, node: string): Promise<Inventory> {
@@ -30,14 +25,14 @@ async function askIfOut(call: Call, node: string): Promise<void> {
   // The entry node checks privileges before it relays, so a refusal would say nothing about the other node.
   const seesStatus = await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
   const path = seesStatus.data === true ? '/nodes/{node}/status' : '/nodes/{node}/subscription';
-  const { problems } = await attempt({ node }, () => call.get(path, { node }, {}, { withinMs: PATIENCE_MS }));
+  const { problems } = await attempt({ node }, () => within(call, LIMIT_MS.nodeOutOfCluster).get(path, { node }));
   const [failure] = problems;
   const corrections = correctionsOf(call);
   corrections.set(node, { ...corrections.get(node), responds: failure === undefined, silence: failure && silenceOf(failure) });
 }
 
 function silenceOf({ kind, reason = '', message }: Problem): Words {
-  if (kind === 'timeout') return `It didn't respond within ${PATIENCE_MS / 1000} s.`;
+  if (kind === 'timeout') return `It didn't respond within ${LIMIT_MS.nodeOutOfCluster / 1000} s.`;
   // A node learns the addresses of the others only once they have joined it.
   if (!reason.startsWith('hostname lookup')) return message;
   return "The node in PROXMOX_URL doesn't know its address, so it may well be up.";

@@ -1,9 +1,10 @@
 import { cleaned } from '../../answer/shown-text.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { inTime } from '../../api/in-time.ts';
+import { within } from '../../api/call.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, deniedAsHidden, type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { awaitAll } from '../../promises/await-all.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { Call } from '../api/call.ts';
 import { quorateIn } from '../api/quorum.ts';
 import { readServices, serviceVerdict } from './read-services.ts';
@@ -55,15 +56,12 @@ export async function readClusterStatus(call: Call): Promise<ClusterStatus> {
   return (isStopped ?? isStale) ? { ...inquorate, lacksCorosync: true } : inquorate;
 }
 
-/** Listing the services takes about a second, and the loss of quorum mustn't go unreported if it hangs. */
-const SERVICES_MS = 5_000;
-
 /** Undefined if unknown. The checks of the services report why. */
 const isCorosyncStopped = oncePerCall(
   async (call: Call, node: string): Promise<boolean | undefined> => {
     const read = attempt({ node }, () => readServices(call, node));
-    const services = await inTime(read, { what: 'The list of services', ms: SERVICES_MS });
-    const corosync = services.data?.find(({ service }) => service === 'corosync');
+    const services = await within(call, LIMIT_MS.services).wait(read);
+    const corosync = services?.data?.find(({ service }) => service === 'corosync');
     return corosync && serviceVerdict(corosync) !== 'running';
   },
   (node) => node,

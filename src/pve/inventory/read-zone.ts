@@ -1,9 +1,10 @@
 import { oncePerCall } from '../../api/ask-once.ts';
+import { within } from '../../api/call.ts';
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { type TimeZone, zoneOfClock } from '../../time/zone.ts';
-import { type AskedPeriod, type PeriodArguments, parsePeriod, ZONE_PATIENCE_MS } from '../../tool/time-param.ts';
+import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../tool/time-param.ts';
 import type { Call } from '../api/call.ts';
 import { readInventory } from './read-inventory.ts';
 
@@ -23,8 +24,7 @@ export async function readNodesZone(call: Call, preferred?: string): Promise<Tim
   const online = (await readInventory(call)).nodes.filter(({ status }) => status === 'online');
   const asked = online.find(({ node }) => node === preferred) ?? online.find(({ reports }) => reports) ?? online[0];
   if (asked === undefined) return undefined;
-  const zone = await withTimeout(ZONE_PATIENCE_MS, readTimeZone(call, asked.node));
-  return zone === TIMED_OUT ? undefined : zone;
+  return within(call, LIMIT_MS.timeZone).wait(readTimeZone(call, asked.node));
 }
 
 /** @param now when the first page was requested, in seconds since the epoch */

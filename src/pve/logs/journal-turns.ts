@@ -22,15 +22,12 @@ function queueOf({ address }: Session, node: string): LimitFunction {
 export function readInTurn<T>(session: Session, node: string, maxWaitMs: number, read: () => Promise<T>): Promise<T | undefined> {
   return new Promise((resolve, reject) => {
     let hasLeft = false;
-    const timer = setTimeout(
-      () => {
-        hasLeft = true;
-        resolve(undefined);
-      },
-      Math.max(0, maxWaitMs),
-    );
+    const cancelTimer = session.clock.after(maxWaitMs, () => {
+      hasLeft = true;
+      resolve(undefined);
+    });
     const takeTurn = async (): Promise<T | undefined> => {
-      clearTimeout(timer);
+      cancelTimer();
       return hasLeft ? undefined : read();
     };
     queueOf(session, node)(takeTurn).then(resolve, reject);

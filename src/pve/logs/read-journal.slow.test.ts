@@ -6,7 +6,8 @@ import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import type { Query } from '../../api/allow-list.ts';
 import { tooLarge } from '../../api/json-limits.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
-import { createCall } from '../api/call.ts';
+import { systemClock } from '../../time/clock.ts';
+import { createCall, remembering } from '../api/call.ts';
 import { type JournalQuery, readJournal } from './read-journal.ts';
 
 const HOUR = 3_600;
@@ -60,7 +61,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
 
   test("stops within a page shortly before the call's time is up, and says how far it got", async () => {
     giveJournal(h.demo.world, 'pve1', stream(1_000, 1_000, 0));
-    const call = createCall(h.session);
+    const call = createCall({ ...h.session, clock: { ...systemClock, now: h.demo.now } });
     let taken = 0;
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
     const reach = await readJournal(call, { node: 'pve1', since: now() - 900, maxLines: 9_000 }, (entries) => {
@@ -265,7 +266,7 @@ describe.each(RELEASES)('%s', (_name, options) => {
   test('no page is cached, even by a call that remembers', async () => {
     await read(stream(500, 3_000, 0));
     const size = h.session.cacheSize();
-    await readJournal(createCall(h.session).remembering(60_000), { node: 'pve1', since: 0, maxLines: 500 }, () => undefined);
+    await readJournal(remembering(createCall(h.session), 60_000), { node: 'pve1', since: 0, maxLines: 500 }, () => undefined);
     expect(h.session.cacheSize() - size).toBeLessThan(5_000);
   });
 

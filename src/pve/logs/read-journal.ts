@@ -4,10 +4,10 @@
  */
 
 import { setImmediate } from 'node:timers/promises';
+import { within } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, gapFrom, NO_GAPS } from '../../api/reading.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
-import { TIMED_OUT, withTimeout } from '../../promises/with-timeout.ts';
 import type { Call } from '../api/call.ts';
 import { findFloodStart, linesBetween, NO_SIFTINGS, rateOf, runsOutOfTime, type Siftings, siftingsOf } from './journal-flood.ts';
 import { type Cursor, type Filter, type JournalSource, openJournal, type Page } from './journal-page.ts';
@@ -116,8 +116,8 @@ class BackwardRead {
   async run(): Promise<JournalReach> {
     try {
       const read = this.#readPeriod();
-      const stop = await withTimeout(this.#call.remaining() * LAST_SHARE, read);
-      if (stop !== TIMED_OUT) return this.#reach(stop, NO_GAPS);
+      const stop = await within(this.#call, this.#call.remaining() * LAST_SHARE).wait(read);
+      if (stop !== undefined) return this.#reach(stop, NO_GAPS);
       // With nothing to lose, wait for the first page or for the reason why it doesn't come.
       if (this.#lastTime === undefined) return this.#reach(await read, NO_GAPS);
       this.#isCutShort = true;

@@ -1,15 +1,13 @@
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
 import { overdueOn } from '../api/lost-requests.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { isOnRoot } from './file-systems.ts';
 import { mergeStorages, type Storage, storagesOf } from './read-storage.ts';
-
-/** A node that takes this many milliseconds to tell the time is slow as a whole. */
-const SLOW_NODE_MS = 1_500;
 
 /** A storage that the inventory calls available, as it does for about five minutes after a storage has stopped answering. */
 export interface SilentStorage {
@@ -103,7 +101,7 @@ export async function readVerifiedState(
 
 /** It asks the session, because a health check that has waited for a storage sends nothing more. */
 async function isSlow({ session, signal }: Call, node: string): Promise<boolean> {
-  const call = createCall(session, { signal, budgetMs: SLOW_NODE_MS });
+  const call = createCall(session, { signal, budgetMs: LIMIT_MS.slowNode });
   const { problems } = await attempt({ node }, () => call.get('/nodes/{node}/time', { node }));
   return problems.some(({ kind }) => kind === 'timeout');
 }

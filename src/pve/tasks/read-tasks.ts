@@ -1,12 +1,13 @@
+import { within } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { inTime } from '../../api/in-time.ts';
 import { byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
-import { complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { guestOfTask } from '../../logs/task-workers.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/scrub-text.ts';
 import { DAY } from '../../time/durations.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { type Period, widened } from '../../time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
@@ -245,7 +246,6 @@ export async function readTaskStatus(call: Call, node: string, upid: string): Pr
 
 /** Maximum number of running tasks that one read confirms, and how long it waits for each. */
 const MAX_CONFIRMED = 5;
-const CONFIRM_MS = 1_500;
 
 /**
  * Corrects the tasks that are listed as running but have ended. The lists learn of an end from pvestatd, so they are stale while
@@ -255,9 +255,9 @@ export async function withLiveStates(call: Call, tasks: readonly Task[]): Promis
   const listed = tasks.filter((task) => task.state === 'running' && !does(task, 'console')).slice(0, MAX_CONFIRMED);
   const confirm = async (task: Task): Promise<Task> => {
     if (!listed.includes(task)) return task;
-    const read = readTaskStatus(call, task.node, task.upid).then(complete);
+    const read = attempt({}, () => readTaskStatus(call, task.node, task.upid));
     // Without an answer, the list is still the best source.
-    const { data: live } = await inTime(read, { what: `The status of ${nameOfTask(task)}`, ms: CONFIRM_MS });
+    const live = (await within(call, LIMIT_MS.taskStatus).wait(read))?.data;
     if (live?.exitStatus === undefined) return task;
     // Proxmox VE, too, takes the time at which it notices for the end.
     return { ...task, state: live.state, status: live.exitStatus, end: Math.floor(call.now() / 1000) };

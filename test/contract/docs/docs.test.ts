@@ -5,10 +5,7 @@ import { endpointsPage, type Shown, toolIndex, toolPage } from '../../../dev/doc
 import { catalog } from '../../../src/catalog.ts';
 import type { Tool } from '../../../src/tool/define-tool.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
-import { stretchTimeLimits } from '../../support/stretch-time-limits.ts';
 import { keepFile } from './keep.ts';
-
-beforeAll(stretchTimeLimits);
 
 /** Arguments for the example calls on each tool's page. The default is one call without arguments. */
 const SHOWN: Readonly<Record<string, readonly Record<string, unknown>[]>> = {

@@ -1,10 +1,7 @@
-import { beforeAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { REBOOT_QUESTION } from '../../../src/cli/demo-questions.ts';
 import { openHarness } from '../../support/harness.ts';
-import { stretchTimeLimits } from '../../support/stretch-time-limits.ts';
 import { keepPart } from './keep.ts';
-
-beforeAll(stretchTimeLimits);
 
 it("the manual's digest is real", async () => {
   const demo = await openHarness({ frozenClock: true, coarseHistory: false, crash: true, systemLog: true });

@@ -1,11 +1,8 @@
-import { beforeAll, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { REBOOT_QUESTION, RESTORE_QUESTION } from '../../../src/cli/demo-questions.ts';
 import { answerForTerminal } from '../../../src/cli/demo-text.ts';
 import { openHarness } from '../../support/harness.ts';
-import { stretchTimeLimits } from '../../support/stretch-time-limits.ts';
 import { keepPart } from './keep.ts';
-
-beforeAll(stretchTimeLimits);
 
 it.each([
   ['restore', RESTORE_QUESTION, undefined],

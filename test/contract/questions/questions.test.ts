@@ -1,8 +1,5 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { beforeAll, expect, test } from 'vitest';
-import { stretchTimeLimits } from '../../support/stretch-time-limits.ts';
-
-beforeAll(stretchTimeLimits);
+import { expect, test } from 'vitest';
 
 import questions from './questions.json' with { type: 'json' };
 

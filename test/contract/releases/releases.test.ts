@@ -15,6 +15,7 @@ import { readAccepted } from '../../../src/config/accepted-file.ts';
 import { loadSettings } from '../../../src/config/load-settings.ts';
 import { VARIABLES } from '../../../src/config/variables.ts';
 import { openAuthFile } from '../../../src/server/http/auth-file.ts';
+import { systemClock } from '../../../src/time/clock.ts';
 import { coerceArguments } from '../../../src/tool/coerce.ts';
 import { parseSavedFindings } from '../../../src/view/saved-findings.ts';
 import { toolNamed } from '../../support/tool-named.ts';
@@ -109,7 +110,11 @@ describe.each(readdirSync(SAVED))('release %s', (release) => {
     onTestFinished(() => rmSync(stateFolder, { recursive: true }));
     cpSync(file('state'), stateFolder, { recursive: true });
     const requestsTo = (url) => {
-      const files = openRequestFiles({ stateFolder, prefix: 'pbs', urls: [url], fingerprints: [] }, createRequestMemory());
+      const files = openRequestFiles(
+        { stateFolder, prefix: 'pbs', urls: [url], fingerprints: [] },
+        createRequestMemory(),
+        systemClock,
+      );
       return files.list().filter(files.isOfServer);
     };
     expect(requestsTo('https://127.0.0.1:18007')).toMatchObject([{ state: 'left', detail: { stores: ['main'] } }]);

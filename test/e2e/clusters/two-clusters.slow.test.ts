@@ -240,8 +240,8 @@ describe('all clusters', () => {
     const small = await createLocalCluster({ nodes: 2, guests: 4, coarseHistory: true, authDelayMs: 20 });
     const reached = { ...small, entryNodes: [{ url: 'https://127.0.0.1:8006' }], ca: '' };
     const settings = settingsForAll(['alpha', 'beta'].map((name) => demoClusterSettings(reached, 'auditor', name)));
-    const plain = createRuntime(settings, small.now, inProcess(small));
-    const structured = createRuntime({ ...settings, output: 'structured' }, small.now, inProcess(small));
+    const plain = createRuntime(settings, small.clock, inProcess(small));
+    const structured = createRuntime({ ...settings, output: 'structured' }, small.clock, inProcess(small));
     const caller = { name: 'test' };
     for (const { name, inputSchema } of listTools(plain)) {
       if ((inputSchema.required ?? []).length > 0) continue;

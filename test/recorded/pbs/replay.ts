@@ -11,6 +11,7 @@ import type { HealthSettings } from '../../../src/config/settings.ts';
 import { backupServersOf, type ServerCall } from '../../../src/pbs/api/call.ts';
 import { pbs } from '../../../src/pbs/api/product.ts';
 import { runTool } from '../../../src/tool/run-tool.ts';
+import { clockShowing } from '../../support/clocks.ts';
 import type { Harness } from '../../support/harness.ts';
 import { toolNamed } from '../../support/tool-named.ts';
 
@@ -170,7 +171,7 @@ export function openRecordedServer(token: PbsToken = 'auditplus', options: Recor
   });
   const settings = { name, urls: [url], tls: { verify: true, fingerprints: [PBS_FINGERPRINT] }, timeoutMs: 10_000 };
   const session = createSession(
-    createConnection(pbs, settings, now, open),
+    createConnection(pbs, settings, clockShowing(now), open),
     PBS_TOKENS[token],
     '00000000-0000-4000-8000-000000000001',
     health,

@@ -1,8 +1,9 @@
 /** A simulated Proxmox Backup Server that holds a demo cluster's backups, over HTTPS or in-process. */
 import { createServer } from 'node:https';
-import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate } from 'node:timers/promises';
 import type { ReadAnswer, Wait } from '../in-process.ts';
 import { openNodeListener } from '../node-listener.ts';
+import { createSimulatedClock, type SimulatedClock } from '../simulated-clock.ts';
 import { createServerIdentity } from '../tls.ts';
 import type { DemoToken } from '../types.ts';
 import type { DemoWorld } from '../world/types.ts';
@@ -37,6 +38,8 @@ interface Cluster {
   readonly world: DemoWorld;
   /** In epoch milliseconds. */
   now(): number;
+  /** That of an in-process cluster. */
+  readonly clock?: SimulatedClock;
 }
 
 function load(
@@ -59,6 +62,7 @@ function load(
 
 export function createLocalBackupServer(cluster: Cluster, options: ServerOptions = {}): LocalBackupServer {
   const { answer, ...data } = load(cluster, options);
+  const { clock = createSimulatedClock(cluster.now()) } = cluster;
   let isOn = true;
   return {
     ...data,
@@ -69,7 +73,7 @@ export function createLocalBackupServer(cluster: Cluster, options: ServerOptions
       await setImmediate(undefined, { signal });
       if (!isOn) return 'refused';
       const { delayMs, ...reply } = answer({ method: 'GET', target, authorization });
-      if (delayMs > 0) await sleep(Math.min(delayMs, timeoutMs), undefined, { signal });
+      if (delayMs > 0) await clock.sleep(Math.min(delayMs, timeoutMs), signal);
       return delayMs >= timeoutMs ? undefined : { ...reply, reason: '', date: cluster.now() };
     },
   };

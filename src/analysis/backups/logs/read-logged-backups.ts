@@ -1,8 +1,8 @@
 /** Searches the logs of backup tasks for each guest's last backups. Requests grow with the runs, not with the guests. */
 
 import { sum } from '../../../answer/units.ts';
-import { inTime } from '../../../api/in-time.ts';
-import { attemptReading, complete, type Gaps, type Reading, withGaps } from '../../../api/reading.ts';
+import { within } from '../../../api/call.ts';
+import { attemptPart, attemptReading, complete, type Gaps, type Reading, withGaps } from '../../../api/reading.ts';
 import { groupBy } from '../../../collections/group-by.ts';
 import { unique } from '../../../collections/unique.ts';
 import type { Call } from '../../../pve/api/call.ts';
@@ -15,6 +15,7 @@ import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
 import { ALL_TASKS } from '../../../pve/tasks/read-kept-since.ts';
 import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../../time/durations.ts';
+import { LIMIT_MS } from '../../../time/limits.ts';
 import { allowedAge } from '../../../time/schedule.ts';
 import type { BackupCopy } from '../copy.ts';
 import type { LogHistory } from './log-evidence.ts';
@@ -25,9 +26,6 @@ import { mayHaveSaved, runsBeside, runsByHand, runsOfFormerJobs, runsOfJob, runs
 const MAX_LOGS = 150;
 /** Enough for a run of a thousand VMs. Once a node has sent this many lines, no further log of it is read. */
 const MAX_LINES = 150_000;
-/** A node that doesn't answer must not cost the other nodes' guests their verdict. */
-const LIST_WAIT_MS = 3_000;
-const LOG_WAIT_MS = 10_000;
 /** Left for the reads that follow. */
 const RESERVE_MS = 1_000;
 
@@ -150,7 +148,7 @@ async function listRuns(search: Search, node: string): Promise<readonly Task[]> 
   const { call, inventory, now, jobs } = search;
   const completeSince = now - Math.max(DAY, ...jobs.map(allowedAge));
   const read = readTasks(call, inventory, { node, type: 'vzdump', perNode: ALL_TASKS, completeSince });
-  const { data, ...gaps } = await inTime(read, { what: 'The list of backup tasks', ms: LIST_WAIT_MS, where: { node } });
+  const { data, ...gaps } = await attemptPart(within(call, LIMIT_MS.backupRun), 'The list of backup tasks', read, { node });
   const isListed = data?.answered === 1 && gaps.problems.length === 0;
   // Without this privilege, the list has only the token's own runs.
   if (isListed && (await call.rights.has('Sys.Audit', `/nodes/${node}`)))
@@ -170,8 +168,8 @@ async function readLog(search: Search, task: Task): Promise<void> {
   tried.add(task);
   if ([...tried].filter((one) => one.node === node).length >= MAX_LOGS) spent.add(node);
   const read = readBackupLog(call, task, MAX_LINES).then(complete);
-  const ms = Math.min(LOG_WAIT_MS, call.remaining() - RESERVE_MS);
-  const { data: log, ...gaps } = await inTime(read, { what: 'The log of a backup task', ms, where: { node } });
+  const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - RESERVE_MS);
+  const { data: log, ...gaps } = await attemptPart(within(call, ms), 'The log of a backup task', read, { node });
   search.gaps.push(gaps);
   if (gaps.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) spent.add(node);
   if (log === undefined) return;

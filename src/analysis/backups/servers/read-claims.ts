@@ -1,21 +1,18 @@
 /** Tells which cluster's guest a backup group belongs to, and whether that guest still exists. */
 
-import type { CallContext } from '../../../api/call.ts';
+import { type CallContext, within } from '../../../api/call.ts';
 import { toApiError } from '../../../api/errors.ts';
 import { mergeGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
 import { type Identity, serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import type { Claim, ClaimsOn, ReadClaims } from '../../../pbs/tools/claims.ts';
-import { TIMED_OUT, withTimeout } from '../../../promises/with-timeout.ts';
 import { type Call, clusterCallsIn } from '../../../pve/api/call.ts';
 import { guestCoverage, readInventory } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
+import { LIMIT_MS } from '../../../time/limits.ts';
 import { asClause, type Words } from '../../../words/phrase.ts';
 import { canWrite, groupNameFor } from './listing.ts';
-
-/** People look at their backups when the cluster is down, so it must not hold up the answer. */
-const WAIT_MS = 3_000;
 
 export const readClaims: ReadClaims = async (context: CallContext, servers) => {
   const clusters = await Promise.all(clusterCallsIn(context).map((call) => readOrExplain(call, servers)));
@@ -26,8 +23,8 @@ async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<
   const unread = (why: Words): Reading<ClaimsOn> =>
     withGaps(() => [], unreadGaps(true, `backups are not matched to the guests of cluster ${call.session.name} (${why})`));
   try {
-    const read = await withTimeout(WAIT_MS, readCluster(call, servers));
-    return read === TIMED_OUT ? unread('it did not respond in time') : read;
+    const read = await within(call, LIMIT_MS.clusterOfBackups).wait(readCluster(call, servers));
+    return read ?? unread('it did not respond in time');
   } catch (thrown) {
     const error = toApiError(thrown);
     if (error.kind === 'cancelled') throw error;

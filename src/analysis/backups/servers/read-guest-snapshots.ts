@@ -1,7 +1,8 @@
 /** Reads the snapshots of guests' groups. A server opens a file for each, so one answer reads only so many. */
 
+import { within } from '../../../api/call.ts';
 import { type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
-import { backupServersOf, onServer, withDeadline } from '../../../pbs/api/call.ts';
+import { backupServersOf, onServer } from '../../../pbs/api/call.ts';
 import { countOf, readSnapshotsOf, SNAPSHOT_BUDGET } from '../../../pbs/snapshots/read-snapshots.ts';
 import type { ServerGroup } from '../../../pbs/survey/read-survey.ts';
 import type { Call } from '../../../pve/api/call.ts';
@@ -47,7 +48,7 @@ export async function readGuestSnapshots(
   const readings = await Promise.all(
     backupServersOf(call).map((server) => {
       const isHere = (group: ServerGroup): boolean => group.server === server.session.name;
-      return onServer(withDeadline(server, ms), (on) =>
+      return onServer(within(server, ms), (on) =>
         readSnapshotsOf(on, [...wanted].filter(isHere), listing.known.groups.filter(isHere)),
       );
     }),

@@ -1,9 +1,10 @@
 /** Matches a cluster's storages with the configured backup servers, and lists their groups. */
 
 import { inSentence } from '../../../answer/units.ts';
+import { within } from '../../../api/call.ts';
 import { attemptReading, mergeGaps, NO_GAPS, type Reading, truncationGaps, unreadGaps, withGaps } from '../../../api/reading.ts';
 import { groupBy } from '../../../collections/group-by.ts';
-import { backupServersOf, labelled, withDeadline } from '../../../pbs/api/call.ts';
+import { backupServersOf, labelled } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { visibilityGaps, visibleGroupsAt } from '../../../pbs/datastores/read-datastores.ts';
@@ -57,7 +58,7 @@ export async function readServerListing(call: Call): Promise<Reading<ServerListi
     routes,
     showsAllCopyJobs,
     gaps,
-  } = await readServers(calls.map((one) => withDeadline(one, one.remaining() * SHARE)));
+  } = await readServers(calls.map((one) => within(one, one.remaining() * SHARE)));
   const matched = storages.map((each) => matchOf(each, servers));
   const matches = matched.flatMap(({ data }) => data ?? []);
   const targets = matches.flatMap(({ place }) => targetsOf(place, routes));

@@ -1,8 +1,9 @@
 /** Leads from a failed backup to the backup server's own account of it. The cluster often sees no more than a reset connection. */
 
 import { isoTime } from '../../../answer/units.ts';
+import { within } from '../../../api/call.ts';
 import { attempt } from '../../../api/reading.ts';
-import { backupServersOf, withDeadline } from '../../../pbs/api/call.ts';
+import { backupServersOf } from '../../../pbs/api/call.ts';
 import { readRights } from '../../../pbs/api/rights.ts';
 import { seesAllTasks } from '../../../pbs/tasks/read-tasks.ts';
 import type { Call } from '../../../pve/api/call.ts';
@@ -12,12 +13,11 @@ import { FAILURES, newestTaskFirst, type Task } from '../../../pve/tasks/read-ta
 import { type GuestOutcome, leavesCauseOpen } from '../../../pve/tasks/task-failure.ts';
 import { does } from '../../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../../time/durations.ts';
+import { LIMIT_MS } from '../../../time/limits.ts';
 import { see, type Words } from '../../../words/phrase.ts';
 
 /** The two machines' clocks can differ. */
 const MARGIN = 5 * MINUTE;
-/** The server may be down, which must not hold up an answer about the cluster. */
-const WAIT_MS = 2_000;
 
 /**
  * The step for a run that failed on a backup server's storage. There is none if it failed on its guests for reasons of their own,
@@ -50,7 +50,7 @@ export async function readServerSideSteps(call: Call, shown: readonly Task[]): P
   const targets = storages.filter(({ node, storage }) => node === task.node && storage === (log?.storage ?? storage));
   if (log?.isOutside === true || !targets.some(({ plugin }) => plugin === 'pbs')) return [];
   const rights = await Promise.all(
-    backupServersOf(call).map((server) => attempt({}, () => readRights(withDeadline(server, WAIT_MS)))),
+    backupServersOf(call).map((server) => attempt({}, () => readRights(within(server, LIMIT_MS.backupServerRights)))),
   );
   const seesTasks = rights.some(({ data }) => data !== undefined && seesAllTasks(data));
   const step = serverSideStep(task, log?.guests ?? [], seesTasks);

@@ -31,7 +31,7 @@ async function ask(tool: string, args = {}) {
   const servers = Object.entries(configured).map(([name, { server, url, role = 'auditor' }]) => {
     const settings = { name, urls: [url], tls: { verify: true, fingerprints: [] }, timeoutMs: 10_000 };
     const { id, secret } = server.token(role);
-    return createSession(createConnection(pbs, settings, h.demo.now, inProcess(server)), id, secret);
+    return createSession(createConnection(pbs, settings, h.runtime.clock, inProcess(server)), id, secret);
   });
   const sessions = toolNamed(tool).product === pbs ? [...servers, h.session] : [h.session, ...servers];
   const data = dataOf(await runTool(toolNamed(tool), args, sessions, WHOLE));

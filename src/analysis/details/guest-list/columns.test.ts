@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
+import { clockShowing } from '../../../../test/support/clocks.ts';
 import { openHarness } from '../../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../../test/support/read-answer.ts';
 import { type StubAnswer, stubCall } from '../../../../test/support/stub-call.ts';
@@ -124,7 +125,7 @@ function smallCluster(ms: number, agent: StubAnswer = () => ({ result: [] }), co
   });
   return (args: Record<string, unknown>) => {
     started = clock;
-    return runTool(listGuests, args, { ...session, now: () => clock }, { form: 'text', maxChars: 9_000 });
+    return runTool(listGuests, args, { ...session, clock: clockShowing(() => clock) }, { form: 'text', maxChars: 9_000 });
   };
 }
 

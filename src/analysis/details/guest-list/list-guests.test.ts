@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../../test/support/read-answer.ts';
 import { stubCall } from '../../../../test/support/stub-call.ts';
@@ -68,15 +68,13 @@ describe('list_guests', () => {
   });
 
   test('sorting by uptime neither skips nor repeats guests, although uptimes grow between pages', async () => {
-    vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-11-30T12:00:00Z') });
-    const began = Date.now();
     const guest = (vmid: number, uptime: number) => ({
       type: 'qemu',
       vmid,
       node: 'n1',
       status: 'running',
       // Nodes report uptimes only every ten seconds.
-      uptime: Math.floor((uptime + (Date.now() - began) / 1000) / 10) * 10,
+      uptime: Math.floor((uptime + session.clock.elapsed() / 1000) / 10) * 10,
     });
     // All guests started within seconds of each other, as they would after a power cut.
     const { session } = stubCall((path) =>
@@ -93,9 +91,8 @@ describe('list_guests', () => {
       });
       seen.push(...tableOf(text).map((r) => r['vmid']));
       cursor = cursorOf(text);
-      vi.setSystemTime(Date.now() + 67_000);
+      await session.clock.sleep(67_000);
     } while (cursor !== undefined);
-    vi.useRealTimers();
     expect(seen).toEqual(Array.from({ length: 12 }, (_, i) => String(100 + i)));
   });
 

@@ -1,8 +1,8 @@
 /** Reads something for each guest of a list, in the list's order, for as long as the call has time. */
 
 import { counted } from '../../../answer/units.ts';
-import { isOutOfTime } from '../../../api/fan-out.ts';
-import { lateError } from '../../../api/in-time.ts';
+import { isOutOfTime } from '../../../api/call.ts';
+import { lateError } from '../../../api/errors.ts';
 import { type Gaps, mergeGaps, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline } from '../../../pve/inventory/read-inventory.ts';

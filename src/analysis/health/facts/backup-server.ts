@@ -1,8 +1,9 @@
 /** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
 
+import { within } from '../../../api/call.ts';
 import type { Gaps } from '../../../api/reading.ts';
 import { requirementText } from '../../../api/requirement.ts';
-import { backupServersOf, type ServerCall, withDeadline } from '../../../pbs/api/call.ts';
+import { backupServersOf, type ServerCall } from '../../../pbs/api/call.ts';
 import { readUrgentFirst, sampleOf } from '../../../pbs/survey/choose-groups.ts';
 import { withLosses } from '../../../pbs/survey/lost-backups.ts';
 import {
@@ -24,7 +25,7 @@ const SHARE = { brief: 1 / 2, whole: 3 / 4 };
 
 function readWholeSurvey({ call, brief }: ReadContext): Promise<Survey> {
   const ms = call.remaining() * (brief ? SHARE.brief : SHARE.whole);
-  return readSurvey(backupServersOf(call).map((server) => withDeadline(server, ms)));
+  return readSurvey(backupServersOf(call).map((server) => within(server, ms)));
 }
 
 /** The groups whose snapshots the overview reads. The guests of a cluster that is small enough to be checked in full come on top. */

@@ -1,9 +1,9 @@
 /** What hangs on the nodes, going by our own unanswered requests and by pvestatd. */
 
+import { within } from '../../../api/call.ts';
 import { textOf } from '../../../api/lenient.ts';
 import { SLOTS, stillWaitingError } from '../../../api/limiter.ts';
 import { attempt, gapFrom, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
-import { withTimeout } from '../../../promises/with-timeout.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import type { Resource } from '../../../pve/api/endpoints.ts';
 import { clearingStep, type HeldRequest, isListing, lostOn, overdueOn } from '../../../pve/api/lost-requests.ts';
@@ -133,5 +133,5 @@ export async function noticeRestarts(call: Call, { nodes, clockAhead }: Inventor
     });
   });
   // Without the journal the requests stay lost, which the answer says.
-  await withTimeout(RESTART_SEARCH.maxMs, Promise.all(searches.map((search) => attempt({}, () => search))));
+  await within(call, RESTART_SEARCH.maxMs).wait(Promise.all(searches.map((search) => attempt({}, () => search))));
 }

@@ -1,19 +1,23 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
+import { expect, test } from 'vitest';
 import { stubCall } from '../../../../test/support/stub-call.ts';
-import { createPacing } from './pacing.ts';
+import { paced } from './pacing.ts';
 
-beforeEach(() => vi.useFakeTimers());
-afterEach(() => vi.useRealTimers());
+const clock = createSimulatedClock(Date.UTC(2026, 10, 30));
 
 /** Returns a paced call on a node whose storage `dead` never answers, and whose other reads take `ms`. */
-function paced(patient: boolean, ms: number) {
+function onNode(patient: boolean, ms: number) {
   const sent: unknown[] = [];
-  const call = stubCall((path, { storage, vmid }) => {
-    sent.push(storage ?? vmid);
-    if (storage === 'dead') call.session.ledger.add('n1', { path });
-    return new Promise((resolve) => storage === 'dead' || setTimeout(resolve, ms, []));
-  });
-  const { get } = createPacing(call, patient)(call);
+  const call = stubCall(
+    (path, { storage, vmid }) => {
+      sent.push(storage ?? vmid);
+      if (storage === 'dead') call.session.ledger.add('n1', { path });
+      return new Promise((resolve) => storage === 'dead' || clock.after(ms, () => resolve([])));
+    },
+    undefined,
+    clock,
+  );
+  const { get } = paced(call, patient);
   const outcome = (read: Promise<unknown>) =>
     read.then(
       () => 'read',
@@ -29,30 +33,30 @@ function paced(patient: boolean, ms: number) {
 }
 
 test('a dead storage is asked once, given up on, and holds up no other', async () => {
-  const { sent, list } = paced(false, 20);
+  const { sent, list } = onNode(false, 20);
   const outcomes = Promise.all(['dead', 'dead', 'local', 'nas'].map(list));
-  await vi.advanceTimersByTimeAsync(8_000);
+  await clock.sleep(8_000);
   expect(await outcomes).toEqual(['timeout', 'timeout', 'read', 'read']);
   expect(sent).toEqual(['dead', 'local', 'nas']);
 });
 
 test('a slow read is waited for if nothing hangs, or if it could show that its node is silent', async () => {
-  const [alone, beside] = [paced(false, 9_000), paced(false, 9_000)];
+  const [alone, beside] = [onNode(false, 9_000), onNode(false, 9_000)];
   const outcomes = Promise.all([alone.status(), beside.list('dead'), beside.status()]);
-  await vi.advanceTimersByTimeAsync(10_000);
+  await clock.sleep(10_000);
   expect(await outcomes).toEqual(['read', 'timeout', 'read']);
 });
 
 test('a storage that only waits for its slot is not given up on', async () => {
-  const outcome = paced(false, 12_000).list('local');
-  await vi.advanceTimersByTimeAsync(13_000);
+  const outcome = onNode(false, 12_000).list('local');
+  await clock.sleep(13_000);
   expect(await outcome).toBe('read');
 });
 
 test('agents that are merely many are all read, however long that takes', async () => {
-  const { ping } = paced(false, 600);
+  const { ping } = onNode(false, 600);
   const outcomes = Promise.all(Array.from({ length: 40 }, (_, i) => ping(100 + i)));
-  await vi.advanceTimersByTimeAsync(13_000);
+  await clock.sleep(13_000);
   expect(new Set(await outcomes)).toEqual(new Set(['read']));
 });
 
@@ -60,17 +64,17 @@ test.each([
   [false, 4],
   [true, 12],
 ])('of 12 agents that take 3 s each, patient=%s reads %i', async (patient, read) => {
-  const { ping } = paced(patient, 3_000);
+  const { ping } = onNode(patient, 3_000);
   const outcomes = Promise.all(Array.from({ length: 12 }, (_, i) => ping(100 + i)));
-  await vi.advanceTimersByTimeAsync(19_000);
+  await clock.sleep(19_000);
   expect((await outcomes).filter((outcome) => outcome === 'read')).toHaveLength(read);
 });
 
 test("frozen VMs leave one of their node's three workers free", async () => {
-  const { sent, vmStatus } = paced(false, 3_000);
+  const { sent, vmStatus } = onNode(false, 3_000);
   const outcomes = Promise.all([100, 101, 102].map(vmStatus));
-  await vi.advanceTimersByTimeAsync(2_000);
+  await clock.sleep(2_000);
   expect(sent).toEqual([100, 101]);
-  await vi.advanceTimersByTimeAsync(5_000);
+  await clock.sleep(5_000);
   expect(await outcomes).toEqual(['read', 'read', 'read']);
 });

@@ -5,20 +5,29 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import type { Params } from '../../../api/allow-list.ts';
+import { within } from '../../../api/call.ts';
+import { lateError } from '../../../api/errors.ts';
 import { SLOTS } from '../../../api/limiter.ts';
+import type { ApiResponse } from '../../../api/response.ts';
 import { resourcesOf } from '../../../pve/api/blocking.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { isUnbounded } from '../../../pve/api/endpoints.ts';
 import { overdueOn } from '../../../pve/api/lost-requests.ts';
-import { createPatience, type Read, type Wait } from './patience.ts';
+import { LIMIT_MS } from '../../../time/limits.ts';
 
 const GUESTS_AT_ONCE = 3;
 
-interface Queueing extends Read {
+interface Read {
+  /** Empty for a cluster-wide read. */
+  readonly node: string;
+  /** What may hang, as the subject of a sentence. Undefined for other reads. */
+  readonly hangs?: string;
+  /** Whether it is waiting for its slot, or has only just got it. The check doesn't stall meanwhile. */
+  isQueued?(): boolean;
   readonly queue?: { readonly name: string; readonly width: number };
 }
 
-function queueingFor(call: Call, path: string, { node: given = '', storage, vmid }: Params): Queueing {
+function readOf(call: Call, path: string, { node: given = '', storage, vmid }: Params): Read {
   const node = String(given);
   const [resource] = resourcesOf({ path });
   if (resource === 'vm') {
@@ -36,25 +45,58 @@ function queueingFor(call: Call, path: string, { node: given = '', storage, vmid
 }
 
 /**
- * Returns a function that wraps a call. All wrapped calls share one set of queues.
+ * Returns the same call, which waits for its reads until the check stalls: its time is up, a read that can hang is still open, and
+ * nothing else arrives. From then on reads fail, also those that are only stuck behind it.
  *
  * @param patient whether to wait for storages and agents as long as for anything else
  */
-export function createPacing({ now }: Pick<Call, 'now'>, patient: boolean): <C extends Call>(call: C) => C {
-  const wait: Wait = patient ? (_, send) => send() : createPatience(now);
+export function paced(call: Call, patient: boolean): Call {
   const queues = new Map<string, LimitFunction>();
+  const open = new Set<Read>();
+  /** Reads from other nodes are waited for, because their time-out shows that the whole node is silent. */
+  const answering = new Set<string>();
+  let stallsAt = call.now() + LIMIT_MS.optionalPart;
+  let isStalled = false;
+  const mayHang = (): boolean => [...open].some(({ hangs }) => hangs !== undefined);
+  const isGivenUp = ({ node, hangs }: Read): boolean =>
+    isStalled && (hangs !== undefined || (node !== '' && answering.has(node)));
 
-  return function paced<C extends Call>(call: C): C {
-    const get: Call['get'] = (path, params, query = {}) => {
-      const { queue, ...read } = queueingFor(call, path, params);
-      const send = (): ReturnType<Call['get']> => wait(read, () => call.get(path, params, query));
-      if (queue === undefined) return send();
-      const key = `${read.node} ${queue.name}`;
-      const limit = queues.get(key) ?? pLimit(queue.width);
-      queues.set(key, limit);
-      return limit(send);
-    };
-    const remembering: Call['remembering'] = (ms) => paced(call.remembering(ms));
-    return { ...call, get, remembering };
+  function extend(): void {
+    stallsAt = Math.max(stallsAt, call.now() + LIMIT_MS.nextResponse);
+  }
+
+  function checkForStall(): void {
+    if (call.now() < stallsAt) return;
+    isStalled ||= mayHang() && ![...open].some(({ isQueued }) => isQueued?.());
+    extend();
+  }
+
+  async function unlessStalled(read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+    if (read.hangs !== undefined && !mayHang()) extend();
+    let request: Promise<ApiResponse> | undefined;
+    while (!isGivenUp(read)) {
+      open.add(read);
+      request ??= send().finally(() => open.delete(read));
+      const response = await within(call, stallsAt - call.now()).wait(request);
+      if (response !== undefined) {
+        answering.add(read.node);
+        extend();
+        return response;
+      }
+      checkForStall();
+    }
+    throw lateError(read.hangs ?? 'Some data');
+  }
+
+  const get: Call['get'] = (path, params, query, options) => {
+    const read = readOf(call, path, params);
+    const send = (): Promise<ApiResponse> => call.get(path, params, query, options);
+    const ask = patient ? send : () => unlessStalled(read, send);
+    if (read.queue === undefined) return ask();
+    const key = `${read.node} ${read.queue.name}`;
+    const limit = queues.get(key) ?? pLimit(read.queue.width);
+    queues.set(key, limit);
+    return limit(ask);
   };
+  return { ...call, get };
 }

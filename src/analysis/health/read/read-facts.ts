@@ -2,7 +2,7 @@
 
 import { attempt } from '../../../api/reading.ts';
 import { HEALTH_SKIPS } from '../../../config/settings.ts';
-import type { Call, RememberingCall } from '../../../pve/api/call.ts';
+import { type Call, type RememberingCall, remembering } from '../../../pve/api/call.ts';
 import { withLiveGuests } from '../../../pve/guests/live-guests.ts';
 import { discountStaleMembers } from '../../../pve/inventory/out-of-cluster.ts';
 import { guestCoverage, readInventory, storageCoverage } from '../../../pve/inventory/read-inventory.ts';
@@ -11,7 +11,7 @@ import { noticeRestarts } from '../facts/hangs.ts';
 import { readAgedInventory } from '../facts/nodes.ts';
 import type { Omission } from '../missing-data.ts';
 import { type FactEntry, type HealthBase, type HealthScope, RECENT_S, type ReadContext, withSources } from './define-fact.ts';
-import { createPacing } from './pacing.ts';
+import { paced } from './pacing.ts';
 import { type GuestScan, scanGuests } from './read-guests.ts';
 
 /**
@@ -131,7 +131,7 @@ function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName):
 
 /** Runs each read once, with a call that remembers responses for as long as its fact allows. */
 function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope, given: Partial<HealthFacts>) {
-  const paced = createPacing(call, scope.deep || call.session.isUnhurried);
+  const pacedCall = paced(call, scope.deep || call.session.isUnhurried);
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();
@@ -141,8 +141,8 @@ function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: 
   function callFor(entry: FactEntry<unknown> | undefined): Call {
     // By then the queues are empty, and a dead mount may have used up the patience.
     if (entry?.isLast === true) return call;
-    if (entry?.keep === undefined) return paced(call);
-    const memory = paced(call.remembering(1000 * (scope.deep ? Math.min(entry.keep, RECENT_S) : entry.keep)));
+    if (entry?.keep === undefined) return pacedCall;
+    const memory = remembering(pacedCall, 1000 * (scope.deep ? Math.min(entry.keep, RECENT_S) : entry.keep));
     memories.set(entry, memory);
     return memory;
   }

@@ -1,0 +1,64 @@
+/** How long the program waits for what, in milliseconds. One request's own timeout is a setting. */
+export const LIMIT_MS = {
+  // Whole calls
+  /** A model is waiting, so it gets what has been read by then. */
+  call: 20_000,
+  /** Kept back for building the answer, but never more than a tenth of the call. */
+  reserve: 1_500,
+  /** Timers for one deadline fire this far apart. A read whose requests have run out of time can still return what it has. */
+  slack: 50,
+
+  // Parts of an answer
+  /** A part that the answer can do without. Two such waits fit in a call. */
+  optionalPart: 7_500,
+  /** After that, a health check goes on while responses arrive this often, so that a slow cluster is read in full. */
+  nextResponse: 1_000,
+  /** A node's pools and disks, in an answer about something else. It also applies to the request ahead in the queue. */
+  impatient: 6_000,
+  /** Listing them takes about a second, and the loss of quorum mustn't go unreported if it hangs. */
+  services: 5_000,
+  /** A node that doesn't answer must not cost the answer its backups. */
+  backupRun: 3_000,
+  /** The log of a run over many guests has many pages. */
+  backupLog: 10_000,
+  /** A refusal comes at once, so a slow first answer needn't hold up the other guests. */
+  previewRefusal: 500,
+  /** People look at their backups when the cluster is down, so it must not hold up the answer. */
+  clusterOfBackups: 3_000,
+  /** The server may be down, which must not hold up an answer about the cluster. */
+  backupServerRights: 2_000,
+  /** A server that hangs must leave the call time for its answer. */
+  timeZone: 2_500,
+  /** A healthy one takes under 100 ms. The entry node tries for 30 s, without a worker; we give up before `beforeNodeCheck`. */
+  nodeOutOfCluster: 2_000,
+  /** A node that takes this long to tell the time is slow as a whole. */
+  slowNode: 1_500,
+  /** It only confirms what the list of tasks says. */
+  taskStatus: 1_500,
+  /** The browser shows nothing meanwhile. */
+  clusterName: 1_000,
+  /** A datastore's disks may be asleep. */
+  spinUp: 15_000,
+  /** The pattern is the administrator's, and one that the server matches in linear time can take years here. */
+  groupFilter: 200,
+
+  // Requests
+  /** Short if there is another entry node to try, otherwise long enough for a distant node. */
+  connect: { several: 4_000, only: 12_000 },
+  /** Without a response by then, the entry node and the target node are asked whether they still respond. */
+  beforeNodeCheck: 3_000,
+  /** It allows for the 3 s that a node takes to reject a token. */
+  nodeCheck: 4_000,
+  /** Without a response by then, a backup server is asked whether it still responds at all. */
+  beforePing: 2_000,
+  /** A node or component that was silent probably still is, so a call hardly waits for it. */
+  recovery: 1_000,
+  /** A read that the gate makes on no call's behalf has no other deadline. */
+  gateAlone: 5_000,
+  /** A node's proxy gives up after 30 s and says so. If not even that has arrived by now, the connection is dead. */
+  listen: 45_000,
+  /** Longer than any request's own timeout. */
+  listenToBackupServer: 3_600_000,
+  /** A command that has finished waits for a backup server's last answer, or the next would take the request for lost. */
+  close: 30_000,
+} as const;
