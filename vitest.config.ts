@@ -25,6 +25,7 @@ export default defineConfig(({ mode }) => ({
     // These only end a test that hangs. Some take over a minute on a slow machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,
+    expect: { poll: { timeout: 60_000 } },
     // The identity provider of the tests warns that it isn't set up for production.
     onConsoleLog: (text) => !text.includes('oidc-provider WARNING'),
     pool: 'forks',

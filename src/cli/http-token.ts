@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { selectToolsets } from '../config/toolsets.ts';
 import { CALLER_NAME, timeOf } from '../server/http/auth-file.ts';
+import { systemClock } from '../time/clock.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { endIn } from './typed-end.ts';
 
@@ -50,7 +51,7 @@ function expiryIn(typed: string, now: number): ReturnType<typeof endIn> {
 
 /** Prints a new token and its auth file entry. The entry contains only the hash, so the token can't be shown again. */
 export function runHttpToken(name: string, flags: HttpTokenFlags): ExitCode {
-  const made = makeHttpToken(name, flags, Date.now());
+  const made = makeHttpToken(name, flags, systemClock.now());
   if ('wrong' in made) {
     process.stderr.write(`mcp-proxmox: ${made.wrong}\n`);
     return EXIT.usage;

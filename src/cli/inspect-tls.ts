@@ -4,6 +4,8 @@ import { certificatesOf } from '../api/tls.ts';
 import { localNetworkHint } from '../api/transport-error.ts';
 import type { TlsSettings } from '../config/settings.ts';
 import { cleanText } from '../redact/plain-text.ts';
+import { systemClock } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 
 /** A server's leaf certificate. The text fields come from the server, so they are sanitised. */
 export interface Leaf {
@@ -33,14 +35,12 @@ export interface TlsState {
   readonly leaf: Leaf | undefined;
 }
 
-const TIMEOUT_MS = 5_000;
-
 /**
  * Performs a TLS handshake to inspect a server's certificate, then disconnects. Sends no request or token. Never throws.
  *
  * @param url base URL of an entry node
  */
-export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIMEOUT_MS): Promise<TlsState> {
+export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = LIMIT_MS.handshake): Promise<TlsState> {
   const { protocol, hostname, port } = new URL(url);
   if (protocol !== 'https:') return { state: 'none', by: undefined, why: undefined, leaf: undefined };
   const host = hostname.replace(/^\[|\]$/g, '');
@@ -56,17 +56,17 @@ export async function inspectTls(url: string, tls: TlsSettings, timeoutMs = TIME
       ...certificatesOf(tls),
     });
     // Use a hard deadline: a server that trickles bytes would never trigger an idle timeout.
-    const timer = setTimeout(() => {
+    const cancelTimer = systemClock.after(timeoutMs, () => {
       failed(`no TLS handshake within ${timeoutMs / 1000} s`);
       socket.destroy();
-    }, timeoutMs);
+    });
     socket.on('error', (error) => {
       failed([error.message, localNetworkHint(error)].filter(Boolean).join('. '));
       socket.destroy();
     });
     // Handles a server that closes the connection without an error. Has no effect if the promise has already been resolved.
     socket.once('close', () => {
-      clearTimeout(timer);
+      cancelTimer();
       failed('the server closed the connection');
     });
     socket.once('secureConnect', () => {

@@ -7,6 +7,8 @@ import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { subjectOf } from '../server/serve-view.ts';
 import { VERSION } from '../server/version.ts';
+import { systemClock } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import type { Failure } from '../view/answers.ts';
 import { makeReport, type Report, type ReportOptions } from '../view/report.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
@@ -28,11 +30,6 @@ import { lookUntilSettled } from './second-look.ts';
 import { type Send, type SendFailure, senderFor } from './send-command.ts';
 import { exitCodeFor } from './shell/call.ts';
 import { type OneCluster, openOneCluster } from './view.ts';
-
-/** Time limit for a deep report, in milliseconds. A page has no cursor, so one call must read every guest. */
-const DEEP_BUDGET_MS = 30 * 60_000;
-/** Any report must also reach every group on a slow backup server. */
-const BUDGET_MS = 5 * 60_000;
 
 const printLine = linePrinter('report');
 
@@ -176,7 +173,7 @@ function notDelivered({ what }: SendFailure): string {
 }
 
 function now(): number {
-  return Math.floor(Date.now() / 1000);
+  return Math.floor(systemClock.now() / 1000);
 }
 
 function settledReport(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
@@ -186,7 +183,7 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
     clusters: unhurried(settings.clusters),
     backupServers: unhurried(settings.backupServers),
   });
-  const budgetMs = deep ? DEEP_BUDGET_MS : BUDGET_MS;
+  const budgetMs = deep ? LIMIT_MS.everyGuest : LIMIT_MS.report;
   async function look(signal?: AbortSignal): Promise<Report | Failure> {
     const data = await readForReport(runtime, deep, { budgetMs, signal });
     return 'error' in data ? data : makeReport(data, options);
@@ -198,7 +195,7 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
     return seen.news.comparison !== undefined && mayPass(seen.news.comparison);
   }
   const restoreSignals = closeOnSignal(runtime.close);
-  return lookUntilSettled(look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
+  return lookUntilSettled(runtime.clock, look, isUnsettled, budgetMs).finally(runtime.close).finally(restoreSignals);
 }
 
 function unhurried<C extends ConnectionSettings>(connections: ReadonlyMap<string, C>): ReadonlyMap<string, C> {

@@ -1,23 +1,19 @@
 import { once } from 'node:events';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { skipPauses } from '../../test/support/skip-pauses.ts';
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
+import { expect, test, vi } from 'vitest';
 import { lookUntilSettled } from './second-look.ts';
-
-beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: 0 }));
-afterEach(() => void vi.useRealTimers());
 
 /** Returns the seconds at which the looks began, for a state that ends at `ends` and looks that take `takes`. */
 async function looksAt(ends: number, takes: number): Promise<readonly number[]> {
-  const pass = (ms: number): void => void vi.setSystemTime(Date.now() + ms);
+  const clock = createSimulatedClock(0);
   const starts: number[] = [];
-  skipPauses(pass);
   const look = async (): Promise<number> => {
-    const start = Date.now() / 1000;
+    const start = clock.now() / 1000;
     starts.push(start);
-    pass(takes * 1000);
+    await clock.sleep(takes * 1000);
     return start;
   };
-  expect(await lookUntilSettled(look, (start) => start < ends, 300_000)).toBe(starts.at(-1));
+  expect(await lookUntilSettled(clock, look, (start) => start < ends, 300_000)).toBe(starts.at(-1));
   return starts;
 }
 
@@ -40,18 +36,18 @@ test.each<[string, (signal: AbortSignal) => string]>([
     },
   ],
 ])('a later look is cancelled when the time is up, and the one before it stands if it %s', async (_, end) => {
-  skipPauses(() => vi.setSystemTime(299_999));
+  const clock = createSimulatedClock(0);
   const look = async (signal?: AbortSignal): Promise<string> => {
-    if (Date.now() === 0) return 'whole';
+    if (clock.now() === 0) return 'whole';
     if (signal === undefined) return 'late';
-    await once(signal, 'abort');
+    await clock.run(once(signal, 'abort'));
     return end(signal);
   };
-  expect(await lookUntilSettled(look, () => true, 300_000)).toBe('whole');
+  expect(await lookUntilSettled(clock, look, () => true, 300_000)).toBe('whole');
 });
 
 test("a later look that fails while there is time isn't taken for one that was cancelled", async () => {
-  skipPauses();
+  const clock = createSimulatedClock(0);
   const look = vi.fn<() => Promise<string>>().mockResolvedValueOnce('whole').mockRejectedValue(new RangeError());
-  await expect(lookUntilSettled(look, () => true, 300_000)).rejects.toThrow(RangeError);
+  await expect(lookUntilSettled(clock, look, () => true, 300_000)).rejects.toThrow(RangeError);
 });

@@ -1,6 +1,6 @@
 /** Before a report tells of a state that may pass, such as a server that is rebooting, it looks again. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
+import { abortAfter, type Clock } from '../time/clock.ts';
 import { linePrinter } from './print-line.ts';
 
 /** In milliseconds. Each look reads everything, so there are few. */
@@ -14,27 +14,31 @@ type Look<T> = (signal?: AbortSignal) => Promise<T>;
  * Returns the first look that shows nothing that may pass, or else the last that there is time for. Looks never overlap, and they
  * must share their sessions: these know which requests may still hold a worker, and don't repeat them.
  */
-export async function lookUntilSettled<T>(look: Look<T>, mayPass: (seen: T) => boolean, budgetMs: number): Promise<T> {
-  const deadline = Date.now() + budgetMs;
-  let started = Date.now();
+export async function lookUntilSettled<T>(
+  clock: Clock,
+  look: Look<T>,
+  mayPass: (seen: T) => boolean,
+  budgetMs: number,
+): Promise<T> {
+  const deadline = clock.now() + budgetMs;
+  let started = clock.now();
   let seen = await look();
   for (const longest of PAUSES) {
-    const took = Date.now() - started;
+    const took = clock.now() - started;
     // A server that is back has more to read.
-    const pause = Math.min(longest, deadline - Date.now() - 2 * took);
+    const pause = Math.min(longest, deadline - clock.now() - 2 * took);
     if (!mayPass(seen) || pause < MIN_PAUSE_MS) break;
     if (process.stderr.isTTY)
       linePrinter('report')(`found a problem that may be temporary, such as a reboot: retrying in ${Math.round(pause / 1000)} s`);
-    await sleep(pause);
-    started = Date.now();
-    seen = (await lookWithin(deadline - started, look)) ?? seen;
+    await clock.sleep(pause);
+    started = clock.now();
+    seen = (await lookUntil(abortAfter(clock, deadline - started), look)) ?? seen;
   }
   return seen;
 }
 
 /** Undefined if the time runs out: half a look could lack an accident that the one before it saw. */
-async function lookWithin<T>(ms: number, look: Look<T>): Promise<T | undefined> {
-  const signal = AbortSignal.timeout(Math.max(0, ms));
+async function lookUntil<T>(signal: AbortSignal, look: Look<T>): Promise<T | undefined> {
   try {
     const seen = await look(signal);
     return signal.aborted ? undefined : seen;

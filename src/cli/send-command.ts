@@ -9,8 +9,8 @@ import { codeOf } from '../config/read-file.ts';
 import type { Environment } from '../config/variables.ts';
 import type { Secret } from '../redact/secret.ts';
 import { closeOnSignal } from '../server/close-on-signal.ts';
-
-const LIMIT_SECONDS = 60;
+import { abortAfter, systemClock } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 
 export interface SendFailure {
   /** Follows "the command". */
@@ -56,17 +56,15 @@ function start(command: string, env: Environment): ChildProcess {
 async function feed(child: ChildProcess, message: string): Promise<SendFailure | undefined> {
   // The pipe breaks if the command leaves its input unread. Its exit code alone says whether it has done its job.
   child.stdin?.on('error', () => undefined).end(message);
-  const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), LIMIT_SECONDS * 1000);
+  const limit = abortAfter(systemClock, LIMIT_MS.sendCommand);
   const restoreSignals = closeOnSignal(async () => stop(child));
   try {
-    await once(child, 'exit', { signal: limit.signal });
+    await once(child, 'exit', { signal: limit });
   } catch (thrown) {
-    if (!limit.signal.aborted) throw thrown;
+    if (!limit.aborted) throw thrown;
     stop(child);
-    return { what: `took over ${LIMIT_SECONDS} s`, hasHung: true };
+    return { what: `took over ${LIMIT_MS.sendCommand / 1000} s`, hasHung: true };
   } finally {
-    clearTimeout(timer);
     restoreSignals();
   }
   const { exitCode, signalCode } = child;

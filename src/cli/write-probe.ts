@@ -19,6 +19,8 @@ import type { ClusterSettings } from '../config/settings.ts';
 import { pve } from '../pve/api/product.ts';
 import { checkSegment } from '../pve/api/segments.ts';
 import { oneLine } from '../redact/plain-text.ts';
+import { abortAfter, systemClock } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 
 /** The node, storage and guests to probe. They are chosen from those visible to the token, so that every path exists. */
 export interface ProbeTargets {
@@ -45,7 +47,6 @@ export interface ProbeResult {
 }
 
 const UNKNOWN_PARAMETER = 'mcp-proxmox-probe=1';
-const TIMEOUT_MS = 10_000;
 
 interface Probe {
   readonly method: 'PUT' | 'POST';
@@ -121,7 +122,7 @@ async function send(
         'content-type': 'application/x-www-form-urlencoded',
         'content-length': UNKNOWN_PARAMETER.length,
       },
-      stop: AbortSignal.timeout(TIMEOUT_MS),
+      stop: abortAfter(systemClock, LIMIT_MS.writeProbe),
     };
     const question = request(new URL(`${url}/api2/json${path}`), wanted);
     question.write(UNKNOWN_PARAMETER);

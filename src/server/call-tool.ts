@@ -24,11 +24,11 @@ export async function callTool(
   context: CallContext,
 ): Promise<CallToolResult | undefined> {
   const { caller, signal, progress, audit, forCard } = context;
-  const { settings } = runtime;
-  const started = Date.now();
+  const { settings, clock } = runtime;
+  const started = clock.now();
   const tool = await TOOL_INDEX.find((t) => t.name === name && isChosen(settings, t))?.load();
   if (tool === undefined) {
-    audit?.({ started, finished: Date.now(), caller, tool: name, args, outcome: undefined });
+    audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome: undefined });
     return undefined;
   }
   const outcome = await dispatch(tool, args, scopeRuntime(runtime, caller), {
@@ -39,7 +39,7 @@ export async function callTool(
     configured: settings.clusters.size,
     whole: forCard,
   });
-  audit?.({ started, finished: Date.now(), caller, tool: name, args, outcome });
+  audit?.({ started, finished: clock.now(), caller, tool: name, args, outcome });
   const result: CallToolResult = {
     content: [{ type: 'text', text: outcome.text }],
     ...(outcome.structured === undefined ? {} : { structuredContent: outcome.structured }),

@@ -7,6 +7,8 @@ import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
 import { isLoopback } from '../config/loopback.ts';
 import { readFileFromDisk } from '../config/read-file.ts';
 import type { Settings } from '../config/settings.ts';
+import { type Clock, systemClock } from '../time/clock.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import { openAuditLog } from './audit-log.ts';
 import { type ListenAddress, urlHost } from './http/address.ts';
 import { openAuthFile } from './http/auth-file.ts';
@@ -19,8 +21,6 @@ import { MAX_HEADER_BYTES, rawResponse, refusalFor } from './http/unreadable-req
 import { createMetrics, type Metrics } from './metrics.ts';
 import { createRuntime } from './runtime.ts';
 
-/** How long shutdown waits for running calls to finish. Slightly longer than any call can take. */
-const DRAIN_MS = 25_000;
 const DRAIN_STEP_MS = 50;
 /**
  * How often to check for timed-out connections. With Node's default, a connection could stay open for up to 30 s past its timeout.
@@ -52,6 +52,7 @@ export interface ServeHttpParts {
   /** Milliseconds between checks of `--auth-file`. */
   readonly pollMs?: number;
   readonly drainMs?: number;
+  readonly clock?: Clock;
 }
 
 /**
@@ -64,7 +65,8 @@ export async function serveHttp({
   options,
   printLine,
   pollMs,
-  drainMs = DRAIN_MS,
+  drainMs = LIMIT_MS.drain,
+  clock = systemClock,
 }: ServeHttpParts): Promise<HttpServer> {
   const authPath = options.auth.kind === 'none' ? undefined : options.auth.file;
   const authFile =
@@ -81,8 +83,8 @@ export async function serveHttp({
   const auditLog = await openAuditLog(options.auditLog, settings, printLine);
   const oauth = options.oauth && createOAuth(options.oauth, printLine);
   const metrics = createMetrics();
-  const runtime = createRuntime(settings);
-  const report = createRefusalReport(printLine);
+  const runtime = createRuntime(settings, clock);
+  const report = createRefusalReport(printLine, clock);
   const refused: Refused = (refusal, from) => {
     metrics.refused(refusal.reason);
     report.refused(refusal, from);
@@ -147,8 +149,8 @@ export async function serveHttp({
     draining = true;
     endpoint.drain();
     const closed = stopListening(server);
-    const deadline = Date.now() + drainMs;
-    while (endpoint.inFlight() > 0 && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, DRAIN_STEP_MS));
+    const deadline = clock.now() + drainMs;
+    while (endpoint.inFlight() > 0 && clock.now() < deadline) await clock.sleep(DRAIN_STEP_MS);
     await endpoint.close();
     server.closeAllConnections();
     await closed;

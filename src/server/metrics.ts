@@ -1,4 +1,6 @@
 /** HTTP server metrics in Prometheus text format. They never include caller, guest or node names. */
+
+import { systemClock } from '../time/clock.ts';
 import { type CallRecord, outcomeOf } from './audit-log.ts';
 
 /** Upper bounds of the duration buckets, in seconds. */
@@ -72,7 +74,7 @@ export function createMetrics(): Metrics {
           'process_uptime_seconds',
           'gauge',
           'Time since the server started.',
-          new Map([['', Math.round(process.uptime())]]),
+          new Map([['', Math.round(systemClock.elapsed() / 1000)]]),
         ),
         ...histogram('mcp_proxmox_call_duration_seconds', 'Duration of tool calls.', durations),
       ];

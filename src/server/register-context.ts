@@ -46,7 +46,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
       clusters: [session.name],
       identities: [session.identity],
     };
-    audit?.({ started, finished: Date.now(), caller, tool: method, args, outcome });
+    audit?.({ started, finished: session.clock.now(), caller, tool: method, args, outcome });
   }
 
   server.setRequestHandler('resources/list', ({ method, params }, ctx) =>
@@ -56,7 +56,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
       const [{ listResources }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const session = onlySession(opened);
       if (session === undefined) return { resources: [] };
-      const started = Date.now();
+      const started = session.clock.now();
       const { resources, last, asked } = await listResources(opened, session, after, ctx.mcpReq.signal);
       listed(session, method, {}, started, asked, resources);
       return { resources, ...(last === undefined ? {} : { nextCursor: `after-${last}` }) };
@@ -75,10 +75,10 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
       const [{ readResource }, opened] = await Promise.all([import('./resources.ts'), runtime()]);
       const session = onlySession(opened);
       if (session === undefined) throw new ResourceNotFoundError(uri);
-      const started = Date.now();
+      const started = session.clock.now();
       const read = await readResource(opened, session, uri, ctx.mcpReq.signal, (tool, args, outcome) => {
         const asked = { ...outcome, clusters: [session.name], identities: [session.identity] };
-        audit?.({ started, finished: Date.now(), caller, tool, args, outcome: asked });
+        audit?.({ started, finished: session.clock.now(), caller, tool, args, outcome: asked });
       });
       if (read === undefined) throw new ResourceNotFoundError(uri);
       return read;
@@ -104,7 +104,7 @@ export function registerContext(server: Server, runtime: () => Promise<Runtime>,
       const allowed = opened.settings.toolsets.includes(argument.name === 'node' ? 'nodes' : 'guests');
       const session = allowed && takes.includes(argument.name) && isCompleted(argument.name) ? onlySession(opened) : undefined;
       if (session === undefined) return { completion: { values: [], hasMore: false } };
-      const started = Date.now();
+      const started = session.clock.now();
       const { values, asked } = await completeValue(session, argument.name, argument.value, ctx.mcpReq.signal);
       const shown = values.slice(0, MAX_VALUES);
       listed(session, method, { [argument.name]: argument.value }, started, asked, shown);

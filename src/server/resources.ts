@@ -10,6 +10,7 @@ import type { Session } from '../api/session.ts';
 import { toolsOf } from '../catalog.ts';
 import { createCall } from '../pve/api/call.ts';
 import { type Inventory, readInventory } from '../pve/inventory/read-inventory.ts';
+import { LIMIT_MS } from '../time/limits.ts';
 import type { Tool } from '../tool/define-tool.ts';
 import { runTool, type ToolOutcome } from '../tool/run-tool.ts';
 import { callerLimits } from './caller-limits.ts';
@@ -188,7 +189,7 @@ async function inventoryOf(
   session: Session,
   signal: AbortSignal,
 ): Promise<{ readonly inventory: Inventory | undefined; readonly asked: QueryOutcome }> {
-  const call = createCall(session, { signal, budgetMs: 5_000 });
+  const call = createCall(session, { signal, budgetMs: LIMIT_MS.suggestions });
   try {
     return { inventory: await readInventory(call), asked: { stats: call.stats, errorKind: undefined } };
   } catch (thrown) {

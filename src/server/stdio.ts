@@ -1,5 +1,4 @@
 import module from 'node:module';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Tool as ListedTool } from '@modelcontextprotocol/server';
 import { StdioServerTransport, serveStdio } from '@modelcontextprotocol/server/stdio';
 import type { Settings } from '../config/settings.ts';
@@ -59,7 +58,7 @@ async function preload(open: () => Promise<Runtime>): Promise<void> {
   // Scrub some dummy text to compile the redaction patterns now, so that the first call isn't slowed down.
   const session = runtime.backupServers()[0] ?? runtime.session();
   session.scrubber.text(' '.repeat(2_000));
-  await sleep(PRELOAD_TOOLS_AFTER_MS, undefined, { ref: false });
+  await new Promise<void>((resolve) => runtime.clock.after(PRELOAD_TOOLS_AFTER_MS, resolve, { inBackground: true }));
   await import('../catalog.ts');
   // Saves compiled code for the next start. This can't wait until exit, because clients kill their servers.
   // The function needs Node 22 and is missing from the Node 20 types, hence the cast.

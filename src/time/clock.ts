@@ -2,7 +2,7 @@
 export interface Clock {
   /** The date, in epoch milliseconds. */
   now(): number;
-  /** A stopwatch, in milliseconds. It goes on even if the date is set back. */
+  /** A stopwatch: the milliseconds since the program started. It goes on even if the date is set back. */
   elapsed(): number;
   /** Sets a timer, and returns a function that cancels it. One in the background doesn't keep the program from ending. */
   after(ms: number, run: () => void, options?: { readonly inBackground: boolean }): () => void;

@@ -3,6 +3,16 @@ export const LIMIT_MS = {
   // Whole calls
   /** A model is waiting, so it gets what has been read by then. */
   call: 20_000,
+  /** No model is waiting for the `check` command. */
+  check: 90_000,
+  /** No client is waiting for an export, and totals are whole only if one call reads all guests. */
+  export: 180_000,
+  /** Any report must reach every group on a slow backup server. */
+  report: 5 * 60_000,
+  /** A deep report has no cursor, so one call must read every guest. So must `accept`, to find what that report showed. */
+  everyGuest: 30 * 60_000,
+  /** A client's list of resources and its completions can do without the nodes and guests. */
+  suggestions: 5_000,
   /** Kept back for building the answer, but never more than a tenth of the call. */
   reserve: 1_500,
   /** Timers for one deadline fire this far apart. A read whose requests have run out of time can still return what it has. */
@@ -31,6 +41,8 @@ export const LIMIT_MS = {
   timeZone: 2_500,
   /** A healthy one takes under 100 ms. The entry node tries for 30 s, without a worker; we give up before `beforeNodeCheck`. */
   nodeOutOfCluster: 2_000,
+  /** The owner usually asks soon after a restart of pvedaemon, so it is near the end of the journal. */
+  restartSearch: 2_000,
   /** A node that takes this long to tell the time is slow as a whole. */
   slowNode: 1_500,
   /** It only confirms what the list of tasks says. */
@@ -45,6 +57,8 @@ export const LIMIT_MS = {
   // Requests
   /** Short if there is another entry node to try, otherwise long enough for a distant node. */
   connect: { several: 4_000, only: 12_000 },
+  /** Many backup servers are switched off by day, and answers about the cluster wait for this. */
+  connectToBackupServer: 3_000,
   /** Without a response by then, the entry node and the target node are asked whether they still respond. */
   beforeNodeCheck: 3_000,
   /** It allows for the 3 s that a node takes to reject a token. */
@@ -61,4 +75,16 @@ export const LIMIT_MS = {
   listenToBackupServer: 3_600_000,
   /** A command that has finished waits for a backup server's last answer, or the next would take the request for lost. */
   close: 30_000,
+
+  // Outside any call
+  /** Shutdown waits for running calls slightly longer than any can take. */
+  drain: 25_000,
+  /** Callers wait meanwhile for their login to be verified. */
+  identityProvider: 5_000,
+  /** Somebody at a terminal is waiting to see the certificate. */
+  handshake: 5_000,
+  /** As long as any other request gets by default. */
+  writeProbe: 10_000,
+  /** A mail program that hangs must not keep the report from ending. */
+  sendCommand: 60_000,
 } as const;

@@ -115,7 +115,7 @@ describe('T18 only GET can be sent', () => {
     // The identity provider's keys are fetched with no method, body or headers, so with a GET that carries no token.
     const keys = join(SRC, 'server/http/provider-keys.ts');
     expect(sourceOf.get(keys)?.match(/\bfetch\(.*/g)).toEqual([
-      "fetch(url, { redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS) });",
+      "fetch(url, { redirect: 'error', signal: abortAfter(systemClock, LIMIT_MS.identityProvider) });",
     ]);
     for (const file of openers.filter((each) => isHttpServer(each) && each !== keys)) {
       const source = sourceOf.get(file) ?? '';

@@ -2,6 +2,7 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
+import { systemClock } from '../../src/time/clock.ts';
 import { settingsFor } from '../support/harness.ts';
 import { callTool, openHttp } from '../support/http.ts';
 import { connectClient, serverEnv } from '../support/server-process.ts';
@@ -22,7 +23,9 @@ async function overStdio(): Promise<Ask> {
 }
 
 async function overHttp(): Promise<Ask> {
-  const server = await openHttp(settingsFor({ ...demoClusterSettings(demo), timeoutMs: 3_000 }));
+  const server = await openHttp(settingsFor({ ...demoClusterSettings(demo), timeoutMs: 3_000 }), undefined, {
+    clock: systemClock,
+  });
   onTestFinished(() => server.close());
   return async (name, args) => (await callTool(server.url, name, { ...args })).text;
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { afterAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import { callTool, post } from '../support/http.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { limited, OTHER, own, serveTwoClusters } from './two-clusters.ts';
@@ -73,13 +73,13 @@ describe('a caller with access to only one of two clusters', () => {
     await callTool(server.url, 'list_guests', { cluster: OTHER, limit: 2 }, limited.headers);
     const lines = () => readFileSync(server.auditFile, 'utf8').trim().split('\n');
     // The log line is written a moment after the answer is sent.
-    await vi.waitFor(() =>
-      expect(JSON.parse(lines().at(-1) ?? '')).toMatchObject({
+    await expect
+      .poll(() => JSON.parse(lines().at(-1) ?? ''))
+      .toMatchObject({
         caller: 'limited',
         tool: 'list_guests',
         clusters: [],
         outcome: 'bad-argument',
-      }),
-    );
+      });
   });
 });

@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ClusterSettings, Settings } from '../../src/config/settings.ts';
 import { type HttpFlags, httpOptions } from '../../src/server/http/options.ts';
-import { type HttpServer, serveHttp } from '../../src/server/http.ts';
+import { type HttpServer, type ServeHttpParts, serveHttp } from '../../src/server/http.ts';
+import { systemClock } from '../../src/time/clock.ts';
+import { clockShowing } from './clocks.ts';
 import { settingsFor } from './harness.ts';
 
 /** Settings for several clusters, in the given order. */
@@ -27,12 +29,14 @@ export interface TestServer extends HttpServer {
 export async function openHttp(
   settings: Settings,
   flags: Partial<HttpFlags> = { noAuth: true },
-  timing: { pollMs?: number; drainMs?: number } = {},
+  timing: Pick<ServeHttpParts, 'pollMs' | 'drainMs' | 'clock'> = {},
 ): Promise<TestServer> {
   const lines: string[] = [];
   const auditFile = join(mkdtempSync(join(tmpdir(), 'mcp-audit-')), 'audit.jsonl');
   const options = httpOptions({ http: '127.0.0.1:0', auditLog: auditFile, ...flags });
-  const server = await serveHttp({ settings, options, printLine: (line) => lines.push(line), ...timing });
+  // Shutdown pauses while it waits for real sockets, which must not bring the time limits nearer.
+  const clock = { ...clockShowing(systemClock.now), sleep: systemClock.sleep };
+  const server = await serveHttp({ settings, options, clock, printLine: (line) => lines.push(line), ...timing });
   return { ...server, lines, auditFile };
 }
 

@@ -1,6 +1,5 @@
-import { syncBuiltinESMExports } from 'node:module';
-import timers from 'node:timers/promises';
 import { onTestFinished, vi } from 'vitest';
+import { systemClock } from '../../src/time/clock.ts';
 
 /** Anything shorter is a poll, which must still take its time. */
 const PAUSE_MS = 10_000;
@@ -13,16 +12,12 @@ const PAUSE_MS = 10_000;
  */
 export function skipPauses(meanwhile: (ms: number) => void = () => undefined): readonly number[] {
   const pauses: number[] = [];
-  const sleep = timers.setTimeout;
-  const spy = vi.spyOn(timers, 'setTimeout').mockImplementation(async (ms = 0, ...rest) => {
-    if (ms < PAUSE_MS) return sleep(ms, ...rest);
+  const { sleep } = systemClock;
+  const spy = vi.spyOn(systemClock, 'sleep').mockImplementation(async (ms) => {
+    if (ms < PAUSE_MS) return sleep(ms);
     pauses.push(ms);
     return meanwhile(ms);
   });
-  syncBuiltinESMExports();
-  onTestFinished(() => {
-    spy.mockRestore();
-    syncBuiltinESMExports();
-  });
+  onTestFinished(() => spy.mockRestore());
   return pauses;
 }

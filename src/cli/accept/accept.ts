@@ -2,6 +2,7 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { createRuntime } from '../../server/runtime.ts';
+import { systemClock } from '../../time/clock.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { linePrinter } from '../print-line.ts';
 import { exitCodeFor } from '../shell/call.ts';
@@ -19,7 +20,7 @@ const printLine = linePrinter('accept');
 
 export async function runAccept(words: readonly string[], flags: AcceptFlags): Promise<ExitCode> {
   try {
-    const request = requestOf(words, flags, Date.now());
+    const request = requestOf(words, flags, systemClock.now());
     const { settings, close } = await openOneCluster(flags, printLine);
     const runtime = createRuntime(settings);
     try {

@@ -10,6 +10,7 @@ import { withPlainIndents } from '../../config/json-file.ts';
 import { codeOf, MAX_FILE_BYTES } from '../../config/read-file.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
+import { systemClock } from '../../time/clock.ts';
 import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
 import { replaceFile, UnusableFile } from '../replace-file.ts';
@@ -69,7 +70,7 @@ async function whileLocked(path: string, change: () => Promise<void>): Promise<v
   const lock = `${path}.lock`;
   for (let tries = 1; !(await takes(lock, path)); tries += 1) {
     if (tries === LOCK_TRIES) throw new UnusableFile(path, `is being changed by another command; if none runs, remove ${lock}`);
-    await new Promise((resolve) => setTimeout(resolve, LOCK_PAUSE_MS));
+    await systemClock.sleep(LOCK_PAUSE_MS);
   }
   try {
     await change();

@@ -14,12 +14,10 @@ import { belongingAmong, NO_MARKS, needsMarks } from '../../findings/accepted-cl
 import { clusterCallIn } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import type { Runtime } from '../../server/runtime.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { inTodaysNames } from '../accepted-findings.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { confirmed, show } from './dialog.ts';
-
-/** Every guest must be read, or a finding that a deep check showed couldn't be accepted. */
-const BUDGET_MS = 30 * 60_000;
 
 interface Options extends Pick<AcceptContext, 'file' | 'say'> {
   readonly isConfirmed: boolean;
@@ -32,7 +30,7 @@ export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options)
   const { hosts } = health;
   const newCall = (): CallContext =>
     createCallContext([...(cluster === undefined ? [] : [runtime.session()]), ...runtime.backupServers()], {
-      budgetMs: BUDGET_MS,
+      budgetMs: LIMIT_MS.everyGuest,
       logExcerpts: runtime.settings.logExcerpts,
     });
 

@@ -13,8 +13,9 @@ import { pve } from '../../pve/api/product.ts';
 import { type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { parseStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { ProbeResult, ProbeTargets } from '../write-probe.ts';
-import { BUDGET_MS, type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
+import { type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
 
 export interface ClusterReport extends ConnectionReport {
   readonly nodes?: readonly { readonly node: string; readonly status: string }[] | undefined;
@@ -39,7 +40,7 @@ export async function checkCluster(settings: ClusterSettings, options: CheckOpti
   const [first] = working;
   if (first === undefined) return report;
   return withSession(pve, { ...settings, urls: working }, async (session) => {
-    const call = createCall(session, { budgetMs: BUDGET_MS });
+    const call = createCall(session, { budgetMs: LIMIT_MS.check });
     const { inventory, ...read } = await timeRequests(call);
     options.progress("reading the token's privileges");
     const nodes = inventory?.nodes.map(({ node, status }) => ({ node, status }));

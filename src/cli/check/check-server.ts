@@ -7,7 +7,8 @@ import { pbs } from '../../pbs/api/product.ts';
 import { readRights } from '../../pbs/api/rights.ts';
 import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { BUDGET_MS, type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
+import { type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
 
 export interface ServerReport extends ConnectionReport {
   /** Those that the token can see. */
@@ -21,7 +22,7 @@ export async function checkServer(settings: ConnectionSettings, progress: (what:
   if (working.length === 0) return report;
   progress("reading the token's privileges");
   return withSession(pbs, { ...settings, urls: working }, async (session) => {
-    const [call] = backupServersOf(createCallContext([session], { budgetMs: BUDGET_MS }));
+    const [call] = backupServersOf(createCallContext([session], { budgetMs: LIMIT_MS.check }));
     if (call === undefined) throw new Error('the call has no backup server');
     return { ...report, ...(await readServer(call)) };
   });

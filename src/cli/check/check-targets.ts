@@ -7,10 +7,8 @@ import type { Problem } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { createSession, type Session } from '../../api/session.ts';
 import type { ConnectionSettings } from '../../config/settings.ts';
+import { systemClock } from '../../time/clock.ts';
 import { inspectTls, type TlsState } from '../inspect-tls.ts';
-
-/** The `check` command is allowed more time than a tool call, because no model is waiting for it. */
-export const BUDGET_MS = 90_000;
 
 /** A failure with a human-readable message. */
 export interface Failure {
@@ -78,13 +76,13 @@ export async function withSession<T>(
 
 async function checkTarget(product: Product, url: string, settings: ConnectionSettings): Promise<TargetReport> {
   const tls = await inspectTls(url, settings.tls);
-  const started = Date.now();
+  const started = systemClock.now();
   try {
     await withSession(product, { ...settings, urls: [url] }, async (session) => {
       const [call] = createCallContext([session], { budgetMs: settings.timeoutMs + 5_000 }).callsOn(product);
       await call?.get(product.versionPath, {});
     });
-    return { url, tls, ms: Date.now() - started, failure: undefined };
+    return { url, tls, ms: systemClock.now() - started, failure: undefined };
   } catch (thrown) {
     return { url, tls, ms: undefined, failure: failureOf(toApiError(thrown)) };
   }
@@ -112,9 +110,9 @@ export function createStopwatch(): Stopwatch {
   return {
     timings,
     async timed(path, read) {
-      const started = performance.now();
+      const started = systemClock.elapsed();
       const done = (failure?: ApiError): void => {
-        const ms = Math.round(performance.now() - started);
+        const ms = Math.round(systemClock.elapsed() - started);
         timings.push({ path, ms, failure: failure && failureOf(failure), needs: failure?.needs });
       };
       try {

@@ -2,6 +2,7 @@
 import { formatDuration, formatTime } from '../../answer/units.ts';
 import type { ConnectionHelp } from '../../api/connection-help.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
+import { systemClock } from '../../time/clock.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { TlsState } from '../inspect-tls.ts';
 import { alignColumns, type Paint, paintFor, widthOf, wrapWords } from '../terminal.ts';
@@ -33,7 +34,7 @@ interface ProductWords {
 }
 
 export function optionsForStdout(): ReportOptions {
-  return { paint: paintFor(process.stdout, process.env), width: widthOf(process.stdout), now: Date.now() };
+  return { paint: paintFor(process.stdout, process.env), width: widthOf(process.stdout), now: systemClock.now() };
 }
 
 export function renderBlocks(blocks: readonly Block[]): string {

@@ -3,6 +3,7 @@ import { lstatSync } from 'node:fs';
 import { chmod, constants, copyFile, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { codeOf, whyUnreadable } from '../../config/read-file.ts';
+import { systemClock } from '../../time/clock.ts';
 import { UnusableFile } from '../replace-file.ts';
 
 /** Reads a file, or returns undefined if it doesn't exist. @throws UnusableFile */
@@ -47,7 +48,7 @@ export async function backupAndWrite(path: string, text: string, options: WriteO
 }
 
 async function replace(path: string, text: string, options: WriteOptions): Promise<string | undefined> {
-  const { mode, protect, now = new Date() } = options;
+  const { mode, protect, now = new Date(systemClock.now()) } = options;
   await mkdir(dirname(path), { recursive: true });
   const target = await realpath(path).catch((thrown: unknown) => {
     if (codeOf(thrown) === 'ENOENT') return path;

@@ -4,6 +4,7 @@ import { BACKUP_SERVER, PROXMOX_VE } from '../../config/products.ts';
 import { readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import type { TlsSettings } from '../../config/settings.ts';
 import { parseCaPem } from '../../config/tls-values.ts';
+import { systemClock } from '../../time/clock.ts';
 import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';
@@ -90,7 +91,7 @@ async function trust(
     if (doubtful.length === 0) return {};
     for (const { url, tls } of doubtful) {
       if (tls.leaf !== undefined)
-        ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, Date.now()));
+        ui.show(`${new URL(url).host} presents this certificate:`, certificateLines(tls.leaf, systemClock.now()));
     }
     if (await acceptsStoragePin(ui, seen, proposal)) return pinOf(proposal);
     const method = await ui.choose('How do you want to trust it?', [

@@ -7,6 +7,7 @@ import { scopeRuntime } from '../../server/caller.ts';
 import { closeOnSignal } from '../../server/close-on-signal.ts';
 import { dispatch } from '../../server/dispatch.ts';
 import { createRuntime } from '../../server/runtime.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import type { Tool } from '../../tool/define-tool.ts';
 import type { ToolOutcome } from '../../tool/run-tool.ts';
 import { ownCommand } from '../../words/own-command.ts';
@@ -24,8 +25,6 @@ const printLine = linePrinter('call');
 
 /** More than any list takes. */
 const UNCUT_CHARS = 2 ** 28;
-/** No client is waiting, and totals are whole only if one call reads all guests. */
-const EXPORT_BUDGET_MS = 180_000;
 
 /**
  * `mcp-proxmox call <tool> [--param value ... | --json '{...}']`: calls one tool. The answer, as an MCP client would receive it,
@@ -120,7 +119,7 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
           tables: output === 'csv' || isWholeJson,
           form: settings.output,
           maxChars: isWholeJson ? UNCUT_CHARS : settings.maxAnswerChars,
-          budgetMs: isWholeList ? EXPORT_BUDGET_MS : undefined,
+          budgetMs: isWholeList ? LIMIT_MS.export : undefined,
           signal: interrupted.signal,
           progress: progress.report,
           configured: settings.clusters.size,

@@ -1,4 +1,5 @@
 import { type Report, throttled } from '../../server/throttled.ts';
+import { systemClock } from '../../time/clock.ts';
 
 /** The part of a stream, such as `process.stderr`, that is needed to show progress. */
 export interface ProgressScreen {
@@ -19,7 +20,7 @@ const ERASE = '\r\u001b[K';
  *
  * @param now returns the current time in milliseconds
  */
-export function progressLine(screen: ProgressScreen, now: () => number = Date.now): ProgressLine {
+export function progressLine(screen: ProgressScreen, now: () => number = systemClock.now): ProgressLine {
   let shown = false;
   return {
     report: throttled((done, total) => {

@@ -1,6 +1,7 @@
 import { endpointIn, type Params, withoutPlaceholders } from '../../api/allow-list.ts';
 import type { Product, Route } from '../../api/product.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { errorFromResponse } from './http-error.ts';
 import { redaction } from './redaction-rules.ts';
@@ -26,8 +27,7 @@ export const pbs: Product<typeof endpoints> = {
   },
   redaction,
   versionPath: '/version',
-  // Many backup servers are switched off by day, and answers about the cluster wait for this.
-  connectMs: 3_000,
+  connectMs: LIMIT_MS.connectToBackupServer,
   authorization: (tokenId, secret) => `PBSAPIToken=${tokenId}:${secret}`,
   toError: errorFromResponse,
   routeOf,

@@ -42,7 +42,7 @@ function heldReads() {
 test('every deep read gets the newest page while two ask for older ones, and all finish', async () => {
   const { read, seen, release } = heldReads();
   const reads = Array.from({ length: 6 }, () => read(300_000));
-  await expect.poll(() => seen.lines, { timeout: 10_000 }).toBe(6 * 2_000);
+  await expect.poll(() => seen.lines).toBe(6 * 2_000);
   expect(seen.olderPages).toBe(2);
   release();
   expect(await Promise.all(reads)).toMatchObject(Array(6).fill({ stop: 'period', lines: 2_050 }));
@@ -51,10 +51,13 @@ test('every deep read gets the newest page while two ask for older ones, and all
 test("a deep read whose turn doesn't come keeps its newest page, and a short read doesn't wait", async () => {
   const { read, seen, release } = heldReads();
   const reads = [read(300_000), read(300_000)];
-  await expect.poll(() => seen.olderPages, { timeout: 10_000 }).toBe(2);
-  expect(await read(300_000, 20)).toMatchObject({ stop: 'time', lines: 2_000 });
+  await expect.poll(() => seen.olderPages).toBe(2);
+  const late = read(300_000, 20);
+  await expect.poll(() => seen.lines).toBe(3 * 2_000);
+  await h.runtime.clock.sleep(20);
+  expect(await late).toMatchObject({ stop: 'time', lines: 2_000 });
   reads.push(read(10_000));
-  await expect.poll(() => seen.olderPages, { timeout: 10_000 }).toBe(3);
+  await expect.poll(() => seen.olderPages).toBe(3);
   release();
   await Promise.all(reads);
   expect(seen.olderPages).toBe(3);
@@ -63,7 +66,7 @@ test("a deep read whose turn doesn't come keeps its newest page, and a short rea
 test('many deep reads share the lines of two', async () => {
   const { read, seen, release } = heldReads();
   const reads = Array.from({ length: 12 }, () => read(10_500));
-  await expect.poll(() => seen.lines, { timeout: 10_000 }).toBe(12 * 2_000);
+  await expect.poll(() => seen.lines).toBe(12 * 2_000);
   release();
   expect((await Promise.all(reads)).filter(({ stop }) => stop === 'lines')).toHaveLength(2);
 });

@@ -10,6 +10,7 @@ import { Problems } from '../../config/problems.ts';
 import { type NamedFile, readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import { jsonPath, unknownSetting } from '../../config/schema-issues.ts';
 import { selectToolsets, TOOLSET_WORDS } from '../../config/toolsets.ts';
+import { systemClock } from '../../time/clock.ts';
 import type { Caller } from '../caller.ts';
 import { COMMON_CLAIMS, hasClaims, type WantedClaims } from './claims.ts';
 
@@ -130,7 +131,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
   const interval = options.pollMs ?? POLL_MS;
   watchFile(first.path, { interval, persistent: false }, reload);
   // Reload once after the first polling interval, because `watchFile` misses changes made before its first poll.
-  const early = setTimeout(reload, interval).unref();
+  const cancelReload = systemClock.after(interval, reload, { inBackground: true });
   if (first.mode !== undefined && (first.mode & 0o022) !== 0) {
     options.printLine(`warning: --auth-file: ${first.shown} can be changed by other users; chmod 600 it`);
   }
@@ -142,7 +143,7 @@ export function openAuthFile(options: AuthFileOptions): AuthFile {
     byClaims: (claims) => known.withClaims.find((entry) => entry.claims !== undefined && hasClaims(claims, entry.claims)),
     someLimited: () => known.someLimited,
     close() {
-      clearTimeout(early);
+      cancelReload();
       unwatchFile(first.path, reload);
     },
   };

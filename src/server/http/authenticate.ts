@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import { Secret } from '../../redact/secret.ts';
+import { systemClock } from '../../time/clock.ts';
 import type { Caller, ProxmoxToken } from '../caller.ts';
 import { isPeer } from './address.ts';
 import type { AuthFile, RegisteredCaller } from './auth-file.ts';
@@ -93,7 +94,7 @@ const FAULTS: Readonly<Record<Exclude<TokenFault['kind'], 'no-keys'>, string>> =
 };
 
 function isExpired({ expiresAt }: RegisteredCaller): boolean {
-  return expiresAt !== undefined && Date.now() >= expiresAt;
+  return expiresAt !== undefined && systemClock.now() >= expiresAt;
 }
 
 function expiredDetail({ caller }: RegisteredCaller): string {

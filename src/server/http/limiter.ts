@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache';
+import { systemClock } from '../../time/clock.ts';
 import type { CallerLimits } from './options.ts';
 
 /** Why a request is refused. */
@@ -42,7 +43,7 @@ interface Account {
 const MAX_ACCOUNTS = 10_000;
 
 /** Gives each caller a token bucket holding one minute's worth of messages, plus a count of messages in flight. */
-export function createLimiter(now: () => number = Date.now): Limiter {
+export function createLimiter(now: () => number = systemClock.now): Limiter {
   const accounts = new LRUCache<string, Account>({ max: MAX_ACCOUNTS });
 
   function take(account: Account, { ratePerMinute, maxConcurrent }: CallerLimits, messages: number): Overload | undefined {

@@ -1,6 +1,7 @@
 /** This server as an OAuth resource server: it checks the tokens of the team's identity provider, and issues none. */
 import { buildOAuthProtectedResourceMetadata, getOAuthProtectedResourceMetadataUrl } from '@modelcontextprotocol/server';
 import { type JWTPayload, jwtVerify } from 'jose';
+import { systemClock } from '../../time/clock.ts';
 import type { OAuthOptions } from './oauth-options.ts';
 import { providerKeys } from './provider-keys.ts';
 import { expired, faultOf, idToken, type TokenFault, wrongIssuer } from './token-faults.ts';
@@ -44,7 +45,7 @@ export function createOAuth({ issuer, resource, audience, scopes }: OAuthOptions
         // Checked here, because the issuer's spelling is known only once the keys have been read.
         if (claims.iss !== provider.issuer()) return { fault: wrongIssuer(claims, provider.issuer()) };
         if ([claims['typ'], claims['token_use'], protectedHeader.typ].some(namesIdToken)) return { fault: idToken(claims) };
-        return (claims.exp ?? 0) * 1000 > Date.now() ? { claims } : { fault: expired(claims) };
+        return (claims.exp ?? 0) * 1000 > systemClock.now() ? { claims } : { fault: expired(claims) };
       } catch (thrown) {
         return { fault: faultOf(thrown, audience) };
       }

@@ -1,13 +1,14 @@
 /** The signing keys of the team's identity provider: cached, renewed when they rotate, and kept while the provider is down. */
 import { createLocalJWKSet, errors, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
+import { abortAfter, systemClock } from '../../time/clock.ts';
+import { LIMIT_MS } from '../../time/limits.ts';
 import { parseWebUrl } from './oauth-options.ts';
 
 /** A key that the provider has withdrawn is trusted for at most this long, if the provider can be reached. */
 const FRESH_MS = 600_000;
 /** Anyone can send a token with an unknown key, so that must not cost the provider a request each time. */
 const PAUSE_MS = 5_000;
-const TIMEOUT_MS = 5_000;
 
 /** No token can be checked, because the keys have never been read. */
 export class NoKeys extends Error {}
@@ -35,7 +36,7 @@ export function providerKeys(configured: string, printLine: (line: string) => vo
       const metadata = await readMetadata(configured);
       keys = createLocalJWKSet(keysSchema.parse(await getJson(metadata.jwks_uri)));
       issuer = metadata.issuer;
-      readAt = Date.now();
+      readAt = systemClock.now();
       failure = undefined;
     } catch (thrown) {
       const why = reasonOf(thrown);
@@ -43,17 +44,17 @@ export function providerKeys(configured: string, printLine: (line: string) => vo
       if (why !== failure) printLine(`warning: --oauth-issuer: the keys can't be read (${why}); ${effect}`);
       failure = why;
     }
-    triedAt = Date.now();
+    triedAt = systemClock.now();
     reading = undefined;
   }
 
   function renew(): Promise<void> | undefined {
-    if (Date.now() - triedAt >= PAUSE_MS) reading ??= read();
+    if (systemClock.now() - triedAt >= PAUSE_MS) reading ??= read();
     return reading;
   }
 
   const keyFor: JWTVerifyGetKey = async (header, token) => {
-    const renewing = Date.now() - readAt >= FRESH_MS ? renew() : undefined;
+    const renewing = systemClock.now() - readAt >= FRESH_MS ? renew() : undefined;
     // While the provider is down, callers with a known key don't wait for it.
     if (keys === undefined || failure === undefined) await renewing;
     if (keys === undefined) throw new NoKeys(failure);
@@ -97,7 +98,7 @@ async function readMetadata(issuer: string): Promise<z.infer<typeof metadataSche
 
 /** The only request that the server sends to anything but Proxmox. It carries no credentials. */
 async function getJson(url: string): Promise<unknown> {
-  const response = await fetch(url, { redirect: 'error', signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const response = await fetch(url, { redirect: 'error', signal: abortAfter(systemClock, LIMIT_MS.identityProvider) });
   if (response.ok) return response.json();
   await response.body?.cancel();
   throw new Error(`status ${response.status} from ${url}`);

@@ -1,3 +1,4 @@
+import type { Clock } from '../../time/clock.ts';
 import type { Refusal } from './refusal.ts';
 
 /** Each reason is logged at most once per interval, however many requests are refused. */
@@ -13,13 +14,13 @@ export interface RefusalReport {
   close(): void;
 }
 
-export function createRefusalReport(printLine: (line: string) => void): RefusalReport {
+export function createRefusalReport(printLine: (line: string) => void, clock: Clock): RefusalReport {
   const counts = new Map<string, { count: number; from: string }>();
   const details = new Set<string>();
-  let timer: NodeJS.Timeout | undefined;
+  let cancelFlush: (() => void) | undefined;
 
   function flush(): void {
-    timer = undefined;
+    cancelFlush = undefined;
     for (const [reason, { count, from }] of counts) printLine(`http: ${count} refused (${reason}), the last from ${from}`);
     counts.clear();
     details.clear();
@@ -28,13 +29,13 @@ export function createRefusalReport(printLine: (line: string) => void): RefusalR
   return {
     refused({ reason, detail }, from = 'unknown') {
       counts.set(reason, { count: (counts.get(reason)?.count ?? 0) + 1, from });
-      timer ??= setTimeout(flush, EVERY_MS).unref();
+      cancelFlush ??= clock.after(EVERY_MS, flush, { inBackground: true });
       if (detail === undefined || details.has(detail) || details.size >= MAX_DETAILS) return;
       details.add(detail);
       printLine(`http: refused ${from} (${reason}): ${detail}`);
     },
     close() {
-      clearTimeout(timer);
+      cancelFlush?.();
       flush();
     },
   };

@@ -10,6 +10,7 @@ import { clearingStep, type HeldRequest, isListing, lostOn, overdueOn } from '..
 import { isStatdStopped, readNodeSigns } from '../../../pve/api/node-signs.ts';
 import type { Inventory } from '../../../pve/inventory/read-inventory.ts';
 import { readJournal } from '../../../pve/logs/read-journal.ts';
+import { LIMIT_MS } from '../../../time/limits.ts';
 import {
   type Fact,
   type Facts,
@@ -113,7 +114,7 @@ function stateOf(held: HeldRequest): UnansweredRequest['state'] {
 }
 
 /** How much of a journal is searched for a restart. The owner usually asks soon after it. */
-const RESTART_SEARCH = { maxLines: 5_000, maxMs: 2_000 };
+const RESTART_SEARCH = { maxLines: 5_000, maxMs: LIMIT_MS.restartSearch };
 
 /** Frees the slots of requests that were lost before pvedaemon got new workers. A restart from a shell shows only in the journal. */
 export async function noticeRestarts(call: Call, { nodes, clockAhead }: Inventory): Promise<void> {

@@ -1,0 +1,58 @@
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { openHarness } from '../../test/support/harness.ts';
+import { stubCall } from '../../test/support/stub-call.ts';
+import { paced } from '../analysis/health/read/pacing.ts';
+import { type Call, createCall, impatient, remembering } from '../pve/api/call.ts';
+import { assumingFullView } from '../pve/api/full-view.ts';
+import { within } from './call.ts';
+
+const DNS = '/nodes/{node}/dns';
+const pve1 = { node: 'pve1' };
+
+async function slowCall(): Promise<Call> {
+  const { demo, session, close } = await openHarness();
+  onTestFinished(close);
+  demo.faults.add({ kind: 'slow', match: '/nodes/pve1/dns', delayMs: 2_000 });
+  return createCall(session);
+}
+
+test('a derived call never has more time than the one that it comes from', () => {
+  const short = within(
+    stubCall(() => []),
+    1_000,
+  );
+  expect([400, 5_000].map((ms) => within(short, ms).remaining())).toEqual([400, 1_000]);
+});
+
+test("a derived call's request ends at the earliest deadline", async () => {
+  const call = await slowCall();
+  await expect(within(within(call, 1_500), 500).get(DNS, pve1)).rejects.toMatchObject({ kind: 'timeout' });
+  expect(call.session.clock.elapsed()).toBe(500);
+});
+
+test('a read that is no longer waited for goes on for its other readers', async () => {
+  const call = await slowCall();
+  const read = call.get(DNS, pve1);
+  expect(await within(call, 500).wait(read)).toBeUndefined();
+  expect(await call.wait(read)).toHaveProperty('data');
+});
+
+test('a read whose request runs out of time still returns what it has', async () => {
+  const short = within(await slowCall(), 500);
+  expect(await short.wait(short.get(DNS, pve1).catch(() => 'half'))).toBe('half');
+});
+
+const STEPS: readonly ((call: Call) => Call)[] = [
+  (call) => paced(call, false),
+  (call) => within(call, 500),
+  (call) => remembering(call, 60_000),
+  impatient,
+  assumingFullView,
+];
+
+test.each([[STEPS], [STEPS.toReversed()]])('calls can be derived in any order (%#)', async (steps) => {
+  const call = stubCall(() => []);
+  const get = vi.spyOn(call.session, 'get');
+  await steps.reduce((derived, step) => step(derived), call).get('/nodes/{node}/disks/zfs', pve1);
+  expect(get.mock.lastCall?.[3]).toMatchObject({ deadline: call.now() + 500, memory: { ms: 60_000 }, isImpatient: true });
+});
