@@ -12,7 +12,7 @@ import { pve } from './product.ts';
 import { createRights, type Rights } from './rights.ts';
 
 /** The newest known release, assumed if the cluster's can't be parsed. */
-export const NEWEST_KNOWN: Release = { major: 9, minor: 2, text: '9.2' };
+export const NEWEST_KNOWN: Release = { major: 9, minor: 3, text: '9.3' };
 
 /** A tool call's part on one Proxmox VE cluster. Its readers share their responses, so each can ask for all that it needs. */
 export interface Call extends ProductCall<typeof endpoints> {
