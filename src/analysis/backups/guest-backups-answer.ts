@@ -87,7 +87,7 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
     return `newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
   }
-  if (backups.storages.some(({ isByLogs }) => isByLogs)) return `no ${good}backup found, but not all can be listed`;
+  if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   // The storages that couldn't be read may hold a good backup.
   if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
     const read =

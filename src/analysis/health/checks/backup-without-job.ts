@@ -56,7 +56,10 @@ export const withoutJobChecks: readonly Check[] = [
           dump === undefined
             ? backups && lastBackupText(backups)
             : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
-          isChoice && backups?.isAllRead !== true && 'not every storage was read, so it may have had backups',
+          isChoice &&
+            backups?.isAllRead !== true &&
+            !backups?.isByLogs &&
+            'not every storage was read, so it may have had backups',
         ];
         return {
           on: onGuest(guest),
@@ -127,9 +130,10 @@ function withoutAnyJob(
   }));
 }
 
-function lastBackupText({ good, age, allowed, isRecent, others, isAllRead }: GuestCoverage): string {
+function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByLogs }: GuestCoverage): string {
   const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
   if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
+  if (isByLogs) return "its backups can't be listed, and the logs read show none";
   const none = isAllRead ? 'has no backup' : 'no backup found';
   return others.length === 0 ? none : `${none}, only an earlier guest's`;
 }
