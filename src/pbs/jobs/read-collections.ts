@@ -24,7 +24,7 @@ export async function readCollectionRows(call: ServerCall, datastores: readonly 
     readStatus(call, open),
     attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
   ]);
-  const unread = open.filter((datastore) => !status.data.has(datastore));
+  const unread = datastores.map(({ datastore }) => datastore).filter((datastore) => !status.data.has(datastore));
   const byName = new Map(config.data?.map((row) => [textOf(row['name']) ?? '', row]));
   return withGaps({ status: status.data, unread, config: byName }, status, config);
 }

@@ -47,7 +47,9 @@ export function headlineOf(read: Reports, found: readonly Trouble[]): string {
 function notLookedAt({ gaps }: Reports): readonly string[] {
   const partly = PART_NAMES.filter(([part]) => {
     const { coverage, problems, hidden, why, whyAt } = gaps[part];
-    const isPlaced = problems.every(({ where }) => where.datastore !== undefined) && (why === undefined || whyAt !== undefined);
+    const isPlaced =
+      problems.every(({ where, kind }) => where.datastore !== undefined && kind !== 'forbidden') &&
+      (why === undefined || whyAt !== undefined);
     return coverage === 'partial' && (hidden.length > 0 || !isPlaced);
   }).map(([, name]) => name);
   const away = [

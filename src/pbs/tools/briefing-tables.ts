@@ -1,4 +1,5 @@
 /** The briefing's tables about datastores, namespaces, jobs and hosts. */
+
 import { bytes, duration, forecast, int, list, number, percent, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';
 import { groupBy } from '../../collections/group-by.ts';
@@ -11,6 +12,7 @@ import { countOf } from '../snapshots/read-snapshots.ts';
 import type { GroupVerdict } from '../survey/group-verdict.ts';
 import { lossIn } from '../survey/lost-backups.ts';
 import type { JobVerdict, ServerReport } from '../survey/read-reports.ts';
+import { isKnownAt } from '../survey/read-servers.ts';
 import type { ServerSurvey } from '../survey/read-survey.ts';
 import { hangOfJob } from '../survey/stuck-jobs.ts';
 import { hangText } from '../tasks/hung.ts';
@@ -133,7 +135,8 @@ export const jobsTable = table({
   reason: text(),
 });
 
-export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jobsTable.columns>[] {
+export function jobRows(report: ServerReport): RowOf<typeof jobsTable.columns>[] {
+  const { jobs, survey } = report;
   // If the table is cut, it loses the jobs that are in order.
   const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok');
   return [...jobs]
@@ -150,7 +153,7 @@ export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jo
         next_run: isScheduled(job) ? job.nextRun : undefined,
         schedule: job.schedule ?? 'none',
         settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
-        reason: hang === undefined ? remarkOn(verdict, groups) : hangText(hang),
+        reason: hang === undefined ? remarkOn(verdict, report) : hangText(hang),
       };
     });
 }
@@ -179,16 +182,18 @@ function settingsOf(job: Job): readonly string[] {
   }
 }
 
-function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly GroupVerdict[]): string | undefined {
+function remarkOn({ job, state, reasons, damaged }: JobVerdict, { groups, survey }: ServerReport): string | undefined {
   if (state === 'cannot-start') return job.last?.status === 'OK' ? 'the server still shows its old OK' : undefined;
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
   const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
   const missed = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
+  const isUnlisted = job.kind === 'verify' && !isKnownAt(survey, job);
+  const hasUnread = isUnlisted || covered.some(({ snapshots }) => snapshots === undefined);
   const remarks = [
     reasonText(job.last?.status, reasons),
     missed > 0 && `${counted(missed, 'snapshot')} older than its last run never verified`,
-    state === 'ok' && covered.some(({ snapshots }) => snapshots === undefined) && 'an unread snapshot may have failed even so',
+    state === 'ok' && hasUnread && 'an unread snapshot may have failed even so',
   ];
   return remarks.filter(Boolean).join('; ') || undefined;
 }
