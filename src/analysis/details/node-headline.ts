@@ -56,8 +56,8 @@ function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
   const lead = `Node ${node.node} is ${stateText(node)}`;
   if (node.status !== 'online') return lead;
   if (status !== undefined) return status.uptime === undefined ? lead : `${lead}, up ${formatDuration(status.uptime)}`;
-  if (gaps.problems.some(({ kind }) => kind === 'forbidden')) return `${lead}, but this token can't read its status`;
   if (!wantsStatus) return lead;
+  if (gaps.problems.some(({ kind }) => kind === 'forbidden')) return `${lead}, but this token can't read its status`;
   return `Node ${node.node}: ${node.status} according to the cluster, but its own status can't be read right now`;
 }
 
