@@ -74,6 +74,8 @@ export interface ReadOptions extends Pick<Requester, 'memory' | 'isImpatient'> {
 }
 
 export interface CallOptions {
+  /** Collects the endpoints that answered, and those that refused the token. */
+  readonly endpoints?: { readonly answered: Set<string>; readonly refused: Set<string> } | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly budgetMs?: number | undefined;
   readonly progress?: ((done: number, total: number) => void) | undefined;
@@ -115,7 +117,7 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
     lacksClusters: options.lacksClusters ?? false,
     callsOn: (product) => calls.filter(({ session }) => session.product === product),
   };
-  const calls = sessions.map((session) => callOn(session, context, deadline));
+  const calls = sessions.map((session) => callOn(session, context, deadline, options));
   return context;
 }
 
@@ -139,7 +141,7 @@ export function isOutOfTime(call: CallContext): boolean {
 }
 
 /** The result accepts any path; `callsOn` narrows that to the product's allow-list, which the session also enforces. */
-function callOn(session: Session, context: CallContext, deadline: number) {
+function callOn(session: Session, context: CallContext, deadline: number, { endpoints }: CallOptions) {
   const { stats, signal } = context;
   const counted = new WeakSet<ApiResponse>();
   let answered = false;
@@ -158,11 +160,13 @@ function callOn(session: Session, context: CallContext, deadline: number) {
     const read = session.get(path, params, query, { ...requester, deadline: limit?.deadline ?? deadline, memory, isImpatient });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
+      if (error.kind === 'forbidden') endpoints?.refused.add(path);
       if (lacksResponse(error)) firstFailure ??= error;
       else answered = true;
       throw error;
     });
     answered = true;
+    endpoints?.answered.add(path);
     if (!counted.has(response)) {
       counted.add(response);
       stats.redacted += response.redacted;

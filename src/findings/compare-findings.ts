@@ -10,6 +10,7 @@ import {
   sureness,
   type VisibilityChange,
   visibilityOf,
+  withheldFor,
 } from './compare-visibility.ts';
 import { statusesFrom } from './finding-status.ts';
 import type { CarriedFinding, CurrentFinding, HealthRun, SavedEntry, SavedFinding } from './health-run.ts';
@@ -89,9 +90,22 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const isSameRelease = before.release === now.release;
   const neverHeld = (now.denied ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
   const [then, sureThen] = [visibilityOf(before, neverHeld), sureness(before)];
-  const limitsOf = (finding: SavedFinding): readonly string[] => [...then.limitsOf(finding), ...sureThen.limitsOf(finding)];
+  // An earlier release didn't record what was withheld from it.
+  const withheldThen = before.withheld ?? now.withheld;
+  const limitsOf = (finding: SavedFinding): readonly string[] => [
+    ...then.limitsOf(finding),
+    ...sureThen.limitsOf(finding),
+    ...withheldFor(finding, withheldThen),
+  ];
+  // What was judged partly by logs may still have come from the list that is lost today.
+  const hasLostList = now.unlisted?.some((storage) => !before.unlisted?.includes(storage)) === true;
   const earlier = [
-    ...before.findings.map((finding) => ({ ...asTold(finding), seenAt: before.asOf, despite: limitsOf(finding) })),
+    ...before.findings.map((finding) => ({
+      ...asTold(finding),
+      seenAt: before.asOf,
+      despite: limitsOf(finding),
+      newestBackup: hasLostList ? undefined : finding.newestBackup,
+    })),
     ...before.carried,
   ];
   const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
@@ -100,13 +114,15 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const newKeys = new Set(newEntries.map(({ key }) => key));
   const isByNewEntry = ({ acceptedBy = '' }: CurrentFinding): boolean => newKeys.has(acceptedBy);
   const applied = new Set(before.entries?.flatMap(({ key, isSuspended }) => (isSuspended === true ? [] : key)));
+  const isListBack = before.unlisted?.some((storage) => !now.unlisted?.includes(storage)) === true;
   const lost = lostBackups(before, now);
   const isEvent = (finding: SavedFinding): boolean => checkById.get(finding.check)?.resolves === 'silently' && !isState(finding);
 
   function kindOfAppeared(finding: CurrentFinding): ChangeKind | undefined {
     if (finding.accepted === true) return isByNewEntry(finding) ? 'accepted' : undefined;
     const wasOverlooked = !isSameRelease && mayPredate(finding, before.asOf);
-    return wasOverlooked || then.missed(finding.check, nodeOf(finding)) ? 'first_seen' : 'new';
+    const wasUnlisted = isListBack && now.logged?.finds.includes(finding.check) === true;
+    return wasOverlooked || wasUnlisted || then.missed(finding.check, nodeOf(finding)) ? 'first_seen' : 'new';
   }
 
   function kindOfKept(old: CarriedFinding, finding: CurrentFinding): ChangeKind | undefined {
@@ -143,7 +159,16 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     ...kept.flatMap(([old, finding]) => changeOf(kindOfKept(old, finding), finding, toldSeverity(old))),
   ];
   const alarms = found.filter(isAlarm);
-  const today = { run: now, appeared, alarms: alarms.map(({ finding }) => finding), hasLostBackups: lost.length > 0, nodeOf };
+  // While a fault couldn't be read, another finding may have stood in for it.
+  const wasCarried = new Set(before.carried);
+  const back = kept.flatMap(([old, finding]) => (wasCarried.has(old) ? finding : []));
+  const today = {
+    run: now,
+    appeared: [...appeared, ...back],
+    alarms: alarms.map(({ finding }) => finding),
+    hasLostBackups: lost.length > 0,
+    nodeOf,
+  };
   const statusOf = statusesFrom(today, checkById);
   const isUnchecked = (old: CarriedFinding): boolean => statusOf(old).state === 'not checked';
   const isInDoubt = (old: CarriedFinding): boolean => statusOf(old).why === 'in doubt';
@@ -151,7 +176,8 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const known = earlier.filter((old) => old.toldAs !== 'nothing' && (old.accepted !== true || isUnchecked(old)));
   // A finding that is closed today mustn't hold back the news of what depended on its object.
   const closed = new Set(gone.filter((old) => statusOf(old).state === 'no longer listed'));
-  const holdOf = holdsAfter({ known: known.filter((old) => !closed.has(old)), gone, isInDoubt });
+  const outweighLogs = gone.filter((old) => statusOf(old).why === 'only logs');
+  const holdOf = holdsAfter({ known: known.filter((old) => !closed.has(old)), gone, isInDoubt, outweighLogs });
   const olds = new Map(kept.map(([old, finding]) => [finding, old]));
   const holds = new Map(alarms.map(({ finding }) => [finding, holdOf(finding, olds.get(finding))]));
   // An event is told when it is first seen, or never.
@@ -168,7 +194,9 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const milder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
   // Another release may have graded a finding differently, or have had checks that this one lacks.
   const comparable = isSameRelease ? [...gone, ...milder] : gone.filter(({ check }) => checkById.has(check));
-  const carried = comparable.filter((old) => isUnchecked(old) && isRemembered(old, now));
+  // Otherwise it would be "worse" on the day that a list shows it again.
+  const milderByLogs = milder.filter((old) => statusOf(old).why === 'only logs');
+  const carried = [...new Set([...comparable.filter((old) => isUnchecked(old) && isRemembered(old, now)), ...milderByLogs])];
   const stillCritical = kept.filter((pair) => pair.every(isOpenCritical) && pair[0].toldAs === undefined);
   const usedKeys = new Set(now.findings.map(({ acceptedBy }) => acceptedBy));
   return {
@@ -240,7 +268,7 @@ function isOpenCritical({ severity, accepted }: SavedFinding): boolean {
 /** Whether somebody should hear of it. Info findings come and go, so they are listed only beside something else. */
 export function hasChanged(comparison: Comparison): boolean {
   if (hasLostVisibility(comparison) || comparison.seenAgain.length > 0 || comparison.idleEntries.length > 0) return true;
-  if (comparison.lostBackups.length > 0) return true;
+  if (comparison.lostBackups.length > 0 || comparison.nowByLogs.length > 0) return true;
   return comparison.changes.some(({ kind, finding, was }) => {
     if (kind === 'accepted') return true;
     if (NO_NEWS.includes(kind)) return false;
@@ -250,7 +278,7 @@ export function hasChanged(comparison: Comparison): boolean {
 
 /** Whether there is a new or worse alarm, or less can be seen. After an upgrade, a warning counts only if it is certainly new. */
 export function hasWorsened(comparison: Comparison): boolean {
-  if (hasLostVisibility(comparison) || comparison.lostBackups.length > 0) return true;
+  if (hasLostVisibility(comparison) || comparison.lostBackups.length > 0 || comparison.nowByLogs.length > 0) return true;
   const alarms = comparison.changes.filter(isAlarm);
   return alarms.some(({ kind, finding }) => finding.severity === 'critical' || kind === 'new' || comparison.isSameRelease);
 }

@@ -2,7 +2,7 @@
 
 import { holds } from '../api/permissions.ts';
 import { type Requirement, requirementText } from '../api/requirement.ts';
-import type { CarriedFinding, GapReason, HealthRun, IncompleteCheck, SavedFinding } from './health-run.ts';
+import type { CarriedFinding, GapReason, HealthRun, IncompleteCheck, SavedFinding, WithheldData } from './health-run.ts';
 import { withoutNode } from './pair-findings.ts';
 
 export interface VisibilityChange {
@@ -10,8 +10,12 @@ export interface VisibilityChange {
   readonly newlyUnanswered: readonly string[];
   readonly noLongerVisible: readonly string[];
   readonly lostPrivileges: readonly string[];
+  /** The endpoints that answered then and refuse the token now, although it seems to have lost no privilege. */
+  readonly newlyRefused: readonly string[];
   /** Ids of the checks that see less than they did. */
   readonly lostChecks: readonly string[];
+  /** The storages whose backups are judged by task logs from now on. Nodes are updated one by one, so only the first are news. */
+  readonly nowByLogs: readonly string[];
   readonly seenAgain: readonly string[];
 }
 
@@ -23,19 +27,31 @@ export function compareVisibility(
   closed: readonly SavedFinding[],
 ): VisibilityChange {
   const [then, today] = [visibilityOf(before), visibilityOf(now)];
-  const lostChecks = before.judged.filter((check) => seesLess(check, then, today, isSameRelease));
+  const refused = (now.refused ?? []).filter((path) => before.permitted?.includes(path));
+  const isClosed = refused.length > 0 && (now.denied ?? []).every((needs) => isHeld(now, needs) || !isHeld(before, needs));
+  // A privilege that the token never had is no loss, unless Proxmox has begun to ask for it.
+  const isLoss = ({ needs }: GapReason): boolean => needs === undefined || isClosed || hadPrivilege(before, needs);
+  const [unlistedThen = [], unlisted = []] = [before.unlisted, now.unlisted];
+  const nowByLogs = unlistedThen.length === 0 ? unlisted : [];
+  const unexplained = before.judged.filter((check) => nowByLogs.length === 0 || !now.logged?.finds.includes(check));
+  const lostChecks = unexplained.filter((check) => seesLess(check, then, today, isSameRelease, isLoss));
+  // The closed datastores of a server that was just added were never visible.
+  const firstSeen = now.findings.filter(({ check, node }) => isSameRelease && node === undefined && !then.ran(check));
   // An unreachable node or server reports no gaps of its own. Don't take that for a recovery.
   const seesLessNow = lostChecks.length > 0;
   const places = seesLessNow ? [] : added(now.unseen, before.unseen);
   // A place that has gone is no longer missed, but it isn't back.
   const back = places.filter((place) => !closed.some((old) => isAtObjectOf(place, old)));
   const privileges = seesLessNow ? [] : deniedOnlyIn(before, now);
+  const lists = added(unlisted, unlistedThen).map((storage) => `the backups on ${storage}`);
   return {
+    nowByLogs,
     newlyUnanswered: added(before.unanswered, now.unanswered),
-    noLongerVisible: added(before.unseen, now.unseen),
-    lostPrivileges: deniedOnlyIn(now, before),
+    noLongerVisible: added(before.unseen, now.unseen).filter((place) => !firstSeen.some((one) => isAtObjectOf(place, one))),
+    lostPrivileges: isClosed ? [] : deniedOnlyIn(now, before),
+    newlyRefused: isClosed && seesLessNow ? refused : [],
     lostChecks,
-    seenAgain: [...back, ...privileges.map((privilege) => `what needs ${privilege}`)],
+    seenAgain: [...lists, ...back, ...privileges.map((privilege) => `what needs ${privilege}`)],
   };
 }
 
@@ -54,8 +70,6 @@ export interface Visibility {
   ran(check: string): boolean;
   gapOf(check: string): IncompleteCheck | undefined;
   limitsOf(finding: SavedFinding): readonly string[];
-  /** False for a privilege that the token lacked in this run too, whether or not a read needed it. */
-  couldLose(reason: GapReason): boolean;
   /** Whether the check certainly didn't look there. If in doubt, a finding is new rather than old. */
   missed(check: string, node: string | undefined): boolean;
   /** Whether the run would have the finding if it still applied. If in doubt, a finding is open rather than resolved. */
@@ -78,7 +92,6 @@ export function visibilityOf(run: HealthRun, lacked: readonly string[] = []): Vi
     ran: (check) => ran.has(check),
     gapOf: (check) => gaps.get(check),
     limitsOf: ({ check }) => limits.get(check) ?? denied,
-    couldLose: ({ needs }) => needs === undefined || hadPrivilege(run, needs),
     missed: (check, node) => !ran.has(check) || (node !== undefined && gaps.get(check)?.nodes.includes(node) === true),
     wouldFind(finding, node) {
       const gap = gaps.get(finding.check);
@@ -101,11 +114,21 @@ export function sureness(run: HealthRun): Visibility {
   return visibilityOf({ ...run, incomplete: run.unsure ?? [] });
 }
 
+export function withheldFor({ check }: SavedFinding, withheld: readonly WithheldData[] = []): readonly string[] {
+  return withheld.filter(({ checks }) => checks.includes(check)).map(({ id }) => id);
+}
+
 /** Another release may have dropped a check, or may read more for it, without anything having changed. */
-function seesLess(check: string, then: Visibility, today: Visibility, isSameRelease: boolean): boolean {
+function seesLess(
+  check: string,
+  then: Visibility,
+  today: Visibility,
+  isSameRelease: boolean,
+  isLoss: (reason: GapReason) => boolean,
+): boolean {
   const [old, gap] = [then.gapOf(check), today.gapOf(check)];
   if (gap === undefined) return isSameRelease && !today.ran(check);
-  const losses = gap.reasons.filter(then.couldLose);
+  const losses = gap.reasons.filter(isLoss);
   if (gap.reasons.length > 0 && losses.length === 0) return false;
   if (!today.ran(check)) return true;
   if (!isSameRelease) return false;
@@ -133,13 +156,17 @@ const ALWAYS_NEEDED: ReadonlySet<string> = new Set(['Sys.Audit', 'VM.Audit', 'Da
 
 /** Whether the token is known to have met the requirement in that run. One that it never met isn't lost. */
 export function hadPrivilege({ permissions, denied }: HealthRun, needs: Requirement): boolean {
-  const { privilege, or = [], and = [], path } = needs;
+  const { privilege, path } = needs;
   if (denied === undefined) return false;
   if (permissions === undefined) return ALWAYS_NEEDED.has(privilege) && denied.every((other) => other.privilege !== privilege);
   // The permissions don't list a path on which the token has none, so they overlook a NoAccess entry.
   if (denied.some((other) => other.path === path && other.privilege === privilege)) return false;
-  const isHeld = (name: string): boolean => holds(permissions, name, path);
-  return [privilege, ...or].some(isHeld) && and.every(isHeld);
+  return isHeld({ permissions }, needs);
+}
+
+function isHeld({ permissions }: Pick<HealthRun, 'permissions'>, { privilege, or = [], and = [], path }: Requirement): boolean {
+  const has = (name: string): boolean => permissions !== undefined && holds(permissions, name, path);
+  return [privilege, ...or].some(has) && and.every(has);
 }
 
 /** What `lacking` was denied although the token of `other` had it. */

@@ -4,11 +4,12 @@ import { requirementText } from '../api/requirement.ts';
 import { groupBy } from '../collections/group-by.ts';
 import type { CheckInfo } from './check.ts';
 import { resultsFrom } from './check-result.ts';
-import { sureness, visibilityOf } from './compare-visibility.ts';
+import { sureness, visibilityOf, withheldFor } from './compare-visibility.ts';
 import { type CarriedFinding, type HealthRun, objectKey, type SavedFinding } from './health-run.ts';
 import { courseOf, isState } from './lasting-states.ts';
+import { isNewerThan, newestBackupsIn } from './logged-backups.ts';
 
-type WhyNotChecked = 'in doubt' | 'privilege lost' | 'data unread' | 'no reading' | 'node silent' | 'end not logged';
+type WhyNotChecked = 'in doubt' | 'data hidden' | 'data unread' | 'no reading' | 'node silent' | 'end not logged' | 'only logs';
 type WhyOpen = 'faults left' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
 
 export type FindingStatus =
@@ -38,13 +39,25 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   const openObjects = new Set(open.map(objectKey));
   const withNewFault = new Set(today.appeared.filter(({ severity }) => severity !== 'info').map(objectKey));
   const openChecks = new Set<string | undefined>(open.map(({ check }) => check));
+  const newestBackupOf = newestBackupsIn(run.logged);
+
+  function lacksNewerBackup(old: CarriedFinding): boolean {
+    // A guest that has joined a job is fixed, whatever its backups are.
+    if (run.logged?.grades.includes(old.check) && !objects.has(objectKey(old))) return false;
+    const newest = newestBackupOf(old);
+    return newest !== undefined && !isNewerThan(newest, old);
+  }
 
   return (old) => {
     // Doubt comes first, because it also holds back bad news of the same object.
     if (!sure.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'in doubt' };
+    if (lacksNewerBackup(old)) return { state: 'not checked', why: 'only logs' };
     // The API leaves out what a token can't see without saying so.
-    if (denied.some((privilege) => !old.despite.includes(privilege))) return { state: 'not checked', why: 'privilege lost' };
-    if (!visible.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'data unread' };
+    const hidden = [...denied, ...withheldFor(old, run.withheld)];
+    if (hidden.some((limit) => !old.despite.includes(limit))) return { state: 'not checked', why: 'data hidden' };
+    // A guest's newer backup is evidence, whatever the logs lack about other guests.
+    const isBackedUp = old.vmid !== undefined && run.logged?.finds.includes(old.check) && newestBackupOf(old) !== undefined;
+    if (!isBackedUp && !visible.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'data unread' };
     const result = resultOf(old);
     if (result === 'unknown') return { state: 'not checked', why: 'no reading' };
     if (isOfSilentNode(old, run)) return { state: 'not checked', why: 'node silent' };

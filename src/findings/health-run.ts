@@ -34,6 +34,8 @@ export interface SavedFinding {
   readonly toldAs?: Severity | 'nothing' | undefined;
   /** Set for a state that only a later line of the journal ends: when it was last known to hold, in seconds since the epoch. */
   readonly knownUntil?: number | undefined;
+  /** Set if it was judged by task logs: the time of the newest backup that they showed, or 0. */
+  readonly newestBackup?: number | undefined;
   /** For a finding of an earlier release that names no fault: the evidence on its page. */
   readonly shown?: string | undefined;
 }
@@ -108,6 +110,12 @@ export interface IncompleteCheck {
   readonly reasons: readonly GapReason[];
 }
 
+export interface WithheldData {
+  /** Which data, and the privilege that it needs. It names no path, so that a new guest or a migration changes nothing. */
+  readonly id: string;
+  readonly checks: readonly string[];
+}
+
 /** How many backups of one guest or host a storage or namespace holds. */
 export interface BackupCount {
   readonly place: string;
@@ -115,6 +123,22 @@ export interface BackupCount {
   readonly count: number;
   /** True if they are only left over, so that removing them is no loss. */
   readonly isUnused: boolean;
+}
+
+/** The backups that the token can't list, and knows only from task logs. */
+export interface LoggedBackups {
+  readonly places: readonly { readonly storage: string; readonly isInUse: boolean }[];
+  /** The storages that it can list. */
+  readonly listed: readonly string[];
+  /** Ids of the checks that find their faults among the backups, and of those that only grade them by the backups. */
+  readonly finds: readonly string[];
+  readonly grades: readonly string[];
+  readonly guests: readonly {
+    readonly vmid: number;
+    readonly isByLogs: boolean;
+    readonly hasVerdict: boolean;
+    readonly newest: readonly { readonly storage: string; readonly time: number }[];
+  }[];
 }
 
 /** An entry that accepts findings. */
@@ -144,6 +168,8 @@ export interface HealthRun {
   readonly incomplete: readonly IncompleteCheck[];
   /** The checks that lacked data by which they only name, grade or excuse their findings. */
   readonly unsure?: readonly IncompleteCheck[] | undefined;
+  /** The data of that kind which the token wasn't allowed to read. Most of it is missing on every day. */
+  readonly withheld?: readonly WithheldData[] | undefined;
   /** The evidence for passes. It isn't saved, because only today's run needs it. */
   readonly readings?: readonly FactReadings[] | undefined;
   /** The evidence for the end of a state. It isn't saved either. */
@@ -156,12 +182,19 @@ export interface HealthRun {
   readonly unanswered?: readonly string[] | undefined;
   /** The privileges that a read needed and the token lacked. */
   readonly denied: readonly Requirement[] | undefined;
+  /** The endpoints that answered and never refused the token, and those that did refuse it. */
+  readonly permitted?: readonly string[] | undefined;
+  readonly refused?: readonly string[] | undefined;
   readonly permissions?: Permissions | undefined;
   /** The storages and namespaces whose backups were all counted, with those below them. `place/owner` stands for one owner's. */
   readonly counted?: readonly string[] | undefined;
   /** The exceptions: namespaces that are hidden or couldn't be listed, with those below them. */
   readonly uncounted?: readonly string[] | undefined;
   readonly backups?: readonly BackupCount[] | undefined;
+  /** It isn't saved. */
+  readonly logged?: LoggedBackups | undefined;
+  /** The storages in use whose backups can't be listed. */
+  readonly unlisted?: readonly string[] | undefined;
   /** The entries in force, whether or not they accept a finding today. */
   readonly entries?: readonly SavedEntry[] | undefined;
   readonly notices?: readonly Notice[] | undefined;

@@ -11,6 +11,8 @@ interface Past {
   readonly known: readonly SavedFinding[];
   /** The earlier findings that today's run doesn't have. */
   readonly gone: readonly CarriedFinding[];
+  /** Those of them that stay open because only task logs speak against them. */
+  readonly outweighLogs: readonly CarriedFinding[];
   /** Whether today's run lacks data by which that finding was named or graded. */
   isInDoubt(old: CarriedFinding): boolean;
 }
@@ -20,10 +22,15 @@ export function holdsAfter({
   known,
   gone,
   isInDoubt,
+  outweighLogs,
 }: Past): (finding: CurrentFinding, old?: CarriedFinding) => Hold | undefined {
   const byCheck = groupBy(known, ({ check }) => check);
   // Without the data that names its fault, a known finding comes back as another.
   const renamed = new Set(gone.filter(isInDoubt).map(objectKey));
+  // By its logs, a guest whose backups were deleted only has an old one.
+  const withoutBackup = new Set(
+    outweighLogs.filter(({ check, severity }) => check === 'PVE-B10' && severity !== 'info').map(({ on }) => on),
+  );
 
   /** The cause may have ended since: a node that is back explains its unclean boot, and its guests' old backups for one report. */
   function isEffect({ causes = [], severity }: CurrentFinding): boolean {
@@ -33,6 +40,7 @@ export function holdsAfter({
 
   return (finding, old) => {
     if (renamed.has(objectKey(finding)) || (old !== undefined && isInDoubt(old))) return 'unchecked';
+    if (finding.check === 'PVE-B09' && withoutBackup.has(finding.on)) return 'unchecked';
     const hasWaited = old?.toldAs !== undefined;
     return isEffect(finding) || (finding.isBeingMended === true && !hasWaited) ? 'held_back' : undefined;
   };

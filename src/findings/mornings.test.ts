@@ -232,3 +232,95 @@ test.each<[string, Morning, Morning, boolean]>([
 ])('a second look at %s', (_, before, now, isWorthIt) => {
   expect(newsOn(before, now).map(({ comparison }) => comparison && mayPass(comparison))).toEqual([isWorthIt]);
 });
+
+describe('data that the token is refused', () => {
+  const [severe, mild] = [found('W05', 'critical'), found('W05', 'warning')];
+  const withheld = [{ id: 'guest configurations without VM.Audit', checks: ['PVE-W05'] }];
+
+  test('makes nothing better, unless it was refused before too', () => {
+    const less = { found: [mild], withheld };
+    expect(mails({ found: [severe], withheld: [] }, less, less, [severe])).toEqual(['', '', '']);
+    expect(mails({ found: [severe], withheld }, less)).toEqual(['better W05']);
+  });
+
+  test('is news once if its endpoint used to answer, although the token never had the privilege', () => {
+    const needs = { privilege: 'Future.Audit', path: '/' };
+    const incomplete = [{ check: 'PVE-W05', nodes: [], reasons: [{ id: 'x', isExact: true, words: '', needs }] }];
+    const less = { found: [], incomplete, denied: [needs], refused: ['/x'], permissions: new Map() };
+    const first = { found: [], permissions: new Map() };
+    expect(newsOn({ ...first, permitted: ['/x'] }, less, less).map(hasNews)).toEqual([true, false]);
+    expect(newsOn(first, less).map(hasNews)).toEqual([false]);
+  });
+
+  test("doesn't resolve the finding that stood in for a fault", () => {
+    const disk = found('D03', 'critical', { fault: 'sdb' });
+    const incomplete = [{ check: 'PVE-D03', nodes: [], reasons: [] }];
+    expect(mails([disk], { found: [found('D03', 'critical', { fault: 'DEGRADED' })], incomplete }, [disk]).at(-1)).toBe('');
+  });
+});
+
+describe('backups that only task logs show', () => {
+  const checks = { finds: ['PVE-B09', 'PVE-B10', 'PVE-B15'], grades: ['PVE-B01'] };
+  const byList = (...all: readonly Found[]): Morning => ({
+    found: all,
+    logged: { ...checks, places: [], listed: ['nas'], guests: [] },
+  });
+  const byLogs = (all: readonly Found[], time = 0, storage = 'nas'): Morning => ({
+    found: all,
+    logged: {
+      ...checks,
+      places: ['nas', storage].map((name) => ({ storage: name, isInUse: true })),
+      listed: [],
+      guests: [{ vmid: 100, isByLogs: true, hasVerdict: true, newest: [{ storage, time }] }],
+    },
+  });
+  const [none, old] = [found('B10', 'critical', { on }), found('B09', 'warning', { on })];
+  const [noJob, excluded] = [found('B01', 'warning', { on }), found('B01', 'info', { on })];
+
+  test('are news once, also if the storage is away or others follow, and again when the list is back', () => {
+    const news = newsOn(byList(), byLogs([]), [], byLogs([]), byLogs([], 0, 'local'), byList(), byList());
+    expect(news.map(hasNews)).toEqual([true, false, false, false, true, false]);
+  });
+
+  test("resolve a list's finding only by a backup that was made since", () => {
+    const deleted = byLogs([], DAY - HOUR);
+    expect(mails([none], [none], deleted, deleted, byLogs([], 4 * DAY))).toEqual(['', '', '', 'resolved B10']);
+  });
+
+  test("resolve it although other guests' logs are missing", () => {
+    const incomplete = [{ check: 'PVE-B10', nodes: [], reasons: [] }];
+    expect(mails([none], { found: [], ...byLogs([], DAY), incomplete })).toEqual(['resolved B10']);
+  });
+
+  test('leave it to the list that comes back', () => {
+    expect(mails([none], byLogs([]), byList())).toEqual(['', 'resolved B10']);
+    expect(mails([none], byLogs([]), byList(none))).toEqual(['', '']);
+  });
+
+  test('resolve their own finding by a backup that was running during the last report', () => {
+    expect(mails(byLogs([old]), byLogs([old]), byLogs([], DAY - HOUR))).toEqual(['', 'resolved B09']);
+  });
+
+  test("don't resolve a stopped job by a backup on another storage", () => {
+    const stopped = found('B15', 'warning', { on: { name: 'nas' }, fault: 'job 100' });
+    expect(mails([stopped], byLogs([], DAY, 'local'), byLogs([], DAY))).toEqual(['', 'resolved B15']);
+  });
+
+  test('make nothing better, however long it lasts, or worse when the list is back', () => {
+    const weeks = Array.from({ length: 40 }, () => byLogs([excluded]));
+    expect(mails([noJob], byLogs([noJob]), ...weeks, byList(noJob)).join('')).toBe('');
+  });
+
+  test('let a guest that has joined a job be resolved', () => {
+    expect(mails([noJob], byLogs([excluded]), byLogs([]))).toEqual(['', 'resolved B01']);
+  });
+
+  test.each([false, true])("don't turn a missing backup into a new finding about its age (accepted: %s)", (accepted) => {
+    const findings = [{ check: 'PVE-B10', on: '100', vmid: 100, severity: 'critical', what: '', label: '', accepted } as const];
+    expect(mails({ found: [], findings }, byLogs([old]), byLogs([old]))).toEqual(['', '']);
+  });
+
+  test('may have hidden for long what the list then shows', () => {
+    expect(mails(byLogs([]), byList(none))).toEqual(['first_seen B10']);
+  });
+});

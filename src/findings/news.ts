@@ -4,6 +4,7 @@ import { MINUTE } from '../time/durations.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import { statesThatLast } from './lasting-states.ts';
+import { newestBackupsIn, unlistedToKeep } from './logged-backups.ts';
 import { backupsToKeep } from './lost-backups.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
@@ -44,7 +45,9 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const { previous, failedSince, remindAfter, others = [] } = newsOptions;
   const isOther = previous !== undefined && isOtherCluster(previous, found, others);
   const before = isOther ? undefined : previous;
-  const run = { ...found, findings: [...found.findings, ...(before === undefined ? [] : statesThatLast(before, found))] };
+  const findings = [...found.findings, ...(before === undefined ? [] : statesThatLast(before, found))];
+  const run = { ...found, findings, unlisted: unlistedToKeep(found, before) };
+  const newestBackupOf = newestBackupsIn(run.logged);
   const comparison = before && compareFindings(before, run, context);
   const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
@@ -68,6 +71,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
       findings: run.findings.map((finding) => ({
         ...finding,
         untoldFor: isDue ? undefined : unannounced.get(finding),
+        newestBackup: newestBackupOf(finding),
         toldAs: comparison?.heldBack.get(finding),
       })),
       carried: comparison?.carried ?? [],

@@ -14,9 +14,10 @@ import { callWhole, subjectOf } from './serve-view.ts';
 
 export async function readForReport(runtime: Runtime, deep: boolean, options: CallOptions = {}): Promise<ReportData | Failure> {
   const { about } = subjectOf(runtime.settings);
+  const endpoints = { answered: new Set<string>(), refused: new Set<string>() };
   const asked = Object.entries(reportQuestions(about, deep)).map(async ([name, question]) => ({
     name,
-    ...(await callWhole(runtime, question, { ...options, keeps: true })),
+    ...(await callWhole(runtime, question, { ...options, endpoints, keeps: true })),
   }));
   const answered = await Promise.all(asked);
   const replies = Object.fromEntries(answered.map(({ name, reply }) => [name, reply]));
@@ -24,8 +25,9 @@ export async function readForReport(runtime: Runtime, deep: boolean, options: Ca
   if (failure !== undefined) return failure;
   const kept = answered.find(({ name }) => name === 'Health')?.kept;
   if (kept === undefined) throw new Error('the health check kept nothing for the report');
+  const permitted = [...endpoints.answered].filter((path) => !endpoints.refused.has(path)).sort();
   // The cast is safe: this is what `runResultsOf` returned, and scrubbing replaces only strings, with strings.
-  const checked = kept as RunResults;
+  const checked = { ...(kept as RunResults), permitted, refused: [...endpoints.refused].sort() };
   if (about === 'server') return { replies, checked, permissions: undefined };
   const [permissions, zone] = await Promise.all([
     readPermissions(runtime, options),

@@ -4,7 +4,7 @@ import { inSentence, isoTime, shortList } from '../answer/units.ts';
 import { groupBy } from '../collections/group-by.ts';
 import { unique } from '../collections/unique.ts';
 import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange, NO_NEWS } from '../findings/compare-findings.ts';
-import type { CurrentFinding } from '../findings/health-run.ts';
+import type { CurrentFinding, LoggedBackups } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
 import { isoDay } from '../time/typed-times.ts';
@@ -120,7 +120,7 @@ export function changeCounts(comparison: Comparison): string {
   const counts = [...always, ...others].map((kind) => countedAs(kind, countOf(kind)));
   const losses = [
     comparison.lostBackups.length > 0 && 'backups have vanished',
-    lostVisibilityOf(comparison) && 'less can be read',
+    (lostVisibilityOf(comparison) || comparison.nowByLogs.length > 0) && 'less can be read',
   ];
   return [...losses, ...counts].filter(Boolean).join(', ');
 }
@@ -145,13 +145,28 @@ function checksText(ids: readonly string[]): string {
   return `the ${ids.length === 1 ? 'check' : 'checks'} ${inSentence(titles)}`;
 }
 
+function byLogsText(storages: readonly string[], logged: LoggedBackups | undefined): string | undefined {
+  if (storages.length === 0) return undefined;
+  const unknown = logged?.guests.filter(({ hasVerdict }) => !hasVerdict).map(({ vmid }) => vmid) ?? [];
+  const sentences = [
+    `${shortList(storages, MAX_NAMED)}.`,
+    "An updated Proxmox VE node doesn't list backups for an auditor.",
+    'A log shows that a backup was made, not that it still exists.',
+    unknown.length > 0 && `The logs don't show whether there is a recent backup of ${shortList(unknown, MAX_NAMED)}.`,
+    'If you have a Proxmox Backup Server, add a token for it to see its backups again.',
+  ];
+  return sentences.filter(Boolean).join(' ');
+}
+
 /** The news besides the findings, each with its heading. */
-export function remarksOf({ comparison, otherCluster, failedSince }: News): readonly (readonly [string, string])[] {
+export function remarksOf({ comparison, otherCluster, failedSince, saved }: News): readonly (readonly [string, string])[] {
   const idle = comparison?.idleEntries.map(({ text }) => text) ?? [];
   const remarks = {
     'Not compared': otherCluster && `the earlier report is about ${otherCluster}`,
     'Readable again': failedSince && `the reports since ${isoTime(failedSince)} failed`,
+    'Storages now judged by task logs': byLogsText(comparison?.nowByLogs ?? [], saved.logged),
     'Can no longer be read, wholly or in part': comparison && lostVisibilityOf(comparison),
+    'Proxmox now refuses this token': shortList(comparison?.newlyRefused ?? []),
     'Can be read again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
     'Newly accepted, though not found now': shortList(idle, MAX_NAMED),
   };

@@ -40,10 +40,11 @@ function firstOf([first, ...others]: readonly string[]): string | undefined {
   return first && `${oneLine(first, MAX_HEADLINE)}${more}`;
 }
 
-function lossIn({ noLongerVisible, lostPrivileges, lostChecks }: Comparison): string | undefined {
+function lossIn({ noLongerVisible, lostPrivileges, lostChecks, nowByLogs }: Comparison): string | undefined {
   if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
   // One failed read is enough to put a node on this list.
   if (noLongerVisible.length > 0) return `Data on ${shortList(noLongerVisible, 1)} can no longer be read`;
+  if (nowByLogs.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
   return lostChecks.length === 0 ? undefined : `Some data for ${count(lostChecks.length, 'check')} can't be read`;
 }
 

@@ -47,7 +47,11 @@ function changesOf(comparison: Comparison): object {
   return {
     since: isoTime(since),
     ...Object.fromEntries(byKind),
-    lost_sight: [...noLongerVisible, ...comparison.emptied.map((place) => `the backups in ${place}`)],
+    lost_sight: [
+      ...noLongerVisible,
+      ...comparison.emptied.map((place) => `the backups in ${place}`),
+      ...comparison.nowByLogs.map((storage) => `the backups on ${storage}`),
+    ],
     lost_privileges: lostPrivileges,
     lost_checks: lostChecks,
     seen_again: seenAgain,

@@ -13,6 +13,7 @@ import type {
   IncompleteCheck,
   SavedEntry,
   SavedFinding,
+  WithheldData,
 } from '../findings/health-run.ts';
 import type { SavedRun } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
@@ -37,7 +38,16 @@ export function releaseOf(version: string): string {
   return `${version}+${FORMAT}.${createHash('sha256').update(JSON.stringify(outline)).digest('hex').slice(0, 8)}`;
 }
 
-export function savedFindingsTag({ findings, permissions, notices: _, readings: __, watches: ___, ...run }: SavedRun): Element {
+export function savedFindingsTag({
+  findings,
+  permissions,
+  notices,
+  readings,
+  watches,
+  logged,
+  refused,
+  ...run
+}: SavedRun): Element {
   const saved = {
     format: FORMAT,
     ...run,
@@ -87,12 +97,15 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...new Set(findings.map(({ check }) => check))],
     incomplete: list('incomplete', incompleteIn),
     unsure: list('unsure', incompleteIn),
+    withheld: ifSaved('withheld', list('withheld', withheldIn)),
+    permitted: texts(saved, 'permitted'),
     unseen: ifSaved('unseen', texts(saved, 'unseen')),
     unanswered: ifSaved('unanswered', texts(saved, 'unanswered')),
     unansweredUntoldFor: number(saved, 'unansweredUntoldFor'),
     denied: ifSaved('denied', items(saved['denied']).map(requirementIn)),
     permissions: ifSaved('permissions', permissionsIn(record(saved['permissions']))),
     backups: list('backups', countIn),
+    unlisted: texts(saved, 'unlisted'),
     entries: ifSaved('entries', list('entries', entryIn)),
     told: texts(saved, 'told'),
   };
@@ -142,6 +155,7 @@ function findingIn(row: Row): SavedFinding {
     accepted: row['accepted'] === true || undefined,
     untoldFor: number(row, 'untoldFor'),
     knownUntil: 'knownUntil' in row ? timeIn(row, 'knownUntil') : undefined,
+    newestBackup: number(row, 'newestBackup'),
     toldAs: TOLD_AS.find((each) => each === row['toldAs']),
   };
 }
@@ -157,6 +171,10 @@ function countIn(row: Row): BackupCount {
 
 function entryIn(row: Row): SavedEntry {
   return { key: word(row, 'key'), text: word(row, 'text'), isSuspended: row['isSuspended'] === true };
+}
+
+function withheldIn(row: Row): WithheldData {
+  return { id: word(row, 'id'), checks: texts(row, 'checks') };
 }
 
 function incompleteIn(row: Row): IncompleteCheck {

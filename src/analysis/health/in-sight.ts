@@ -1,4 +1,4 @@
-/** What a health check saw besides its findings. The report needs it to tell what was mended from what has vanished. */
+/** What a health check saw besides its findings. The report needs it to tell what was fixed from what has vanished. */
 
 import { groupBy } from '../../collections/group-by.ts';
 import type { BackupCount, RunResults } from '../../findings/health-run.ts';
@@ -67,7 +67,8 @@ function countedStorages({ backups: { data } }: HealthFacts): readonly string[] 
 function countsOnStorages({ backups: { data } }: HealthFacts, guests: readonly Guest[]): readonly BackupCount[] {
   const vmids = new Set<number | undefined>(guests.map(({ vmid }) => vmid));
   const all = data === undefined ? [] : [...data.backups, ...data.server.backups];
-  return [...groupBy(all, ({ storage, vmid }) => `${storage} ${vmid}`).values()].map((copies) => {
+  const listed = all.filter(({ source }) => source !== 'log');
+  return [...groupBy(listed, ({ storage, vmid }) => `${storage} ${vmid}`).values()].map((copies) => {
     const [{ storage, vmid }] = copies;
     return { place: `storage ${storage}`, owner: `guest ${vmid}`, count: copies.length, isUnused: !vmids.has(vmid) };
   });

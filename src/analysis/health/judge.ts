@@ -13,9 +13,10 @@ import { usageOf } from './checks/guest-intent.ts';
 import { watchOf } from './checks/journal-states.ts';
 import type { FactName, HealthFacts } from './facts/catalog.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
+import { loggedBackupsOf } from './logged-backups.ts';
 import type { Unchecked } from './missing-data.ts';
 import { readingsOf } from './readings.ts';
-import { uncheckedOf, undecidedOf, unsureOf } from './unchecked.ts';
+import { uncheckedOf, undecidedOf, unsureOf, withheldFrom } from './unchecked.ts';
 
 /** What the findings are limited to. */
 export interface Focus {
@@ -27,7 +28,10 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** Only a report needs these. */
-  forReport(): Pick<HealthRun, 'readings' | 'watches'> & { readonly inSight: InSight; readonly unsure: readonly Unchecked[] };
+  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged'> & {
+    readonly inSight: InSight;
+    readonly unsure: readonly Unchecked[];
+  };
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -94,6 +98,8 @@ export function judgeHealth(
     readings: readingsOf(judgement.run, { facts, guests }, options.by),
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
     unsure: unsureOf(judgement.run, facts),
+    logged: loggedBackupsOf(judgement.run, facts, options.by),
+    withheld: withheldFrom(judgement.run, facts),
   });
   return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };
 }

@@ -19,7 +19,7 @@ interface Result {
 
 export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): RunResults {
   const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);
-  const { inSight, readings, watches, unsure } = verdict.forReport();
+  const { inSight, unsure, ...evidence } = verdict.forReport();
   return {
     findings: currentFindingsOf(verdict, labelOf),
     judged: verdict.run.map(({ id }) => id),
@@ -28,8 +28,7 @@ export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: 
     unanswered: silentNodesIn(verdict),
     denied: uniqueBy(denied, requirementText),
     ...inSight,
-    readings,
-    watches,
+    ...evidence,
     entries: savedEntriesOf(verdict.entries),
     notices: noticesOf(verdict, acceptedFault),
   };

@@ -6,6 +6,7 @@ import { groupBy } from '../../collections/group-by.ts';
 import { nonEmpty } from '../../collections/non-empty.ts';
 import { unique } from '../../collections/unique.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
+import type { WithheldData } from '../../findings/health-run.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import type { Check } from './checks/define-check.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from './facts/catalog.ts';
@@ -57,9 +58,20 @@ export function undecidedOf(
 
 /** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
 export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
-  const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
-  const failed = uncheckedOf(optional, facts).filter((omission) => hasFailed(omission) || omission.isDown === true);
+  const failed = optionalGapsOf(checks, facts).filter((omission) => hasFailed(omission) || omission.isDown === true);
   return [...failed, ...unsureOfFailover(checks, facts)];
+}
+
+/** The refused reads of such data. */
+export function withheldFrom(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
+  const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
+  const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
+  return [...byData].map(([id, same]) => ({ id, checks: unique(same.map(({ check }) => check.id)) }));
+}
+
+function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+  const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
+  return uncheckedOf(optional, facts);
 }
 
 /** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */

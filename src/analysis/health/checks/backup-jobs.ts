@@ -29,6 +29,13 @@ export const backupJobChecks: readonly Check[] = [
     needs: ['jobs'],
     uses: TO_JUDGE,
     quotesNothing: true,
+    // The logs of its last runs may be gone.
+    unknown: ({ jobs, backups }) => {
+      const unlisted = backups?.places.filter(({ state }) => state === 'logs') ?? [];
+      return jobs
+        .filter((job) => !job.enabled && unlisted.some(({ storage }) => storage === job.storage))
+        .map((job) => onJob(job));
+    },
     judge: (facts, by) => {
       const lost = lostCopiesInUse(coverageByVmid(facts, by).values());
       return facts.jobs

@@ -133,6 +133,7 @@ export const backupChecks: readonly Check[] = [
     next: see('list_storage_content', 'storage=<storage> content=backup'),
     needs: ['allGuests', 'backups'],
     also: ['allBackups'],
+    unknown: ({ backups }) => backups.places.filter(({ state }) => state === 'logs').map(({ storage }) => onStorage(storage)),
     judge: ({ allGuests, backups }) =>
       orphansOf([...backups.backups, ...backups.server.backups], allGuests, backups.creationTimes)
         // Another owner's backups are for that owner to prune.

@@ -1,0 +1,41 @@
+/** A task's log shows that a backup was made, not that it still exists. So under logs only a newer backup ends a finding. */
+
+import { groupBy } from '../collections/group-by.ts';
+import { unique } from '../collections/unique.ts';
+import type { CarriedFinding, HealthRun, LoggedBackups, SavedFinding } from './health-run.ts';
+
+/** Returns a function that gives the time of the newest backup that a finding is about, or 0. Undefined if lists decide it. */
+export function newestBackupsIn(logged: LoggedBackups | undefined): (finding: SavedFinding) => number | undefined {
+  if (logged === undefined) return () => undefined;
+  const checks = new Set([...logged.finds, ...logged.grades]);
+  const byVmid = groupBy(logged.guests, ({ vmid }) => vmid);
+  return (finding) => {
+    if (!checks.has(finding.check)) return undefined;
+    const vmid = guestOf(finding);
+    const storage = logged.places.find((place) => place.storage === finding.on)?.storage;
+    const concerned = vmid === undefined ? logged.guests : (byVmid.get(vmid) ?? []);
+    const guests = concerned.filter(({ isByLogs }) => isByLogs || storage !== undefined);
+    if (guests.length === 0) return undefined;
+    const backups = guests.flatMap(({ newest }) => newest).filter((backup) => backup.storage === (storage ?? backup.storage));
+    return backups.reduce((newest, { time }) => Math.max(newest, time), 0);
+  };
+}
+
+function guestOf({ vmid, fault = '' }: SavedFinding): number | undefined {
+  const last = /(?:^| )(\d+)$/.exec(fault)?.[1];
+  return vmid ?? (last === undefined ? undefined : Number(last));
+}
+
+/** A finding that came from a list outweighs every log up to that day. */
+export function isNewerThan(time: number, { newestBackup, seenAt }: CarriedFinding): boolean {
+  return time > (newestBackup ?? seenAt);
+}
+
+/** A storage that is away today still can't be listed. */
+export function unlistedToKeep({ logged }: HealthRun, before: HealthRun | undefined): readonly string[] {
+  const places = logged?.places ?? [];
+  const held = new Set(before?.backups?.map(({ place }) => place));
+  const inUse = places.filter(({ storage, isInUse }) => isInUse || held.has(`storage ${storage}`));
+  const stillUnlisted = (before?.unlisted ?? []).filter((storage) => !logged?.listed.includes(storage));
+  return unique([...stillUnlisted, ...inUse.map(({ storage }) => storage)]);
+}
