@@ -6,7 +6,7 @@ import type { Finding } from '../../src/findings/finding.ts';
 import { changesAfter } from './changes-after.ts';
 import { factsOf, type GivenFacts, NOW } from './health-facts.ts';
 
-function checkOf(id: string): Check {
+export function checkOf(id: string): Check {
   return healthChecks.find((check) => check.id === id) ?? expect.unreachable();
 }
 

@@ -2,6 +2,7 @@
 
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { requirementText } from '../../api/requirement.ts';
+import { unknownJobText } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { describeError } from '../../pve/tasks/survived-errors.ts';
@@ -24,6 +25,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
   const issues = [
     ...new Set(targets.flatMap((target) => targetIssue(target, guest))),
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
+    c.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(c.undecidedJob)}`,
     c.nearMiss && nearMissText(c.nearMiss, guest),
     lossText(c.leftOut),
     c.running !== undefined && !c.isRecent && 'a new backup is running, and counts once it has finished',

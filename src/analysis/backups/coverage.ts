@@ -1,7 +1,7 @@
 /** Gathers what is known of each guest's backups, and has it judged. */
 
 import { groupBy } from '../../collections/group-by.ts';
-import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
 import { errorsThatStand, type GuestRun, type RunsByGuest } from '../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -103,7 +103,8 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
     const evidence: BackupEvidence = {
       guest,
       targets,
-      isPoolHidden: hasNoJob && enabled?.some((job) => jobSelects(job, guest) === undefined) === true,
+      isPoolHidden: hasNoJob && enabled?.some((job) => knownSettingsSelect(job, guest) === undefined) === true,
+      undecidedJob: hasNoJob || copies.length === 0 ? undecidedJob(enabled ?? [], guest) : undefined,
       good,
       best: bestCopy(safety?.everywhere ?? good),
       judged,

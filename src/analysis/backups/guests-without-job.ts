@@ -1,7 +1,7 @@
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { jobCoverage } from '../../pve/backups/job-coverage.ts';
+import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { readSelections } from '../../pve/backups/read-jobs.ts';
 import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts';
 import { see } from '../../words/phrase.ts';
@@ -18,7 +18,7 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unr
         key: ({ vmid = 0 }: { readonly vmid?: number }) => [vmid],
       },
     },
-    gaps: mergeGaps(gaps, coverage, unread),
+    gaps: mergeGaps(gaps, selectionGaps(jobs, guests), coverage, unread),
     next: uncovered
       .slice(0, 1)
       .map(({ vmid }) => see('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),

@@ -1,6 +1,7 @@
 /** The verdict on whether a guest can be restored, as one ordered list of cases. */
 
 import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
@@ -42,6 +43,8 @@ export interface BackupEvidence {
   readonly targets: readonly JobTarget[] | undefined;
   /** True if no visible job selects the guest, but one may do so through a pool that this token can't see. */
   readonly isPoolHidden: boolean;
+  /** A job with unknown settings that may select it. Not set if both the known settings and a backup say that it does. */
+  readonly undecidedJob: BackupJob | undefined;
   /** Its backups with no known defects on the cluster's storages, newest first. */
   readonly good: readonly BackupCopy[];
   /** The one to restore from, which may be a synced copy. */
@@ -93,7 +96,7 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   const allowed = strictest(targets);
 
   if (guest.template) return notRecent('template', evidence, undefined);
-  if (evidence.isPoolHidden) return unknown('hidden', undefined);
+  if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknown('hidden', undefined);
   if (targets?.length === 0) return withoutJob(evidence, now);
   // Without the schedules, an age can only be held against an explicit max_age.
   if (allowed === undefined || (targets === undefined && age === undefined)) return unknown('hidden', allowed);

@@ -1,16 +1,53 @@
+import { type Gaps, unreadGaps } from '../../api/reading.ts';
+import { unique } from '../../collections/unique.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
+import { unknownText } from '../inventory/unknown-settings.ts';
 import type { BackupJob } from './read-jobs.ts';
+
+type Candidate = Pick<Guest, 'vmid' | 'node' | 'pool'>;
 
 /**
  * Whether a job selects a guest, even if the job is disabled. A job selects either all guests minus exclusions, a pool's direct
- * members, or an explicit list, and can be restricted to one node. Returns undefined if the guest's pool is hidden.
+ * members, or an explicit list, and can be restricted to one node. Returns undefined if the guest's pool is hidden, or if an
+ * unknown setting could add the guest.
  */
-export function jobSelects(job: BackupJob, guest: Pick<Guest, 'vmid' | 'node' | 'pool'>): boolean | undefined {
+export function jobSelects(job: BackupJob, guest: Candidate): boolean | undefined {
+  const selects = knownSettingsSelect(job, guest);
+  return selects === false && isSelectionOpen(job, guest) ? undefined : selects;
+}
+
+export function knownSettingsSelect(job: BackupJob, guest: Candidate): boolean | undefined {
   const { selection } = job;
   if (job.node !== undefined && job.node !== guest.node) return false;
   if (selection.kind === 'all') return !selection.exclude.includes(guest.vmid);
   if (selection.kind === 'guests') return selection.vmids.includes(guest.vmid);
   return guest.pool === undefined && selection.hidden ? undefined : guest.pool === selection.pool;
+}
+
+/** An unknown setting is not taken to overrule the job's node, or a VMID that it lists or excludes. */
+function isSelectionOpen({ unknown, node, selection }: BackupJob, guest: Candidate): boolean {
+  if (unknown === undefined) return false;
+  if (node !== undefined && node !== guest.node) return false;
+  if (selection.kind === 'pool') return true;
+  const named = selection.kind === 'all' ? selection.exclude : selection.vmids;
+  return !named.includes(guest.vmid);
+}
+
+/** A job whose unknown settings decide whether the guest is in any enabled job. */
+export function undecidedJob(jobs: readonly BackupJob[], guest: Candidate): BackupJob | undefined {
+  const possible = jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false);
+  const isSettled = possible.some((job) => jobSelects(job, guest) === true && !isSelectionOpen(job, guest));
+  return isSettled ? undefined : possible.find((job) => isSelectionOpen(job, guest));
+}
+
+export function unknownJobText({ id, unknown = [] }: BackupJob): string {
+  return unknownText(`backup job ${id}`, unknown);
+}
+
+/** Qualifies a count of the guests without a job. */
+export function selectionGaps(jobs: readonly BackupJob[], guests: readonly Guest[]): Gaps {
+  const undecided = unique(guests.flatMap((guest) => undecidedJob(jobs, guest) ?? []));
+  return unreadGaps(undecided.length > 0, `more guests may be without a job: ${undecided.map(unknownJobText).join('; ')}`);
 }
 
 export interface JobCoverage {

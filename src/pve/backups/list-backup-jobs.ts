@@ -11,7 +11,7 @@ import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefini
 import { failureRecipients, routeOf } from '../tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../tasks/read-notifications.ts';
 import { defineTool } from '../tool/define-tool.ts';
-import { jobCoverage, jobSelects } from './job-coverage.ts';
+import { jobCoverage, jobSelects, selectionGaps } from './job-coverage.ts';
 import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsOf } from './read-jobs.ts';
 
 const MAX_NAMED = 30;
@@ -73,7 +73,14 @@ export const listBackupJobs = defineTool({
                 templates: templates.length === 0 ? undefined : guestList(templates),
               },
       },
-      gaps: mergeGaps(gaps, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
+      gaps: mergeGaps(
+        gaps,
+        selectionGaps(jobs, inventory.guests),
+        coverage,
+        targets,
+        definitions,
+        deniedAsHidden(notifications, 'who is notified'),
+      ),
       notes: [
         ...[...missing].map(
           ([job, vmids]) =>
@@ -95,7 +102,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     next_run: job.enabled ? job.nextRun : undefined,
     storage: job.storage ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
     selection: selectionText(job),
-    guests: guests.filter((g) => jobSelects(job, g) === true).length,
+    guests: job.unknown === undefined ? guests.filter((g) => jobSelects(job, g) === true).length : undefined,
   };
 }
 

@@ -2,10 +2,12 @@ import { flatSettings } from '../../answer/shown-text.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, commaList, intOf, isRaw, listOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attemptReading, complete, type Reading, withGaps } from '../../api/reading.ts';
+import { nonEmpty } from '../../collections/non-empty.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { jobTitle } from '../../words/job-title.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
+import { unknownSettings } from '../inventory/unknown-settings.ts';
 import { readBackupDefaults } from '../nodes/read-node-status.ts';
 import { retentionText } from '../storage/read-storage.ts';
 
@@ -30,6 +32,8 @@ export interface BackupJob {
         readonly hidden: boolean;
       }
     | { readonly kind: 'guests'; readonly vmids: readonly number[] };
+  /** The settings that we don't know, if there are any. They could add guests to the selection, or take some out. */
+  readonly unknown?: readonly string[] | undefined;
   /** The job only backs up guests on this node. */
   readonly node: string | undefined;
   /** Patterns for the files that container backups skip. */
@@ -45,7 +49,7 @@ export interface BackupJob {
   /** The job's retention setting, which overrides the storage's. */
   readonly retention: string | undefined;
   readonly mailto: string | undefined;
-  /** `auto`, `legacy-sendmail` or `notification-system`. */
+  /** `auto`, `legacy-sendmail`, `notification-system` or `none`. */
   readonly notifies: string;
   readonly comment: string | undefined;
   /** Whether the job runs a hook script, which can wake, mount or enable its storage. */
@@ -55,8 +59,12 @@ export interface BackupJob {
 }
 
 /** The settings that say what a job backs up, when, where to and who hears of it. All others are its `options`. */
-const PLAIN_KEYS =
-  /^(?:id|type|enabled|comment|notes-template|schedule|dow|starttime|next-run|all|exclude|vmid|pool|node|storage|mode|prune-backups|maxfiles|mailto|quiet)$/;
+const PLAIN_KEYS: readonly string[] =
+  `id type enabled comment notes-template schedule dow starttime next-run all exclude vmid pool
+  node storage mode prune-backups maxfiles mailto quiet`.split(/\s+/);
+const OPTION_KEYS: readonly string[] = `bwlimit compress dumpdir exclude-path fleecing ionice lockwait mailnotification
+  notification-mode notification-policy notification-target pbs-change-detection-mode performance pigz protected remove
+  repeat-missed script size stdexcludes stop stopwait tmpdir zstd`.split(/\s+/);
 
 /**
  * Reads the datacenter's backup jobs and their guest selections.
@@ -149,6 +157,7 @@ export function parseBackupJobs(data: unknown): readonly BackupJob[] {
           storage: textOf(row['storage']),
           defaults: new Map(),
           selection,
+          unknown: nonEmpty(unknownSettings(row, { keys: [...PLAIN_KEYS, ...OPTION_KEYS] })),
           node: textOf(row['node']),
           excludedPaths: pathsOf(row['exclude-path']),
           mode: textOf(row['mode']) ?? 'snapshot',
@@ -161,7 +170,7 @@ export function parseBackupJobs(data: unknown): readonly BackupJob[] {
           notifies: textOf(row['notification-mode']) ?? 'auto',
           comment: comment === undefined ? undefined : cleanText(comment),
           hasHook: textOf(row['script']) !== undefined,
-          options: [...flatSettings(row)].flatMap(([key, value]) => (PLAIN_KEYS.test(key) ? [] : `${key}=${value}`)),
+          options: [...flatSettings(row)].flatMap(([key, value]) => (PLAIN_KEYS.includes(key) ? [] : `${key}=${value}`)),
         },
       ];
     })
@@ -209,5 +218,6 @@ export function selectionText(job: BackupJob): string {
   if (selection.kind === 'pool') return `pool ${selection.pool}${where}`;
   if (selection.kind === 'all')
     return `all${where}${selection.exclude.length === 0 ? '' : ` except ${selection.exclude.join(', ')}`}`;
+  if (selection.vmids.length === 0 && job.unknown !== undefined) return `unknown${where}`;
   return `${selection.vmids.length === 1 ? 'guest' : 'guests'} ${selection.vmids.join(', ')}${where}`;
 }

@@ -8,11 +8,11 @@ import type { Call } from '../api/call.ts';
 import type { GuestDisk } from '../guests/guest-disks.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
-import { jobSelects } from './job-coverage.ts';
+import { knownSettingsSelect } from './job-coverage.ts';
 import { type BackupJob, readSelections } from './read-jobs.ts';
 
 function jobsOf(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
-  return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && jobSelects(job, guest) !== false) : [];
+  return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && knownSettingsSelect(job, guest) !== false) : [];
 }
 
 /** By node, the `exclude-path` patterns that its vzdump.conf adds to every run. */

@@ -1,6 +1,6 @@
 import { shareOf, shortList, wholePercent } from '../../../answer/units.ts';
 import { type Finding, onStorage, related } from '../../../findings/finding.ts';
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { jobSelects, knownSettingsSelect } from '../../../pve/backups/job-coverage.ts';
 import { backupJobTitle, selectionText, targetsOf } from '../../../pve/backups/read-jobs.ts';
 import { keepsAll, retentionOf } from '../../../pve/backups/retention.ts';
 import type { Guest, Node } from '../../../pve/inventory/read-inventory.ts';
@@ -115,7 +115,7 @@ export const backupJobChecks: readonly Check[] = [
         const meant = status === undefined ? { ...job, node: undefined } : job;
         const isMissed = (guest: Guest): boolean =>
           !guest.template &&
-          jobSelects(meant, guest) !== false &&
+          knownSettingsSelect(meant, guest) !== false &&
           (status !== undefined || !jobs.some((other) => other.enabled && jobSelects(other, guest)));
         return [
           {
@@ -137,6 +137,7 @@ export const backupJobChecks: readonly Check[] = [
     why: 'its pool or node is empty, or its guests are gone, so it backs up nothing',
     command: 'pvesh get /cluster/backup/<name>',
     needs: ['jobs', 'allGuests'],
+    unknown: ({ jobs }) => jobs.filter(({ enabled, unknown }) => enabled && unknown !== undefined).map((job) => onJob(job)),
     judge: ({ jobs, allGuests }) =>
       jobs.flatMap((j) =>
         j.enabled && allGuests.every((g) => jobSelects(j, g) === false)

@@ -3,7 +3,7 @@
 import { counted, formatDuration, shortList } from '../../../answer/units.ts';
 import { CLUSTER, type Finding, onGuest } from '../../../findings/finding.ts';
 import type { Severity } from '../../../findings/severity.ts';
-import { jobCoverage } from '../../../pve/backups/job-coverage.ts';
+import { jobCoverage, undecidedJob, unknownJobText } from '../../../pve/backups/job-coverage.ts';
 import { targetsOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { see } from '../../../words/phrase.ts';
@@ -28,6 +28,11 @@ export const withoutJobChecks: readonly Check[] = [
     needs: ['jobs', 'guests'],
     uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns', 'guestAddresses'],
     quotesNothing: true,
+    undecided: ({ jobs, guests }) =>
+      guests.flatMap((guest) => {
+        const job = guest.template ? undefined : undecidedJob(jobs, guest);
+        return job === undefined ? [] : { on: onGuest(guest), why: unknownJobText(job) };
+      }),
     judge: (facts, by) => {
       const { jobs, guests, details, definitions = [] } = facts;
       if (!jobs.some((job) => job.enabled)) return [];

@@ -1,6 +1,6 @@
 /** What the API shows of an owner's plans for a guest. A fault in a guest that nobody uses is no work for this week. */
 
-import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { knownSettingsSelect } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import { type GuestConfig, summarizeConfig } from '../../../pve/guests/read-guest-config.ts';
 import { isActive, isManaged } from '../../../pve/inventory/guest-state.ts';
@@ -33,5 +33,5 @@ export function isDesktop(config: GuestConfig | undefined): boolean {
 
 /** Undefined if the jobs weren't read. */
 export function isInBackupJob(guest: Guest, jobs: readonly BackupJob[] | undefined): boolean | undefined {
-  return jobs?.some((job) => job.enabled && jobSelects(job, guest) !== false);
+  return jobs?.some((job) => job.enabled && knownSettingsSelect(job, guest) !== false);
 }
