@@ -51,3 +51,10 @@ test('without the journal, only an older node is checked', async () => {
   onTestFinished(() => older.close());
   expect(await read(older, [])).toEqual({ data: { failures: [], isConclusive: true }, omissions: [] });
 });
+
+test('a call about notifications counts a closed journal as a gap', async () => {
+  const { structured } = await h.as('auditor').call('check_health', { area: 'notifications' }, { form: 'structured' });
+  expect(structured?.['incomplete_checks']).toContainEqual(
+    expect.objectContaining({ run: 'no', why: expect.stringContaining('Sys.Syslog') }),
+  );
+});

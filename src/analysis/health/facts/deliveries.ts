@@ -34,9 +34,11 @@ async function readDeliveries(context: ReadContext): Promise<Fact<Deliveries>> {
   const hasOlderNodes = (statuses.data?.size ?? 0) > updated.length;
   const omissions = [...(hasOlderNodes ? runs.omissions : []), ...statuses.omissions, ...journals.omissions];
   const hasSource = digests.length > 0 || (hasOlderNodes && runs.data !== undefined);
-  if (!hasSource && failures.length === 0) return { data: undefined, omissions };
+  // A closed journal is a choice, so only a call about notifications counts it as a gap.
+  const isAsked = context.areas?.size === 1;
+  if (!hasSource && failures.length === 0) return { data: undefined, omissions: isAsked ? omissions.map(asGap) : omissions };
   const hasSent = attempts.length > 0 || logs.some(({ task }) => !updated.includes(task.node));
-  return { data: { failures, isConclusive: hasSent && digests.length === updated.length }, omissions: omissions.map(asPartial) };
+  return { data: { failures, isConclusive: hasSent && digests.length === updated.length }, omissions: omissions.map(asGap) };
 }
 
 function hasWorker(version = ''): boolean {
@@ -54,7 +56,7 @@ async function readJournals(context: ReadContext, nodes: readonly string[]): Pro
   return { data, omissions: omissions.map((omission) => ({ ...omission, what: journalFacts.journal.what })) };
 }
 
-/** An absent fact would keep the check from running on the other nodes. */
-function asPartial(omission: Omission): Omission {
+/** A check whose fact is absent is neither run nor counted. */
+function asGap(omission: Omission): Omission {
   return omission.skipped === 'absent' ? { ...omission, skipped: 'unable' } : omission;
 }

@@ -16,13 +16,6 @@ export function unseenJournal({ facts }: Examination) {
   );
 }
 
-/** Only a call about notifications hears of this, since it holds on every ordinary day. */
-function deliveryNotes({ facts, verdict }: Examination, isNamed: boolean): readonly string[] {
-  const absence = facts.undelivered.omissions.find(({ skipped }) => skipped === 'absent');
-  const isAsked = isNamed || verdict.run.every(({ area }) => area === 'notifications');
-  return absence !== undefined && isAsked ? [`The delivery of notifications was not checked: ${absence.why}.`] : [];
-}
-
 interface Occasion {
   /** True if the call named its checks, and so must hear of one that couldn't run. */
   readonly isNamed?: boolean;
@@ -31,22 +24,20 @@ interface Occasion {
 }
 
 export function journalNotes(
-  examination: Examination,
+  { facts, verdict }: Examination,
   { node, vmid }: Partial<Focus>,
   { isNamed = false, hasErrors = false }: Occasion = {},
 ): NotesAndSteps {
-  const { facts, verdict } = examination;
-  const notes = deliveryNotes(examination, isNamed);
   const { data, omissions } = facts.journal;
-  const wasAsked = data !== undefined || omissions.length > 0;
   const hasAlarm = verdict.findings.some(({ severity }) => severity !== 'info');
-  const absence = omissions.find(({ skipped }) => skipped === 'absent');
+  const absence = [...omissions, ...facts.undelivered.omissions].find(({ skipped }) => skipped === 'absent');
+  const wasAsked = data !== undefined || omissions.length > 0 || absence !== undefined;
   const owesNote = isNamed && absence !== undefined;
-  if (!wasAsked || (hasAlarm && !owesNote && !hasErrors)) return { notes, next: [] };
+  if (!wasAsked || (hasAlarm && !owesNote && !hasErrors)) return { notes: [], next: [] };
   const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
   const shows = absence === undefined ? 'unusual journal lines, tasks and peaks' : 'the tasks, boots and peaks';
   return {
-    notes: absence === undefined ? notes : [...notes, `The system log (journal) was not checked: ${absence.why}.`],
+    notes: absence === undefined ? [] : [`The system log (journal) was not checked: ${absence.why}.`],
     next: [see('get_incident_timeline', `${subject ?? ''}since=24h shows ${shows} of the last day.`)],
   };
 }
