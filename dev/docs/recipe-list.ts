@@ -53,7 +53,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
     'Backups and storage': [
       {
         ask: 'Which guests have no backup I could restore?',
-        note: 'The API hides the backup list from PVEAuditor tokens, so the tool finds backups another way and says what is still hidden.',
+        note: 'The API hides the backup list from PVEAuditor tokens, so the tool goes by the logs of backup tasks and says what is still hidden.',
         calls: one('check_backup_coverage'),
       },
       {
@@ -66,7 +66,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'What is on a storage?',
-        calls: one('list_storage_content', { storage: 'nas-backup', content: 'backup' }),
+        calls: one('list_storage_content', { storage: 'local', node: 'pve1' }),
       },
       { ask: 'Are the disks healthy?', calls: one('list_node_disks', { node: 'pve1' }) },
     ],

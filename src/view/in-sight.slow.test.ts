@@ -6,7 +6,7 @@ import type { ReportData } from './report.ts';
 
 let data: ReportData;
 beforeAll(async () => {
-  data = await dataOf({});
+  data = await dataOf({ release: '9.2.11' });
 });
 
 test("a container that is off isn't judged for its file system, and one that runs is", () => {

@@ -17,7 +17,8 @@ const SMALL = { nodes: 2, guests: 4, backupServer: {} };
 let data: ReportData;
 let first: ReturnType<typeof reportOf>;
 beforeAll(async () => {
-  data = await dataOf({ ...SMALL, settings: { logExcerpts: false } }, plantCanaries);
+  // Backups can vanish only from a list, which 9.3 hides from an auditor.
+  data = await dataOf({ ...SMALL, release: '9.2.11', settings: { logExcerpts: false } }, plantCanaries);
   first = reportOf(data);
 });
 

@@ -115,7 +115,7 @@ it.each(tools)('$name copes with fields of the wrong type', async (tool) => {
     const bodies = new Map([...logged].map(([index, body]) => [demo.requests[index]?.path ?? '', body]));
     for (const [path, body] of bodies) {
       const answer: unknown = JSON.parse(body);
-      const kind = matchTemplate('9.2.11', path)?.template ?? path;
+      const kind = matchTemplate('9.3', path)?.template ?? path;
       for (const [index, place] of fieldsOf(answer, kind, known).entries()) {
         if (index % STEP !== 0) continue;
         const value = wrongFor(valueAt(answer, place), index);

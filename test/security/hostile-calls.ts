@@ -122,7 +122,7 @@ const CONTROL = /[\u0000-\u0008\u000b-\u001f\u007f\u202a-\u202e\u2066-\u2069]/;
 
 /** Checks a request made by the tool and returns any violations. */
 function wrongRequest(tool: Tool, { method, path }: LoggedRequest): string[] {
-  const template = matchTemplate('9.2.11', path)?.template;
+  const template = matchTemplate('9.3', path)?.template;
   const expected = method === 'GET' && template !== undefined && isEndpoint(template);
   const odd = /\.\.|%|[\s\\;?#&]|\/\/|[^\x20-\x7e]/.test(path);
   return [

@@ -15,7 +15,7 @@ export async function askSmall(cluster: SmallCluster, tool: string, args: Row = 
       const key = query['snapshot'] === undefined ? filled : `${filled}?${query['snapshot']}`;
       return responses[key] ?? (path.startsWith('/access/') ? ACCESS[path] : undefined) ?? [];
     },
-    cluster.groups === undefined ? '9.2.11' : '8.4.1',
+    cluster.groups === undefined ? '9.3.1' : '8.4.1',
   );
   return runTool(toolNamed(tool), args, session, { form: 'structured', maxChars: 100_000 });
 }

@@ -205,7 +205,7 @@ export function modelFrom(cluster: SmallCluster, changes: Partial<PlacementFacts
   const jobs = responses['/cluster/replication'];
   return modelOf({
     inventory,
-    release: { major: 9, minor: 2, text: '9.2' },
+    release: { major: 9, minor: 3, text: '9.3' },
     allGuests: true,
     allBridges: true,
     membership: { status, quorum: quorumOf(parseCorosyncNodes(responses['/cluster/config/nodes']), status, undefined) },

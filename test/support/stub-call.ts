@@ -24,7 +24,7 @@ export type StubAnswer = (
  * Creates a call with stubbed reads, for cases that the demo cluster can't simulate, such as missing packages or unusual rows. If
  * the stub returns an `ApiError`, the read throws it. Returning `undefined` (an unknown path) fails the test.
  */
-export function stubCall(answer: StubAnswer, release = '9.2.11', clock: Clock = createSimulatedClock(Date.now())): Call {
+export function stubCall(answer: StubAnswer, release = '9.3.1', clock: Clock = createSimulatedClock(Date.now())): Call {
   return createCall({
     product: pve,
     name: 'stub',

@@ -7,10 +7,13 @@ import { MAX_LOOKUPS } from './read-creation-times.ts';
 
 type Rows = Record<string, string>[];
 
+/** The last simulated release on which the prune preview shows an auditor the backups. */
+const release = '9.2.11';
+
 describe('check_backup_coverage', () => {
   let h: Harness;
   beforeAll(async () => {
-    h = await openHarness();
+    h = await openHarness({ release });
   });
   afterAll(() => h.close());
 
@@ -47,7 +50,7 @@ describe('check_backup_coverage', () => {
   });
 
   test('derives days and reasons from the task logs on request', async () => {
-    const noon = await openHarness({ frozenClock: true });
+    const noon = await openHarness({ release, frozenClock: true });
     const rows = guestsOf((await noon.call('check_backup_coverage', { fields: ['vmid', 'days', 'reason'] })).text);
     await noon.close();
     const of = (vmid: number) => rows.find((row) => row['vmid'] === String(vmid));
@@ -137,7 +140,7 @@ describe('check_backup_coverage', () => {
   });
 
   test("a guest is unreachable, not stale, if its job's target storage does not respond", async () => {
-    const other = await openHarness({ authDelayMs: 1 });
+    const other = await openHarness({ release, authDelayMs: 1 });
     try {
       other.demo.faults.add({ kind: 'status-500', match: /\/storage\/pbs-main\/prunebackups/ });
       const { text } = await other.call('check_backup_coverage', { vmid: 122 });
@@ -183,11 +186,11 @@ describe('check_backup_coverage', () => {
       [...world.guests.values()].filter((g) => !g.template).length,
     );
     // 32 requests go to the backup server. The rest read the jobs and their volumes, the inventory, storage definitions, six backup
-    // storages, privileges, each node's status and backup tasks and the last ten task logs.
+    // storages, privileges, each node's status and backup tasks and the last twelve task logs.
     // Up to 30 more find out when guests were created and how large their excluded volumes are.
     // Only the node of a container with mount points is asked for its defaults.
     expect(asked.filter((p) => p.includes('/vzdump/defaults'))).toHaveLength(1);
-    expect(stats.requests - 32).toBeLessThanOrEqual(38 + 30 + 1);
+    expect(stats.requests - 32).toBeLessThanOrEqual(40 + 30 + 1);
     expect(asked.every((p) => !p.startsWith('/nodes/pve3'))).toBe(true);
   });
 
@@ -203,7 +206,7 @@ describe('check_backup_coverage', () => {
   });
 
   test('paginates many guests by vmid if backup servers must be queried per guest', async () => {
-    const big = await openHarness({ nodes: 5, guests: 200 });
+    const big = await openHarness({ release, nodes: 5, guests: 200 });
     try {
       const seen: string[] = [];
       const totals = new Set<string>();
@@ -238,7 +241,7 @@ describe('check_backup_coverage', () => {
   });
 
   test('with a slow backup server, returns what was read in time, and a cursor for the rest', async () => {
-    const other = await openHarness();
+    const other = await openHarness({ release });
     try {
       other.demo.faults.add({ kind: 'slow', match: /\/storage\/pbs-main\/prunebackups/, delayMs: 400 });
       const seen: string[] = [];
@@ -281,7 +284,7 @@ describe('check_backup_coverage', () => {
 });
 
 test("a job without a storage is checked against its node's default storage", async () => {
-  const h = await openHarness();
+  const h = await openHarness({ release });
   const serve = (match: RegExp, data: unknown) =>
     h.demo.faults.add({ kind: 'changed', match, change: () => ({ body: JSON.stringify({ data }) }) });
   serve(/\/cluster\/backup$/, [{ id: 'plain', vmid: '113', schedule: '02:00', enabled: 1 }]);

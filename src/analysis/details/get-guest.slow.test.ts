@@ -10,11 +10,14 @@ const NO_SNAPSHOTS = 'no snapshots';
 
 describe('get_guest', () => {
   let h: Harness;
+  /** On this release, an auditor can list backups. */
+  let older: Harness;
   beforeAll(async () => {
     // Otherwise cached responses would expire on a slow machine, and add to the counts of requests.
     h = await openHarness({ frozenClock: true });
+    older = await openHarness({ frozenClock: true, release: '9.2.11' });
   });
-  afterAll(() => h.close());
+  afterAll(() => Promise.all([h.close(), older.close()]));
 
   test('every guest gets a whole first line, at most 6,000 characters, and a bounded number of requests', async () => {
     const { guests } = worldOf(h.demo);
@@ -76,10 +79,10 @@ describe('get_guest', () => {
   });
 
   test('shows web-01 correctly in every section', async () => {
-    const world = worldOf(h.demo);
+    const world = worldOf(older.demo);
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
-    const { text } = await h.call('get_guest', { name: 'web-01' });
+    const { text } = await older.call('get_guest', { name: 'web-01' });
     expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
       `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage (scsi1 is on nas-media, which is not reachable)"`,
@@ -101,7 +104,7 @@ describe('get_guest', () => {
       ['net1', '', 'no'],
     ]);
     expect(tableOf(text, 'addresses').map((a) => a['address'])).toEqual(['192.0.2.10/24', '2001:db8:2::10/64', '172.17.0.1/16']);
-    expect((await h.call('get_guest', { vmid: 100, sections: ['snapshots'] })).text.split('\n')[0]).toContain(NO_SNAPSHOTS);
+    expect((await older.call('get_guest', { vmid: 100, sections: ['snapshots'] })).text.split('\n')[0]).toContain(NO_SNAPSHOTS);
     expect(tableOf(text, 'pending').map((p) => p['key'])).toEqual([...(guest?.detail.changes.keys() ?? [])].sort());
     expect(recordOf(text, 'firewall')).toMatchObject({ filtered_nics: 'net0', state: expect.stringContaining('off for net1') });
 
@@ -116,7 +119,7 @@ describe('get_guest', () => {
     // Successful tasks are shown only on request.
     const tasks = (world.tasks.get('pve1') ?? []).filter((t) => t.id === '100');
     expect(tableOf(text, 'notable_tasks').map((row) => row['state'])).toEqual(['warning']);
-    const shown = tableOf((await h.call('get_guest', { vmid: 100, sections: ['tasks'] })).text);
+    const shown = tableOf((await older.call('get_guest', { vmid: 100, sections: ['tasks'] })).text);
     expect(shown.length).toBe(Math.min(8, tasks.length));
     for (const row of shown) expect(tasks.map((t) => t.type)).toContain(row['type']);
   });
@@ -190,8 +193,8 @@ describe('get_guest', () => {
   });
 
   test('a guest on an offline node: shows its backups on shared storages, and never "none" for the rest', async () => {
-    const before = h.demo.requests.length;
-    const { text, isError } = await h.call('get_guest', { vmid: 130 });
+    const before = older.demo.requests.length;
+    const { text, isError } = await older.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
     expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); critical: HA resource being fenced or recovered');
     expect(tableOf(text, 'backups')).not.toEqual([]);
@@ -199,13 +202,15 @@ describe('get_guest', () => {
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
     expect(text).not.toContain(NO_SNAPSHOTS);
     // The entry node answers for histories itself.
-    const relayed = h.demo.requests.slice(before).filter(({ path }) => !path.endsWith('/rrddata'));
+    const relayed = older.demo.requests.slice(before).filter(({ path }) => !path.endsWith('/rrddata'));
     expect(relayed.some((r) => r.path.startsWith('/nodes/pve3'))).toBe(false);
   });
 
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104, sections: ['backups'] });
-    expect(text.split('\n')[0]).toMatch(/; newest backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/);
+    expect(text.split('\n')[0]).toMatch(
+      /; newest logged backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/,
+    );
   });
 
   test("an agent that the token can't query is shown as enabled, not as unresponsive", async () => {
@@ -217,15 +222,15 @@ describe('get_guest', () => {
   });
 
   test('"no backup" refers only to the storages that were searched', async () => {
-    const world = worldOf(h.demo);
+    const world = worldOf(older.demo);
     expect(world.storages.some((s) => world.backups(s.storage, 'pve1').some((b) => b.vmid === 102))).toBe(false);
-    const { text } = await h.call('get_guest', { vmid: 102 });
+    const { text } = await older.call('get_guest', { vmid: 102 });
     expect(text).toMatch(/^Problem: storage pbs-offsite/m);
     expect(text).toMatch(/^Coverage: .*backups on other nodes' local storages were not checked/m);
-    const thorough = await h.call('get_guest', { vmid: 102, sections: ['backups'] });
+    const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
     expect(headlineOf(thorough.text)).toMatch(/no backup found on the \d storages checked \(2 other storages couldn't be read\)/);
     expect(thorough.text).toContain('local (pve2)');
-    const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
+    const scoped = await openHarness({ demo: older.demo, role: 'scoped' });
     try {
       for (const vmid of [105, 200]) {
         const short = await scoped.call('get_guest', { vmid });
@@ -300,8 +305,8 @@ describe('get_guest', () => {
   });
 
   test('if the node hangs, falls back to cluster-level data', async () => {
-    const fresh = await openHarness({ demo: h.demo, cluster: { timeoutMs: 1_000 } });
-    const off = h.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/' });
+    const fresh = await openHarness({ demo: older.demo, cluster: { timeoutMs: 1_000 } });
+    const off = older.demo.faults.add({ kind: 'hang', match: '/nodes/pve1/' });
     try {
       const { text, isError } = await fresh.call('get_guest', { vmid: 100 });
       expect(isError).toBe(false);
@@ -319,7 +324,7 @@ describe('get_guest', () => {
   test('reports tasks as hidden if the token lacks Sys.Audit on the node', async () => {
     try {
       const { text } = await callAs(h.demo, 'scoped', 'get_guest', { vmid: 100 });
-      expect(text).toMatch(/^Hidden: other users' tasks: needs Sys\.Audit on \/nodes\/pve1/m);
+      expect(text).toMatch(/^Hidden: other users' tasks: needs Sys\.Audit on \/nodes, \/nodes\/pve1/m);
     } finally {
     }
   });

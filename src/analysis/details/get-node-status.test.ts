@@ -69,8 +69,8 @@ describe('get_node_status', () => {
     const { text } = await h.call('get_node_status', { node: 'pve2', sections: ['versions'] });
     expect(recordOf(text, 'versions')['reboot_pending']).toBe('yes');
     expect(tableOf(text, 'packages').find((p) => p['package'] === 'pve-manager')).toMatchObject({
-      installed: '9.2.4',
-      available: '9.2.11',
+      installed: '9.2.41',
+      available: '9.3.1',
     });
     const asked = h.demo.requests.slice(before).map(({ path }) => path);
     expect(asked.filter((path) => path.startsWith('/nodes/'))).toEqual(['/nodes/pve2/apt/versions']);
@@ -109,11 +109,12 @@ describe('get_node_status', () => {
   });
 
   test('an offline node: lists its guests and their backups, after one request to the node', async () => {
-    const before = h.demo.requests.length;
-    const { text, isError } = await h.call('get_node_status', { node: 'pve3' });
+    const older = await openHarness({ release: '9.2.11' });
+    const { text, isError } = await older.call('get_node_status', { node: 'pve3' });
+    await older.close();
     expect(isError).toBe(false);
     expect(text).toMatch(/^Node pve3 is offline: its current state can't be read/);
-    const guests = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve3').map((g) => String(g.vmid));
+    const guests = [...worldOf(older.demo).guests.values()].filter((g) => g.node === 'pve3').map((g) => String(g.vmid));
     expect(text).toContain(
       `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of guest 230 found on the storages that could be read; guest 131 may have a replica, but no backup was found`,
     );
@@ -128,8 +129,17 @@ describe('get_node_status', () => {
     expect(lost[2]).toMatchObject({ vmid: '131', last_backup: '', replication: 'replication to pve1, last sync unknown' });
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     // The entry node answers for a history from its own files.
-    const sent = h.demo.requests.slice(before).filter(({ path }) => !path.endsWith('/rrddata'));
+    const sent = older.demo.requests.filter(({ path }) => !path.endsWith('/rrddata'));
     expect(sent.filter((r) => r.path.startsWith('/nodes/pve3'))).toMatchObject([{ path: '/nodes/pve3/status' }]);
+  });
+
+  test("an offline node's guests aren't called lost when only its own logs could show their backups", async () => {
+    const { text } = await h.call('get_node_status', { node: 'pve3' });
+    expect(tableOf(text, 'guests_on_node').map((row) => row['backup_storage'])).toEqual([
+      'not checked',
+      'not checked',
+      'not checked',
+    ]);
   });
 
   test('the suggested call returns results for a node that has been down for over a day', async () => {
@@ -139,7 +149,7 @@ describe('get_node_status', () => {
   });
 
   test('in a large cluster, guests that were not looked up on backup servers are not reported as lost', async () => {
-    const large = await openHarness({ nodes: 4, guests: 400 });
+    const large = await openHarness({ nodes: 4, guests: 400, release: '9.2.11' });
     const { text, stats } = await large.call('get_node_status', { node: 'pve3' });
     await large.close();
     expect(stats.requests).toBeLessThan(150);
@@ -216,7 +226,7 @@ test("the CPU load comes from the cluster, not from the node's own status", asyn
 });
 
 test('for an offline node, hidden backups and unread replication jobs are not reported as missing', async () => {
-  const h = await openHarness();
+  const h = await openHarness({ release: '9.2.11' });
   const pve3 = { node: 'pve3' };
   expect((await h.as('scoped').call('get_node_status', pve3)).text).toContain(
     'of guest 130 found on the storages that could be read',

@@ -6,7 +6,8 @@ import { headlineOf, linesOf, tableOf } from '../../../test/support/read-answer.
 describe('list_storage_content', () => {
   let h: Harness;
   beforeAll(async () => {
-    h = await openHarness();
+    // Later releases refuse an auditor the prune preview.
+    h = await openHarness({ release: '9.2.11' });
   });
   afterAll(() => h.close());
 

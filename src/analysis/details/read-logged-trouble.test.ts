@@ -22,7 +22,8 @@ const serve = (match: RegExp, body: () => object) =>
   h.demo.faults.add({ kind: 'changed', match, change: () => ({ status: 200, body: JSON.stringify(body()) }) });
 
 beforeAll(async () => {
-  h = await openHarness();
+  // The served logs name no archive, so the backups must come from a list.
+  h = await openHarness({ release: '9.2.11' });
   const starttime = Math.floor(h.demo.now() / 1000) - 600;
   const task = () => ({ upid, node: 'pve1', starttime, endtime: starttime + 60, status: served.status });
   serve(/\/pve1\/tasks$/, () => ({

@@ -63,7 +63,7 @@ const AUDITOR: Found = {
   'PVE-B13 info': ['101'],
   'PVE-B13 warning': ['100'],
   'PVE-B14 critical': ['backup-nightly'],
-  'PVE-B14 warning': ['backup-nightly', 'backup-two'],
+  'PVE-B14 warning': ['backup-nightly', 'backup-two', 'backup-weekly-all'],
   'PVE-T01 info': ['pve2'],
   'PVE-T01 warning': ['pve1', 'pve2'],
   'PVE-T02 info': ['pve1'],
@@ -218,7 +218,7 @@ let auditor: Harness;
 let full: Harness;
 
 beforeAll(async () => {
-  auditor = await openHarness({ coarseHistory: true, frozenClock: true });
+  auditor = await openHarness({ release: '9.2.11', coarseHistory: true, frozenClock: true });
   full = await open('full');
 });
 afterAll(async () => {
@@ -277,6 +277,22 @@ async function everything(harness: Harness): Promise<Found> {
 describe('the embedded cluster', () => {
   test('the auditor finds every planted fault, and nothing else', async () => {
     expect(besides(AUDITOR, await everything(auditor))).toMatchInlineSnapshot(`{}`);
+  });
+
+  test('on 9.3, the auditor also finds the updates, but of the backups only what their logs prove', async () => {
+    const updated = await openHarness({ frozenClock: true });
+    const all = await everything(updated);
+    await updated.close();
+    const { 'PVE-B10 critical': _listed, 'PVE-B12 info': _orphans, 'PVE-V01 info': _patches, ...unchanged } = SHARED;
+    expect(all).toEqual({
+      ...unchanged,
+      // 113, 130 and 220 may have a newer backup in the logs of pve3, which is offline.
+      'PVE-B09 warning': ['116', '121', '122'],
+      'PVE-B10 warning': ['202'],
+      'PVE-U01 info': ['pve1', 'pve2'],
+      'PVE-U02 info': ['pve1', 'pve2'],
+      'PVE-V01 warning': ['pve-manager'],
+    });
   });
 
   test('with all privileges: finds every planted fault, and nothing else', async () => {
@@ -361,7 +377,7 @@ describe('what could not be checked', () => {
         'Datastore.Audit',
         'Mapping.Audit',
         'SDN.Audit',
-        'Sys.Modify',
+        'Sys.Audit or Sys.Modify',
         'VM.GuestAgent.Audit',
         'VM.Config.Disk',
       ]),

@@ -16,7 +16,7 @@ describe('get_cluster_overview', () => {
     expect(text.length).toBeLessThan(3_500);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
     expect(text.split('\n')[0]).toMatch(
-      /\. Cluster demo \(Proxmox VE 9\.2\.11\): quorate, 2 of 3 nodes online; 32 guests \(17 running\) and 3 templates; /,
+      /\. Cluster demo \(Proxmox VE 9\.3\.1\): quorate, 2 of 3 nodes online; 32 guests \(17 running\) and 3 templates; /,
     );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
@@ -86,7 +86,7 @@ describe('get_cluster_overview', () => {
   test('T7 reports no quorum problem on a standalone node', async () => {
     const alone = await openHarness({ standalone: true, coarseHistory: true });
     const { text } = await alone.call('get_cluster_overview');
-    expect(text).toMatch(/^Standalone node pve1( \(Proxmox VE 9\.2\.11\))?, no cluster;/);
+    expect(text).toMatch(/^Standalone node pve1( \(Proxmox VE 9\.3\.1\))?, no cluster;/);
     expect(recordOf(text, 'cluster')['quorum']).toBe('not needed: standalone node');
     expect(text).not.toMatch(/quorate/i);
     expect(alone.demo.requests.some((r) => r.path.startsWith('/cluster/config'))).toBe(false);
@@ -100,7 +100,7 @@ describe('get_cluster_overview', () => {
       expect(text).toMatch(new RegExp(`^Hidden: .*: needs ${what}`, 'm'));
     expect(text).not.toMatch(/## guests|if_node_fails/);
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"This token has no privileges, so almost nothing can be seen; pve3 is offline. Cluster (Proxmox VE 9.2.11): 2 of 3 nodes online; this token can't see any guests; 2 critical, 2 warnings; not checked: pve3 and most checks of cluster, disks, ha, guests, backups and 8 more"`,
+      `"This token has no privileges, so almost nothing can be seen; pve3 is offline. Cluster (Proxmox VE 9.3.1): 2 of 3 nodes online; this token can't see any guests; 2 critical, 2 warnings; not checked: pve3 and most checks of cluster, disks, ha, guests, backups and 8 more"`,
     );
   });
 

@@ -7,7 +7,7 @@ let demo: LocalCluster;
 const open: Harness[] = [];
 
 beforeAll(async () => {
-  demo = await createLocalCluster({ authDelayMs: 20 });
+  demo = await createLocalCluster({ authDelayMs: 20, release: '9.2.11' });
 });
 afterAll(() => Promise.all(open.map((h) => h.close())));
 
@@ -65,8 +65,15 @@ describe('check_token_access', () => {
   });
 
   it('needs no extra requests for a cluster 100 times the size', async () => {
-    const large = await createLocalCluster({ nodes: 8, guests: 2_000 });
+    const large = await createLocalCluster({ nodes: 8, guests: 2_000, release: '9.2.11' });
     expect((await as('auditor', large)).requests).toBeLessThanOrEqual(10);
+  });
+
+  it('on 9.3, an auditor sees all updates and some backups, with as many requests in a large cluster', async () => {
+    const small = await as('auditor', await createLocalCluster());
+    const large = await as('auditor', await createLocalCluster({ nodes: 8, guests: 200 }));
+    expect(['updates', 'backups'].map((area) => row(small.text, area)[1])).toEqual(['all', 'some']);
+    expect(large.requests).toBe(small.requests);
   });
 
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {

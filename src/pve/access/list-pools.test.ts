@@ -40,14 +40,17 @@ describe('list_pools', () => {
     expect(pools.find(({ pool }) => pool === 'prod/web').vmids).toEqual(members.sort());
   });
 
-  test.each(['9.2.11', '8.4'] as const)('on %s, a single pool is read with poolid=, even a nested one', async (release) => {
-    const at = await openHarness({ release });
-    const { text } = await at.call('list_pools', { pool: 'prod/web' });
-    const members = [...worldOf(at.demo).guests.values()].filter((g) => g.pool === 'prod/web').map((g) => String(g.vmid));
-    expect(tableOf(text, 'guests').map((g) => g['vmid'])).toEqual(members);
-    expect(at.demo.requests.at(-1)).toMatchObject({ path: '/pools', query: { poolid: 'prod/web' } });
-    await at.close();
-  });
+  test.each(['9.3', '9.2.11', '8.4'] as const)(
+    'on %s, a single pool is read with poolid=, even a nested one',
+    async (release) => {
+      const at = await openHarness({ release });
+      const { text } = await at.call('list_pools', { pool: 'prod/web' });
+      const members = [...worldOf(at.demo).guests.values()].filter((g) => g.pool === 'prod/web').map((g) => String(g.vmid));
+      expect(tableOf(text, 'guests').map((g) => g['vmid'])).toEqual(members);
+      expect(at.demo.requests.at(-1)).toMatchObject({ path: '/pools', query: { poolid: 'prod/web' } });
+      await at.close();
+    },
+  );
 
   test('on 7.4, a single pool is read from /pools/{poolid}', async () => {
     const old = await openHarness({ release: '7.4' });

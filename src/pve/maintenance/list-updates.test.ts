@@ -3,10 +3,10 @@ import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
 
-describe('list_updates', () => {
+describe('list_updates, where the full list needs Sys.Modify', () => {
   let h: Harness;
   beforeAll(async () => {
-    h = await openHarness();
+    h = await openHarness({ release: '9.2.11' });
   });
   afterAll(() => h.close());
 
@@ -70,7 +70,7 @@ describe('list_updates', () => {
   });
 
   test('a node that reports no installed packages is treated as unreadable', async () => {
-    const odd = await openHarness();
+    const odd = await openHarness({ release: '9.2.11' });
     const others = JSON.stringify({ data: [{ Package: 'lvm2', Version: '2.03', CurrentState: 'Installed' }] });
     odd.demo.faults.add({ kind: 'changed', match: /\/apt\/versions$/, change: () => ({ body: others }) });
     const { text } = await odd.call('list_updates');
@@ -84,7 +84,7 @@ describe('list_updates', () => {
   });
 
   test('if one node hangs, the others are still shown', async () => {
-    const stuck = await openHarness({ cluster: { timeoutMs: 600 } });
+    const stuck = await openHarness({ release: '9.2.11', cluster: { timeoutMs: 600 } });
     stuck.demo.faults.add({ kind: 'hang', match: '/nodes/pve2/' });
     const { text } = await stuck.call('list_updates');
     expect(text.split('\n')[0]).toContain('; 0 updates visible; 1 node could not be read');

@@ -18,7 +18,7 @@ const SHOWN: Readonly<Record<string, readonly Record<string, unknown>[]>> = {
   get_guest_status: [{ vmid: 100 }],
   list_snapshots: [{ vmid: 101 }],
   get_guest_network: [{ vmid: 100 }],
-  list_storage_content: [{ storage: 'nas-backup', content: 'backup', limit: 8 }],
+  list_storage_content: [{ content: 'iso' }],
   get_firewall_rules: [{ vmid: 100 }],
   explain_firewall_path: [{ vmid: 100, source: '198.51.100.7', port: 22 }],
   list_recent_tasks: [{ state: 'problem', limit: 8 }],

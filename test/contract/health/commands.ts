@@ -116,7 +116,7 @@ function faultOf(part: string, exists: Exists, node?: string): string | undefine
   if (node === undefined && LOCAL.test(part) && !/ (?:VMID|NEWID) /.test(part)) return 'needs ssh to one node';
   if (SYSTEM.test(`${part} `)) return undefined;
   if (first === 'pvesh' && second === 'get')
-    return matchTemplate('9.2.11', rest[0] ?? '') === undefined ? 'no such path' : undefined;
+    return matchTemplate('9.3', rest[0] ?? '') === undefined ? 'no such path' : undefined;
   const words = [...part.matchAll(/'([^']*)'|(\S+)/g)].map((m) => m[1] ?? m[2] ?? '');
   const faults = KNOWN.flatMap((pattern) => misfit(pattern, words, exists) ?? []);
   return faults.length === KNOWN.length ? (faults.find((fault) => fault !== OTHER) ?? 'no such command') : undefined;

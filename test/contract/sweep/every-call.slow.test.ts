@@ -58,8 +58,9 @@ const some: Round['calls'] = (tool, examples) => (tool.name === 'check_health' ?
  * because most of the code doesn't depend on the release or token.
  */
 const ROUNDS: readonly Round[] = [
-  { release: '9.2.11', role: 'full', form: 'text', calls: everything },
-  { release: '9.2.11', role: 'auditor', form: 'structured', calls: everyCall },
+  { release: '9.3', role: 'full', form: 'text', calls: everything },
+  { release: '9.3', role: 'auditor', form: 'structured', calls: everyCall },
+  { release: '9.2.11', role: 'auditor', form: 'structured', calls: some },
   { release: '9.0', role: 'auditor', form: 'structured', calls: some },
   { release: '8.4', role: 'auditor', form: 'structured', calls: some },
   { release: '7.4', role: 'auditor', form: 'structured', calls: some },
@@ -79,7 +80,7 @@ beforeAll(async () => {
   const options = { authDelayMs: 20, coarseHistory: true, frozenClock: true, now: NIGHT };
   for (const release of RELEASES) clusters.set(release, await createLocalCluster({ ...options, release }));
   addDetours(clusterOf('9.0').world);
-  for (const { release, role } of [...ROUNDS, ...LIMITED_ROLES.map((role) => ({ release: '9.2.11', role }) as const)])
+  for (const { release, role } of [...ROUNDS, ...LIMITED_ROLES.map((role) => ({ release: '9.3', role }) as const)])
     harnesses.set(`${release} ${role}`, await openHarness({ demo: clusterOf(release), role, settings: { health: HEALTH } }));
 });
 afterAll(async () => {
@@ -96,7 +97,7 @@ function addDetours(world: DemoWorld): void {
     world.acl.push({ path, type: 'group', ugid: 'operators', roleid: 'NoAccess', propagate: 1 });
 }
 
-function harnessOf(role: DemoRole, release: DemoRelease = '9.2.11'): Harness {
+function harnessOf(role: DemoRole, release: DemoRelease = '9.3'): Harness {
   const harness = harnesses.get(`${release} ${role}`);
   if (harness === undefined) throw new Error(`no harness for ${role} on ${release}`);
   return harness;
@@ -196,12 +197,12 @@ describe.each(LIMITED_ROLES)("T5 T13 T29 as %s: answers say what the token can't
       if (name === ABOUT_ITSELF) return [];
       return hiddenReportedAsNone(outcome, await askAsFull(tool, pageOf(tool, args)));
     };
-    expect(await faultsOf(tool, { release: '9.2.11', role, form: 'structured', calls: few }, compare)).toEqual([]);
+    expect(await faultsOf(tool, { release: '9.3', role, form: 'structured', calls: few }, compare)).toEqual([]);
   });
 });
 
 it("T5 backups that a token can't see are never reported as absent", async () => {
-  const { world } = clusterOf('9.2.11');
+  const { world } = clusterOf('9.3');
   const asked = world.storages
     .filter(({ content, disabled }) => content.includes('backup') && !disabled)
     .flatMap(({ storage }) => world.nodes.map(({ node }) => ({ storage, node })))
@@ -220,8 +221,8 @@ it("T5 backups that a token can't see are never reported as absent", async () =>
 
 describe('T13 secrets in the calls above', () => {
   it('the process actually received most of the planted secrets that GET requests can reach', async () => {
-    const bodies = await rawBodies(clusterOf('9.2.11'));
-    expect(clusterOf('9.2.11').canaries.filter((canary) => bodies.includes(canary)).length).toBeGreaterThan(40);
+    const bodies = await rawBodies(clusterOf('9.3'));
+    expect(clusterOf('9.3').canaries.filter((canary) => bodies.includes(canary)).length).toBeGreaterThan(40);
   });
 
   it('progress reports hold only counts, and so no secret', () => {
@@ -231,7 +232,7 @@ describe('T13 secrets in the calls above', () => {
 });
 
 it('T20 T22 the answers about backups are also sound with a backup server', async () => {
-  const harness = await openHarness({ demo: clusterOf('9.2.11'), role: 'full', backupServer: {} });
+  const harness = await openHarness({ demo: clusterOf('9.3'), role: 'full', backupServer: {} });
   const calls: [string, Args][] = [
     ['check_health', {}],
     ['check_backup_coverage', { limit: 1000 }],
@@ -240,7 +241,7 @@ it('T20 T22 the answers about backups are also sound with a backup server', asyn
   ];
   for (const [name, args] of calls) {
     const outcome = await harness.call(name, args, { form: 'structured', maxChars: MAX_CHARS, whole: true });
-    const seen: Seen = { release: '9.2.11', tool: toolNamed(name), args, outcome };
+    const seen: Seen = { release: '9.3', tool: toolNamed(name), args, outcome };
     for (const column of filledIn(seen.tool, outcome)) filled.add(column);
     expect([...wrongAnswer(seen, [args]), ...wrongTimes(seen)], `${name} ${JSON.stringify(args)}`).toEqual([]);
   }
@@ -258,7 +259,7 @@ it(`${READS_FILE} lists the endpoints that each tool reads`, () => {
 });
 
 describe('T7 a standalone node', () => {
-  it.each(['9.2.11', '8.4'] as const)(
+  it.each(['9.3', '9.2.11', '8.4'] as const)(
     'release %s: every tool answers without complaining about a missing cluster or quorum',
     async (release) => {
       const harness = await openHarness({ release, standalone: true, coarseHistory: true });

@@ -15,7 +15,7 @@ import { wrongRequest } from './requests.ts';
 import { leaks, miscounted } from './secrets.ts';
 import { wrongTimes } from './times.ts';
 
-const release = '9.2.11';
+const release = '9.3';
 const full = await openHarness({ role: 'full', coarseHistory: true, frozenClock: true });
 afterAll(() => full.close());
 const session = withReadCache(full.session);

@@ -62,7 +62,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
   it('auditor: the check passes and sends only GET requests', async () => {
     const { code, stdout, stderr } = await check(envOf('auditor'), '--optional');
     expect(stderr).not.toMatch(/warning/i);
-    expect(stdout).toContain('Proxmox VE 9.2.11 (repoid ');
+    expect(stdout).toContain('Proxmox VE 9.3.1 (repoid ');
     expect(stdout).toMatch(/nodes +2 of 3 online \(pve3 offline\)/);
     expect(stdout).toContain('TLS: verified by PROXMOX_CA_FILE');
     expect(stdout).toContain(demo.fingerprint);
@@ -82,12 +82,10 @@ describe("check, with each of the embedded cluster's tokens", () => {
     ]) {
       expect(area(stdout, name)).toBe(`${name} all`);
     }
-    expect(area(stdout, 'backups')).toContain('all optional: VM.Backup on /vms and Datastore.AllocateSpace on /storage');
+    expect(area(stdout, 'backups')).toContain("some backups are judged by their tasks' logs");
     expect(area(stdout, 'logs')).toContain('none optional: Sys.Syslog on /nodes');
     expect(stdout).toContain('No: it holds audit privileges only.');
     expect(stdout).toContain("pveum acl modify / --tokens 'mcp@pve!auditor' --roles LogReader");
-    // BackupReader already exists. An ACL entry on /vms overrides the inherited one, so it must include PVEAuditor too.
-    expect(stdout).toContain("pveum acl modify /vms --tokens 'mcp@pve!auditor' --roles PVEAuditor,BackupReader");
     for (const path of [
       '/version',
       '/access/permissions',
@@ -142,10 +140,21 @@ describe("check, with each of the embedded cluster's tokens", () => {
     expect(stdout).toContain('Problems found: the token holds 33 privileges that no tool needs.');
   });
 
+  it('auditor on 9.2.11: sees all backups, and is offered their details', async () => {
+    const older = await startDemoCluster({ release: '9.2.11' });
+    const olderCa = join(folder, 'older-ca.pem');
+    await writeFile(olderCa, older.ca);
+    const { stdout } = await check({ ...envOf('auditor'), PROXMOX_URL: older.url, PROXMOX_CA_FILE: olderCa }, '--optional');
+    await older.close();
+    expect(area(stdout, 'backups')).toContain('all optional: VM.Backup on /vms and Datastore.AllocateSpace on /storage');
+    // BackupReader already exists. An ACL entry on /vms overrides the inherited one, so it must include PVEAuditor too.
+    expect(stdout).toContain("pveum acl modify /vms --tokens 'mcp@pve!auditor' --roles PVEAuditor,BackupReader");
+  });
+
   it('backup-one: lists the extra privileges, their paths and what they reveal', async () => {
     const { code, stdout } = await check(envOf('backup-one'));
     expect(area(stdout, 'backups')).toMatch(
-      /^backups all VM\.Backup only on \/vms\/\d+; Datastore\.AllocateSpace only on \/storage\/\S+; optional: VM\.Backup/,
+      /^backups some VM\.Backup only on \/vms\/\d+; Datastore\.AllocateSpace only on \/storage\/\S+; backups are judged/,
     );
     expect(stdout).toMatch(/write +on \/storage\/\S+, \/vms\/\d+ +Datastore\.AllocateSpace, VM\.Backup \(shows/);
     expect(code).toBe(0);
@@ -300,7 +309,7 @@ describe('check, with other options', () => {
     expect(code).toBe(1);
     expect(report.exit_code).toBe(1);
     const [cluster] = report.clusters;
-    expect(cluster).toMatchObject({ token: 'mcp@pve!scoped', release: '9.2.11', can_write: false });
+    expect(cluster).toMatchObject({ token: 'mcp@pve!scoped', release: '9.3.1', can_write: false });
     expect(cluster.targets[0].tls).toMatchObject({ state: 'verified', by: 'ca', certificate: { fingerprint: demo.fingerprint } });
     expect(cluster.areas.find((a: { area: string }) => a.area === 'nodes')).toMatchObject({
       sees: 'none',

@@ -114,7 +114,7 @@ function pathsOf(template: string): string[] {
 }
 
 describe("responses have the same shape as a real cluster's", () => {
-  const nine = createHandlerClient();
+  const nine = createHandlerClient({ release: '9.2.11' });
   const eight = createHandlerClient({ release: '8.4' });
   for (const { templates, shape: text } of AREA_SHAPES) {
     const shape = parseShape(text);

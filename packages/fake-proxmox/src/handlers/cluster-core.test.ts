@@ -111,9 +111,9 @@ describe('other endpoints', () => {
     expect(rows('/nodes').find((row) => row.node === 'pve1')).toHaveProperty('maxcpu', 32);
   });
 
-  it('/pools returns any pool with `poolid`, even without privileges, as in the real API', () => {
+  it('/pools returns any pool with `poolid`, even without privileges, up to 9.2.11', () => {
     expect(rows('/pools', { rights: 'none' })).toEqual([]);
-    expect(rows('/pools', { rights: 'none', query: { poolid: 'lab' } })).toHaveLength(1);
+    expect(rows('/pools', { rights: 'none', release: '9.2.11', query: { poolid: 'lab' } })).toHaveLength(1);
     expect(() => call(table, '/pools/nope')).toThrow("pool 'nope' does not exist");
     expect(rows('/pools', { release: '7.4' }).map((row) => row.poolid)).not.toContain('prod/web');
   });

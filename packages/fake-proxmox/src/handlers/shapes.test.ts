@@ -17,7 +17,7 @@ interface Shape {
 }
 
 const NOW = Date.UTC(2026, 0, 14, 11, 30);
-const world = createWorld({ now: NOW });
+const world = createWorld({ now: NOW, release: '9.2.11' });
 const table = createHandlers(world);
 
 const GUEST =
@@ -243,7 +243,7 @@ function complaints(row: object, shape: Shape): string[] {
 
 describe('responses match the recorded shapes', () => {
   it.each(SHAPES)('$path $where $query', (shape) => {
-    const { data } = call(table, shape.path, { ...(shape.query ? { query: shape.query } : {}), now: NOW });
+    const { data } = call(table, shape.path, { ...(shape.query ? { query: shape.query } : {}), now: NOW, release: '9.2.11' });
     const rows: unknown[] = Array.isArray(data) ? data : [data];
     const chosen = rows.filter((row): row is Record<string, unknown> => {
       if (typeof row !== 'object' || row === null) return false;

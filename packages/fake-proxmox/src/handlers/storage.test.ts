@@ -85,8 +85,8 @@ describe('content', () => {
 describe('prune dry run', () => {
   const prune = (storage: string) => `/nodes/pve1/storage/${storage}/prunebackups`;
 
-  it('shows an auditor every backup', () => {
-    const seen = rows(prune('nas-backup'), { rights: 'auditor', query: { 'prune-backups': 'keep-all=1' } });
+  it('shows an auditor every backup, up to 9.2.11', () => {
+    const seen = rows(prune('nas-backup'), { release: '9.2.11', rights: 'auditor', query: { 'prune-backups': 'keep-all=1' } });
     expect(seen).toHaveLength(world.backups('nas-backup', 'pve1').length);
     expect(new Set(seen.map((row) => row.mark))).toEqual(new Set(['keep']));
   });

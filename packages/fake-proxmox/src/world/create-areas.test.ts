@@ -117,7 +117,7 @@ describe('findings for the health checks', () => {
     expect(first.get('smartmontools')).toEqual(second.get('smartmontools'));
     const newest = 'proxmox-kernel-6.17.4-2-pve-signed';
     expect(second.get(newest)?.CurrentState).toBe('Installed');
-    expect(second.get('proxmox-ve')?.RunningKernel).toBe('6.14.11-4-pve');
+    expect(second.get('proxmox-ve')?.RunningKernel).toBe('6.17.4-2-pve');
     expect(first.get('proxmox-ve')?.RunningKernel).toBe('6.17.4-2-pve');
 
     expect(row('/nodes/pve2/time').time).toBe(now + 47);

@@ -156,10 +156,15 @@ function weeklyOnPve1(now: number, week: number): BackupRun {
     backup: fileBackup('nas-backup', vmid, type, starttime + index * 3 * MINUTE),
     seconds: 170,
   }));
+  const locked = {
+    backup: fileBackup('nas-backup', 202, 'lxc', starttime + 36 * MINUTE - 5),
+    seconds: 0,
+    error: 'CT is locked (snapshot-delete)',
+  };
   return {
     starttime,
     command: '--all 1 --exclude 102,106,117,205 --node pve1 --storage nas-backup --mode snapshot --compress zstd --quiet 1',
-    attempts,
+    attempts: [...attempts, locked].sort((left, right) => left.backup.ctime - right.backup.ctime),
   };
 }
 

@@ -64,12 +64,13 @@ function attemptLines(site: BackupSite, { backup, seconds, error, hookLines = []
   const { vmid, ctime } = backup;
   const guest = site.guests.get(vmid);
   const end = localTime(ctime + seconds);
+  const isRefused = error !== undefined && seconds === 0;
   const opening = [
     `Starting Backup of VM ${vmid} (${backup.subtype})`,
     `Backup started at ${localTime(ctime)}`,
-    ...(guest === undefined ? [] : guestLines(guest)),
+    ...(guest === undefined || isRefused ? [] : guestLines(guest)),
     ...hookLines,
-    archiveLine(site, backup),
+    ...(isRefused ? [] : [archiveLine(site, backup)]),
   ].map(info);
   if (error !== undefined) return [...opening, `ERROR: Backup of VM ${vmid} failed - ${error}`, info(`Failed at ${end}`)];
   const duration = new Date(seconds * 1000).toISOString().slice(11, 19);

@@ -21,7 +21,8 @@ let main: LocalBackupServer;
 let configured: Record<string, { server: LocalBackupServer; url: string; role?: ServerRole }>;
 
 beforeEach(async () => {
-  h = await openHarness();
+  // Only the storages' lists can show that there is no second copy.
+  h = await openHarness({ release: '9.2.11' });
   main = createLocalBackupServer(h.demo);
   configured = { pbs: { server: main, url: 'https://pbs.demo.example:8007' } };
 });

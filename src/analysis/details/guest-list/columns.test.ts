@@ -32,7 +32,7 @@ describe('fields=', () => {
     [100, ['os', 'agent', 'vlan', 'bridge'], ['Debian GNU/Linux 13 (trixie) (reported)', 'responding', '20', 'vmbr0']],
     [101, ['ip', 'os', 'agent'], ['unknown (no agent)', 'Linux (configured)', 'not set']],
     [113, ['ip', 'agent'], ['unknown (agent not responding)', 'not responding']],
-    [105, ['ip', 'startup', 'cpu_type', 'last_backup'], ['not set', 'not set', 'kvm64 (default)', 'none found']],
+    [105, ['ip', 'startup', 'cpu_type', 'last_backup'], ['not set', 'not set', 'kvm64 (default)', 'unknown']],
     [105, ['onboot', 'bios'], ['not set (default: 0)', 'not set (default: seabios)']],
     [104, ['clone_of'], ['103']],
     [205, ['ip', 'machine', 'agent'], ['10.20.0.60/24 (configured)', 'n/a', 'n/a']],
@@ -70,13 +70,18 @@ describe('fields=', () => {
     expect(Object.keys(tableOf((await h.call('list_guests', { cursor })).text)[0] ?? {})).toEqual(['vmid', 'onboot']);
   });
 
+  test('a guest has no backup only if the lists show none', async () => {
+    const { text } = await h.as('full').call('list_guests', { fields: ['vmid', 'last_backup'], query: '105' });
+    expect(tableOf(text)).toContainEqual(expect.objectContaining({ vmid: '105', last_backup: 'none found' }));
+  });
+
   test('a secret stays hidden', async () => {
     expect(await cellsOf(['cipassword'], 100)).toEqual(['[redacted]']);
     expect((await h.call('list_guests', { fields: ['digest'] })).errorKind).toBe('bad-argument');
   });
 
   test('the backups are those of check_backup_coverage, and only for a caller who has it', async () => {
-    const judged = tableOf((await h.call('check_backup_coverage', { fields: ['vmid', 'state', 'last_backup'] })).text, 'guests');
+    const judged = tableOf((await h.call('check_backup_coverage', { fields: ['vmid', 'state', 'last_backup'] })).text);
     const listed = tableOf((await h.call('list_guests', { fields: ['vmid', 'backup_state', 'last_backup'] })).text);
     expect(judged.length).toBeGreaterThan(20);
     for (const { vmid, state, last_backup: time } of judged)
