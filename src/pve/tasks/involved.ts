@@ -7,6 +7,7 @@ import { type Task, taskVmid } from './read-tasks.ts';
 
 /** Maximum number of guests that are shown with their current state. */
 const MAX_GUESTS = 8;
+const DISK_LINE = /^INFO: (?:include disk|exclude disk|skip unused drive) .*/gm;
 
 export interface Involved {
   readonly node: Node | undefined;
@@ -30,13 +31,21 @@ export function vmidsOfTask(
 
 export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory): Involved {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
+  const relevant = withoutSavedGuests(log);
   return {
     node: inventory.nodes.find((each) => each.node === node),
     guests: inventory.guests.filter(({ vmid }) => vmids.includes(vmid)),
-    storages: candidates.filter(({ storage }) => mentionsStorage(log, storage)),
+    storages: candidates.filter(({ storage }) => mentionsStorage(relevant, storage)),
     candidates,
     target: inventory.nodes.find((each) => each.node === migrationTarget(log))?.node,
   };
+}
+
+/** If a backup failed for some guests, the disks of those that it saved don't explain why. */
+function withoutSavedGuests(log: string): string {
+  if (!/^ERROR: Backup of VM \d+ failed/m.test(log)) return log;
+  const parts = log.split(/^(?=INFO: Starting Backup of VM )/m);
+  return parts.map((part) => (part.includes('INFO: Finished Backup of VM ') ? part.replace(DISK_LINE, '') : part)).join('');
 }
 
 export function guestRows({ guests }: Involved): readonly { what: string; current_state: string }[] {
