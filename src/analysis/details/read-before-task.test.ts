@@ -5,7 +5,6 @@ import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../time/durations.ts';
 import { mentionsServer } from './examine-task.ts';
-import { changeBefore } from './read-before-task.ts';
 import { lockHolderOf } from './read-lock-holder.ts';
 
 const FAILED = { upid: 'failed', node: 'a', type: 'qmclone', id: '140', start: 10 * DAY };
@@ -14,24 +13,6 @@ function task(hoursBefore: number, state: TaskState, type = FAILED.type, id = FA
   const start = FAILED.start - hoursBefore * HOUR;
   return { upid: `${start}`, node: 'a', type, id, user: 'a@pve', start, end: start + 1, state, status: undefined };
 }
-
-const reload = (hoursBefore: number) => task(hoursBefore, 'ok', 'srvreload', 'networking');
-
-test.each<[string, Task[], boolean]>([
-  ['shortly before', [reload(1)], true],
-  ['shortly before the first of several failures', [task(30, 'failed'), reload(31)], true],
-  ['since the last success', [reload(10), task(24, 'ok')], true],
-  ['long before', [reload(10)], false],
-  ['days before, though since the last success', [reload(72), task(96, 'ok')], false],
-  ['that a success followed', [task(1, 'ok'), reload(2)], false],
-  ['after the failures began', [reload(1), task(2, 'failed')], false],
-])('whether a change %s is named', (_, tasks, isNamed) => {
-  expect(changeBefore(FAILED, tasks, 0) !== undefined).toBe(isNamed);
-});
-
-test('a boot is a change, unless it came after the failure', () => {
-  expect([-HOUR, HOUR].map((offset) => changeBefore(FAILED, [], FAILED.start + offset) !== undefined)).toEqual([true, false]);
-});
 
 test.each<[string, Partial<Task>, boolean]>([
   ['still runs', { state: 'running', end: undefined }, true],
