@@ -43,19 +43,6 @@ test('a rhythm stands at its first time in the period', () => {
   expect(eventsOf(ofNode('pve1', nightly), hours(40, 0)).map(({ time }) => hoursBefore(time))).toEqual([29]);
 });
 
-test("a dip is a warning, unless a task paused the guest or it is the guest's habit", () => {
-  const idle = (isIdle: (ago: number) => boolean): History => {
-    const minutes: Minutes = (ago) => ({ cpu: 0.05, netin: isIdle(ago) ? 0 : MIB });
-    return { target: VM, points: historyOf('day', minutes), longer: historyOf('week', minutes) };
-  };
-  const grades = (history: History, tasks?: readonly Task[]) => eventsOf(history, hours(12, 0), tasks).map(({ grade }) => grade);
-  const outage = idle((ago) => between(ago, 8, 5));
-  expect(grades(outage)).toEqual(['warning']);
-  expect(grades(outage, [taskOf('qmpause', '140', 8, 8)])).toEqual(['info']);
-  expect(grades(outage, [taskOf('qmsnapshot', '140', 8, 8)])).toEqual(['warning']);
-  expect(grades(idle((ago) => between(ago % 24, 8, 5)))).toEqual([]);
-});
-
 test("a node's peak is worth comparing with its guests, unless it is daily or a task accounts for it", () => {
   const histories = [ofNode('pve2', nightly), ofNode('pve1', once), { ...ofNode('pve1', once), target: VM }];
   expect(peakToCompare(histories, hours(40, 0), [])).toEqual({ node: 'pve1', period: hours(30.5, 25.5) });

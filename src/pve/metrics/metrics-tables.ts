@@ -72,7 +72,7 @@ export const OUTPUT = {
     {
       time: time('when it began'),
       end: detail(time()),
-      kind: detail(text('peak, dip, step, gap, end, rhythm or climb')),
+      kind: detail(text('peak, step, gap, end, rhythm or climb')),
       series: detail(text()),
       what: long(text()),
       tasks_then: long(list('tasks that ran at that time')),

@@ -166,16 +166,6 @@ describe('get_metrics', () => {
     expect(linesOf(text, 'Next').filter((line) => line.includes('get_incident_timeline'))).toEqual([]);
   });
 
-  test("a guest's idle nights are no event in a day's timeline, but one outage is", async () => {
-    const dipsWith = async (idle: History) => {
-      const h = await open({ history: { 303: (ago) => idle(ago) ?? { netin: MIB } } });
-      const { text } = await h.call('get_incident_timeline', { vmid: 303, since: '12h' });
-      return tableOf(text).flatMap(({ source, severity }) => (source === 'metrics' ? [severity] : []));
-    };
-    const quiet = [8 * HOUR, 2 * HOUR, { netin: 0 }] as const;
-    expect([await dipsWith(daily(...quiet)), await dipsWith(once(...quiet))]).toEqual([[], ['warning']]);
-  });
-
   test('the headline keeps a severe daily peak beside a mild one-off', async () => {
     const pve1: History = (ago) => daily(4 * HOUR, HOUR, STALL)(ago) ?? once(20 * HOUR, HOUR, { netin: 60 * MIB })(ago);
     const { text } = await (await open({ history: { pve1 } })).call('get_metrics', { node: 'pve1', timeframe: 'week' });
@@ -256,24 +246,6 @@ describe('get_metrics', () => {
     const guests = inventory.guests.filter((guest) => guest.vmid === vmid);
     const histories = await Promise.all(guests.map((guest) => readGuestHistory(call, inventory, guest)));
     expect(histories.map(({ data }) => data.filter(({ isOfHost }) => isOfHost))).toEqual([[]]);
-  });
-
-  test('a dip that has ended is told from a night and a weekend by a longer history', async () => {
-    const kindsWith = async (isIdle: (ago: number) => boolean, timeframe: string) => {
-      const h = await open({ history: { 301: (ago) => ({ netin: isIdle(ago) ? 900 : 5 * MIB }) } });
-      return (await observationsOf(h, { vmid: 301, timeframe })).map(({ kind }) => kind);
-    };
-    const night = (ago: number): boolean => ago > 12 * HOUR && ago <= 18 * HOUR;
-    const weekend = (ago: number): boolean => ago > 17 * HOUR && ago <= 65 * HOUR;
-    expect([await kindsWith(night, 'day'), await kindsWith(weekend, 'week')]).toEqual([['dip'], ['dip']]);
-    expect(await kindsWith((ago) => night(ago % DAY), 'day')).toEqual([]);
-    expect(await kindsWith((ago) => weekend(ago % (7 * DAY)), 'week')).toEqual([]);
-  });
-
-  test("the headline has each of a dip's series, since any can be the cause", async () => {
-    const isIdle = (ago: number): boolean => ago > 12 * HOUR && ago <= 18 * HOUR;
-    const h = await open({ history: { 301: (ago) => (isIdle(ago) ? { netin: 77, diskwrite: 88 } : undefined) } });
-    expect(headlineOf((await h.call('get_metrics', { vmid: 301 })).text).match(/\d+ B\/s/g)).toEqual(['88 B/s', '77 B/s']);
   });
 
   test('a lone point, and a peak that began before the history, keep their times', async () => {
