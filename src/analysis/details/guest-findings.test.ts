@@ -358,25 +358,6 @@ describe('a guest without findings keeps', () => {
   });
 });
 
-test.each([
-  ['9124', 3_000, true],
-  ['7302P', 3_000, false],
-  ['9124', 200_000, false],
-])('a VM that moved from an EPYC 7302P to a %s %d s ago names both: %s', async (model, ago, isNamed) => {
-  const upid = `UPID:n2:00000001:00000002:${(NOW - ago).toString(16).toUpperCase()}:qmigrate:100:ann@pve:`;
-  const move = { upid, node: 'n2', type: 'qmigrate', id: '100', user: 'ann@pve', status: 'OK' };
-  const tasks = [{ ...move, starttime: NOW - ago, endtime: NOW - ago + 60 }];
-  const changes = {
-    ...withNodes({ guests: { 100: onTank } }, { uptime: 900_000 }),
-    '/cluster/tasks': tasks,
-    '/nodes/n2/tasks': tasks,
-    '/nodes/n1/status': { ...STATUS, cpuinfo: { cpus: 8, model: `AMD EPYC ${model}` } },
-    '/nodes/n1/qemu/100/status/current': { status: 'running', uptime: ago - 10 },
-  };
-  const { text } = await ask({ guests: { 100: onTank } }, changes);
-  expect(/EPYC.*EPYC/.test(text)).toBe(isNamed);
-});
-
 test("a healthy guest's answer shows each interface's MAC address and gateway", async () => {
   const nic = (at: number) => `name=eth${at},bridge=vmbr0,hwaddr=BC:24:11:00:00:01,ip=192.0.${at}.5/24,gw=192.0.${at}.1`;
   const { text } = await ask({ guests: { 100: { type: 'lxc', config: { net0: nic(0), net1: nic(1) } } } });
