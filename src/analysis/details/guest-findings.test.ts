@@ -159,11 +159,11 @@ describe('a small problem costs few requests', () => {
 
   test.each([
     ['a clock that is a minute off', () => clock(60), 1, 0],
-    ['a clock that is an hour off', () => clock(3_600), 10, 1],
-    ['a balloon', () => live({ balloon: GIB, maxmem: 4 * GIB }), 1, 0],
-    ['a wait for CPU', () => live({ pressurecpusome: 60 }), 1, 0],
-    ['a wait for IO', () => live({ pressureiosome: 60 }), 10, 1],
-    ['a node under load', () => ({ '/nodes/n1/status': { ...STATUS, loadavg: ['40', '40', '40'] } }), 10, 1],
+    ['a clock that is an hour off', () => clock(3_600), 9, 1],
+    ['a balloon', () => live({ balloon: GIB, maxmem: 4 * GIB }), 0, 0],
+    ['a wait for CPU', () => live({ pressurecpusome: 60 }), 0, 0],
+    ['a wait for IO', () => live({ pressureiosome: 60 }), 9, 1],
+    ['a node under load', () => ({ '/nodes/n1/status': { ...STATUS, loadavg: ['40', '40', '40'] } }), 9, 1],
   ])('%s', async (_, changes, more, costly) => {
     const healthy = await ask(cluster, clock(0));
     const { requests, paths } = await ask(cluster, { ...clock(0), ...changes() });

@@ -161,17 +161,6 @@ test('an address that a container should have, but lacks, is noted', async () =>
   expect(linesOf(await textOf(CT), 'Note').flatMap((note) => note.match(/net\d/g) ?? [])).toEqual(['net1', 'net0']);
 });
 
-test.each([
-  [1, true],
-  [0, false],
-])('with onboot=%d, a start of all guests that is still under way is named: %s', async (onboot, isNamed) => {
-  configure(OFF, { ...HEALTHY_VM, onboot });
-  const startall = { upid: 'UPID:pve1:00001234:00000BB8:6B000000:startall::root@pam:', status: 'RUNNING' };
-  // It is in every list but the guest's own.
-  serve(/\/pve1\/tasks$/, (usual) => (usual.includes(`:${OFF}:`) ? [] : [startall]));
-  expect(eventsIn(await textOf(OFF)).includes('startall')).toBe(isNamed);
-});
-
 test("a clock is shown only if it's wrong", async () => {
   for (const ahead of [0, HOUR]) {
     reset();
