@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { createLimits } from '../../src/api/limits.ts';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { settingsFor } from '../../test/support/harness.ts';
 import { toolNamed } from '../../test/support/tool-named.ts';
 

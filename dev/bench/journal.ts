@@ -12,7 +12,7 @@ import { createCall } from '../../src/pve/api/call.ts';
 import { readDigests } from '../../src/pve/logs/read-digest.ts';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
-import { DAY } from '../../src/time/durations.ts';
+import { DAY } from '../../src/util/time/durations.ts';
 import { settingsFor } from '../../test/support/harness.ts';
 
 const Cluster = z.object({ url: z.string(), ca: z.string(), logs: z.object({ id: z.string(), secret: z.string() }) });

@@ -1,7 +1,7 @@
 /** Prints the CPU time, in milliseconds, of predicting the loss of each of 32 nodes once the facts are read. */
-import { describeLoss } from '../../src/analysis/placement/loss-text.ts';
-import { modelOf } from '../../src/analysis/placement/model.ts';
-import { lossOf } from '../../src/analysis/placement/node-loss.ts';
+import { describeLoss } from '../../src/models/placement/loss-text.ts';
+import { modelOf } from '../../src/models/placement/model.ts';
+import { lossOf } from '../../src/models/placement/node-loss.ts';
 import { modelFrom, nodeRule, resourceRule, type SmallGuest } from '../../test/support/small-cluster.ts';
 
 const NODES = Array.from({ length: 32 }, (_, i) => `n${i + 1}`);

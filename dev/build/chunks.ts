@@ -4,7 +4,8 @@ import { slashed } from './slashed.ts';
 /** What most commands need before they start. A configuration file's parser is loaded only if there is one. */
 const SETTINGS =
   /\/src\/(config\/(?!from-file|accepted-file|config-schema|json-file|schema-issues)[\w-]+|redact\/(secret|marker)|answer\/earlier-releases|cli\/(exit-codes|print-line))\.ts$/;
-const FOLDER = /\/src\/(redact|api|answer|tool|logs|findings|pbs\/api|pbs|(?:pve|analysis)\/\w+)\/.*\.ts$/;
+const FOLDER =
+  /\/src\/(redact|api|answer|toolkit|logs|findings|pbs\/api|pbs|health\/backup-server|health|(?:pve|models|tools)\/[\w-]+)\/.*\.ts$/;
 
 export function isSettingsModule(moduleId: string): boolean {
   return SETTINGS.test(slashed(moduleId));

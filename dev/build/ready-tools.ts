@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Plugin } from 'rolldown';
-import { catalog } from '../../src/catalog.ts';
 import { describeTool } from '../../src/server/list-tools.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 import { slashed } from './slashed.ts';
 
 const GENERATED: readonly { readonly file: string; readonly code: (id: string) => string }[] = [
   { file: 'src/server/ready-tools.ts', code: toolList },
-  { file: 'src/server/tool-index.ts', code: (id) => toolIndex(resolve(dirname(id), '../catalog.ts')) },
+  { file: 'src/server/tool-index.ts', code: (id) => toolIndex(resolve(dirname(id), '../tools/catalog.ts')) },
 ];
 
 const isModule = (id: string, file: string): boolean => slashed(id).endsWith(`/${file}`);
@@ -39,7 +39,7 @@ function toolIndex(catalogFile: string): string {
     const [, exported, path] = imports.find((found) => found[2]?.endsWith(`/${fileName}`)) ?? [];
     if (path === undefined || !source.includes(`  ${exported},`))
       throw new Error(
-        `src/catalog.ts must import ${name}, and nothing else, from a file named ${fileName}, and list it as it is`,
+        `src/tools/catalog.ts must import ${name}, and nothing else, from a file named ${fileName}, and list it as it is`,
       );
     const file = JSON.stringify(resolve(dirname(catalogFile), path));
     return `{ name: '${name}', toolset: '${toolset}', load: () => import(${file}).then(({ ${exported} }) => ${exported}) }`;

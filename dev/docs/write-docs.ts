@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { columnKey, sectionKey } from '../../src/answer/structured-shape.ts';
 import { BACKUP_SERVER_TOOLSET, DEFAULT_GROUP, TOOLSETS } from '../../src/config/toolsets.ts';
 import { type EndpointPath, endpointSpec, type Need } from '../../src/pve/api/endpoints.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
 import { readsOf } from '../../test/support/tool-reads.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the catalogue; a test fails if it is out of date. -->';

@@ -1,12 +1,12 @@
-import type { Check } from '../../src/analysis/health/checks/define-check.ts';
-import { entryOf, FACT_NAMES, type FactName } from '../../src/analysis/health/facts/catalog.ts';
-import { withSources } from '../../src/analysis/health/read/define-fact.ts';
-import { isPerGuestFact } from '../../src/analysis/health/read/read-facts.ts';
 import { formatDuration } from '../../src/answer/units.ts';
-import { groupBy } from '../../src/collections/group-by.ts';
 import { HEALTH_THRESHOLDS } from '../../src/config/health-thresholds.ts';
 import { HEALTH_SKIP_NAMES, HEALTH_SKIPS } from '../../src/config/settings.ts';
 import { AREAS } from '../../src/findings/check.ts';
+import { entryOf, FACT_NAMES, type FactName } from '../../src/health/all-facts.ts';
+import type { Check } from '../../src/health/engine/define-check.ts';
+import { withSources } from '../../src/health/engine/define-fact.ts';
+import { isPerGuestFact } from '../../src/health/engine/read-facts.ts';
+import { groupBy } from '../../src/util/collections/group-by.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the checks themselves; a test fails if it is out of date. -->';
 

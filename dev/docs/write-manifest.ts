@@ -1,5 +1,5 @@
 import manifest from '../../package.json' with { type: 'json' };
-import { catalog } from '../../src/catalog.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 
 /** The default for optional settings. The server treats an empty variable as unset. */
 const EMPTY = '';

@@ -1,7 +1,7 @@
 import { renderTables } from '../../src/answer/render-tables.ts';
 import { withEarlierNames } from '../../src/answer/with-earlier-names.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
-import { catalog } from '../../src/catalog.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 
 /** The header of every table that `call --output csv` can write, by tool and table. No program lists them, so this reads the source. */
 export function csvColumns(): Record<string, string> {

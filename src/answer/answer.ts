@@ -1,6 +1,6 @@
 import type { Outage } from '../api/outage.ts';
 import type { Gaps } from '../api/reading.ts';
-import type { Words } from '../words/phrase.ts';
+import type { Words } from '../util/words/phrase.ts';
 import type { OutputSpec, SectionsOf, SortKey } from './spec.ts';
 
 export interface Subject {

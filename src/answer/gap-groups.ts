@@ -4,9 +4,9 @@ import type { ErrorKind } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import type { Gaps, Hidden, Problem, Where } from '../api/reading.ts';
 import { privilegesText, requirementText } from '../api/requirement.ts';
-import { groupBy } from '../collections/group-by.ts';
 import { oneLine } from '../redact/plain-text.ts';
-import { asClause, type Variable, withBlanks } from '../words/phrase.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { asClause, type Variable, withBlanks } from '../util/words/phrase.ts';
 import { compareNatural, compareSortKeys } from './sort-key.ts';
 import { LABELS } from './text-lines.ts';
 

@@ -1,7 +1,7 @@
 /** Combines the answers for several guests. A guest that can't be found or read doesn't affect the others. */
 
 import { mergeGaps, type Reading } from '../api/reading.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { Answer } from './answer.ts';
 import { rowsOf } from './merge-clusters.ts';
 import { isRow } from './sections.ts';

@@ -3,8 +3,8 @@
 import { type ErrorKind, toApiError } from '../api/errors.ts';
 import { requirementText } from '../api/requirement.ts';
 import { oneLine } from '../redact/plain-text.ts';
-import { shorten } from '../words/cut.ts';
-import { type MissingTools, onlyWith, stepFor, textFor, type Words } from '../words/phrase.ts';
+import { shorten } from '../util/words/cut.ts';
+import { type MissingTools, onlyWith, stepFor, textFor, type Words } from '../util/words/phrase.ts';
 
 function use(tool: string, purpose: string): Words {
   return onlyWith(tool, `Use ${tool} to ${purpose}.`);

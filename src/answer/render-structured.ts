@@ -2,7 +2,7 @@
 
 import type { Where } from '../api/reading.ts';
 import { cleanText, oneLine } from '../redact/plain-text.ts';
-import { portion, shorten, wholeWithin } from '../words/cut.ts';
+import { portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { coverageReason, groupHidden, groupProblems, type HiddenGroup, type ProblemGroup } from './gap-groups.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../api/errors.ts';
 import { type Gaps, NO_GAPS, type Problem } from '../api/reading.ts';
-import { phrase, variable, type Words } from '../words/phrase.ts';
+import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { renderAnswer } from './render.ts';
 import { bool, bytes, duration, entries, int, list, type OutputSpec, percent, prose, record, table, text, time } from './spec.ts';

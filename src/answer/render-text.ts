@@ -1,7 +1,7 @@
 /** Renders an answer as text: a headline, sections, and notes about missing data. */
 
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
-import { firstFitting, portion, shorten, wholeWithin } from '../words/cut.ts';
+import { firstFitting, portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { buildUpTo, fitToBudget, type Part } from './budget.ts';
 import { countKinds, coverageReason, groupProblems, hiddenLines, manyClusters, problemLine } from './gap-groups.ts';

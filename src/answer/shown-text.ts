@@ -1,6 +1,6 @@
 import { byText, isRaw, type Raw, rawOf, textOf } from '../api/lenient.ts';
 import { cleanText, oneLine, repairMojibake } from '../redact/plain-text.ts';
-import { scrubFreeText } from '../redact/scrub-text.ts';
+import { scrubFreeText } from '../redact/text/scrub-text.ts';
 
 /** Sanitises a short API string, such as a name, for display. Returns undefined if it is missing or blank. */
 export function cleaned(value: unknown): string | undefined {

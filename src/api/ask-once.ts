@@ -1,7 +1,7 @@
 /** Within a call, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
 
 import { LRUCache } from 'lru-cache';
-import { LIMIT_MS } from '../time/limits.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { type Endpoints, endpointIn } from './allow-list.ts';
 import type { Call } from './call.ts';
 import type { ApiResponse } from './response.ts';

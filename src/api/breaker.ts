@@ -1,4 +1,4 @@
-import { phrase, variable, type Words } from '../words/phrase.ts';
+import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { Blame } from './blame.ts';
 import { ApiError, type ErrorKind } from './errors.ts';
 import type { Outage } from './outage.ts';

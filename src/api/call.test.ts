@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
 import { stubCall } from '../../test/support/stub-call.ts';
-import { paced } from '../analysis/health/read/pacing.ts';
+import { paced } from '../health/engine/pacing.ts';
 import { type Call, createCall, impatient, remembering } from '../pve/api/call.ts';
 import { assumingFullView } from '../pve/api/full-view.ts';
 import { within } from './call.ts';

@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
-import { type Clock, systemClock, waitAtMost } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
-import type { MissingTools } from '../words/phrase.ts';
+import { type Clock, systemClock, waitAtMost } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
+import type { MissingTools } from '../util/words/phrase.ts';
 import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-list.ts';
 import { type ApiError, lacksResponse, toApiError } from './errors.ts';
 import type { GateReader, GateRequest, Product } from './product.ts';

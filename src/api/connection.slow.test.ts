@@ -3,7 +3,7 @@ import { afterEach, describe, expect, test, vi } from 'vitest';
 import { clusterAt, openSmallServer } from '../../test/support/small-server.ts';
 import { createCall } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 import { SILENCE_MS } from './breaker.ts';
 import { createConnection } from './connection.ts';
 import { createSession, type Session } from './session.ts';

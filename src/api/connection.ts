@@ -1,21 +1,21 @@
 import { headerSecrets } from '../config/secrets.ts';
 import type { ConnectionSettings } from '../config/settings.ts';
-import { type KnownSecrets, knownSecrets } from '../redact/known-secrets.ts';
-import { type Clock, systemClock, waitAtMost } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
-import { phrase } from '../words/phrase.ts';
+import { type KnownSecrets, knownSecrets } from '../redact/fields/known-secrets.ts';
+import { type Clock, systemClock, waitAtMost } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
+import { phrase } from '../util/words/phrase.ts';
 import type { Params, Query } from './allow-list.ts';
 import { isGivenUp } from './blame.ts';
-import { createBlockingRequests } from './blocking-requests.ts';
 import { createBreaker, type Dependency, nodeIn, SILENCE_MS } from './breaker.ts';
 import { type ApiRequest, createEntryNodes, type EntryNodes } from './entry-nodes.ts';
 import { ApiError, cancelledError } from './errors.ts';
 import { createSender, type OpenSender } from './http-client.ts';
 import { createLimits } from './limits.ts';
-import { createNodeLedger, type NodeLedger } from './node-ledger.ts';
 import type { Clearance, HostResponse, Product, Route } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
+import { createBlockingRequests } from './workers/blocking-requests.ts';
+import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
 
 /**
  * If a tool call ends while still waiting for a component, the component is marked as unresponsive, provided that the wait lasted

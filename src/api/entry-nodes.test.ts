@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { EndpointPath } from '../pve/api/endpoints.ts';
 import { pve } from '../pve/api/product.ts';
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 import { createEntryNodes } from './entry-nodes.ts';
 import { ApiError } from './errors.ts';
 import type { Sender } from './http-client.ts';

@@ -1,5 +1,5 @@
-import { type Clock, waitAtMost } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
+import { type Clock, waitAtMost } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { type AllowedPath, allowedPath, allowedUrl } from './allow-list.ts';
 import { type Blame, blame, isDropped, type Outcome, type State, stateOf } from './blame.ts';
 import type { ApiError } from './errors.ts';

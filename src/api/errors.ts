@@ -1,4 +1,4 @@
-import type { Words } from '../words/phrase.ts';
+import type { Words } from '../util/words/phrase.ts';
 import { reportInternalError } from './internal-errors.ts';
 import type { Outage } from './outage.ts';
 import type { Requirement } from './requirement.ts';

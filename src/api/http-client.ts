@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { TLSSocket } from 'node:tls';
 import { gunzipSync, inflateSync } from 'node:zlib';
 import type { ExtraHeaders, TlsSettings } from '../config/settings.ts';
-import type { Clock } from '../time/clock.ts';
+import type { Clock } from '../util/time/clock.ts';
 import type { AllowedUrl } from './allow-list.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError, cancelledError } from './errors.ts';

@@ -1,4 +1,4 @@
-import { type Scrubber, scrubFreeText } from '../redact/scrub-text.ts';
+import { type Scrubber, scrubFreeText } from '../redact/text/scrub-text.ts';
 
 /** Caps the number of reports, so that a bug affecting every row or node can't flood the log. */
 const MAX_REPORTS = 100;

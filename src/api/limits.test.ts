@@ -3,7 +3,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clusterAt } from '../../test/support/small-server.ts';
 import { createCall, remembering } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 import { createConnection } from './connection.ts';
 import { toApiError } from './errors.ts';
 import type { OpenSender } from './http-client.ts';

@@ -1,4 +1,4 @@
-import type { Words } from '../words/phrase.ts';
+import type { Words } from '../util/words/phrase.ts';
 
 /** An outage that affects more than one read. It is reported at the top of the answer. */
 export interface Outage {

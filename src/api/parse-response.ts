@@ -1,5 +1,5 @@
 import { type ResponseBody, redactResponse } from '../redact/redact-response.ts';
-import type { Scrubber } from '../redact/scrub-text.ts';
+import type { Scrubber } from '../redact/text/scrub-text.ts';
 import { ApiError } from './errors.ts';
 import type { RawResponse } from './http-client.ts';
 import { isRaw, numberOf } from './lenient.ts';

@@ -1,14 +1,14 @@
-import type { RedactionRules } from '../redact/endpoint-rules.ts';
-import type { Words } from '../words/phrase.ts';
+import type { RedactionRules } from '../redact/fields/endpoint-rules.ts';
+import type { Words } from '../util/words/phrase.ts';
 import type { Endpoints, Params, Query, SegmentRules } from './allow-list.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import type { ApiError } from './errors.ts';
 import type { RawResponse } from './http-client.ts';
 import type { Raw } from './lenient.ts';
-import type { NodeLedger } from './node-ledger.ts';
 import type { Outage } from './outage.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
+import type { NodeLedger } from './workers/node-ledger.ts';
 
 /** Everything that this folder needs to know about a product's API. */
 export interface Product<E extends Endpoints = Endpoints> {

@@ -1,4 +1,4 @@
-import { joinWords, type Phrase, variable } from '../words/phrase.ts';
+import { joinWords, type Phrase, variable } from '../util/words/phrase.ts';
 import type { Params } from './allow-list.ts';
 
 /** Marks the request's node, storage and guest, and any other number, where they stand as whole words in a server's own message. */

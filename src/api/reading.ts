@@ -1,4 +1,4 @@
-import { phrase, type Words } from '../words/phrase.ts';
+import { phrase, type Words } from '../util/words/phrase.ts';
 import type { CallContext } from './call.ts';
 import { ApiError, type ErrorKind, lateError, toApiError } from './errors.ts';
 import type { Outage } from './outage.ts';

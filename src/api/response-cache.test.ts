@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { clockShowing } from '../../test/support/clocks.ts';
 import { clusterAt } from '../../test/support/small-server.ts';
 import { pve } from '../pve/api/product.ts';
-import type { Clock } from '../time/clock.ts';
+import type { Clock } from '../util/time/clock.ts';
 import { createConnection } from './connection.ts';
 import type { OpenSender } from './http-client.ts';
 import { createSession } from './session.ts';

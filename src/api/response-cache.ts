@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { type Clock, systemClock } from '../time/clock.ts';
+import { type Clock, systemClock } from '../util/time/clock.ts';
 import type { ApiError } from './errors.ts';
 import type { ApiResponse } from './response.ts';
 

@@ -6,7 +6,7 @@ import { clusterAt, openSmallServer, type SmallServer } from '../../test/support
 import { createCall, NEWEST_KNOWN } from '../pve/api/call.ts';
 import { endpointSpec, endpoints, isEndpoint } from '../pve/api/endpoints.ts';
 import { pve } from '../pve/api/product.ts';
-import type { Clock } from '../time/clock.ts';
+import type { Clock } from '../util/time/clock.ts';
 import type { QuerySpec } from './allow-list.ts';
 import { createConnection } from './connection.ts';
 import { atLeast, parseRelease } from './release.ts';

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
 import { type HealthSettings, NO_HEALTH } from '../config/settings.ts';
-import type { Scrubber } from '../redact/scrub-text.ts';
-import { LIMIT_MS } from '../time/limits.ts';
+import type { Scrubber } from '../redact/text/scrub-text.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { allowedPath, endpointIn, type Params, type Query } from './allow-list.ts';
 import type { Connection } from './connection.ts';
 import { type ApiError, cancelledError, outOfTimeError } from './errors.ts';
-import { ClearanceExpired, SLOTS } from './limiter.ts';
 import { parseResponse } from './parse-response.ts';
 import type { Clearance, GateReader, GateRequest, HostResponse, Product } from './product.ts';
 import type { Release } from './release.ts';
@@ -13,6 +12,7 @@ import { createReleaseGate, releaseRequirements } from './release-gate.ts';
 import type { ApiResponse } from './response.ts';
 import { createResponseCache } from './response-cache.ts';
 import { createSharedRequests, type Patience } from './shared-requests.ts';
+import { ClearanceExpired, SLOTS } from './workers/limiter.ts';
 
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;

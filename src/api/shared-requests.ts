@@ -1,4 +1,4 @@
-import type { Clock } from '../time/clock.ts';
+import type { Clock } from '../util/time/clock.ts';
 import { cancelledError, outOfTimeError } from './errors.ts';
 
 /** How long a caller is willing to wait. */

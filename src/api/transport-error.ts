@@ -1,4 +1,4 @@
-import { phrase, variable, type Words } from '../words/phrase.ts';
+import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { ConnectionHelp } from './connection-help.ts';
 import { ApiError } from './errors.ts';
 

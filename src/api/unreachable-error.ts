@@ -1,4 +1,4 @@
-import { capitalise } from '../words/capitalise.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { ApiError } from './errors.ts';
 import type { Product } from './product.ts';
 import type { Phase, TransportError } from './transport-error.ts';

@@ -3,7 +3,7 @@ import { ConfigErrors } from '../config/config-error.ts';
 import { configuredSecrets } from '../config/secrets.ts';
 import type { ClusterSettings, ConnectionSettings, Settings } from '../config/settings.ts';
 import { closest } from '../config/suggest.ts';
-import { knownSecrets } from '../redact/known-secrets.ts';
+import { knownSecrets } from '../redact/fields/known-secrets.ts';
 import { type ClusterReport, checkCluster } from './check/check-cluster.ts';
 import { checkServer, type ServerReport } from './check/check-server.ts';
 import { renderClusterReport } from './check/cluster-report.ts';

@@ -1,7 +1,7 @@
 import { Command, CommanderError, Help, Option } from 'commander';
 import { ConfigErrors } from '../config/config-error.ts';
 import { VERSION } from '../server/version.ts';
-import { ownCommand } from '../words/own-command.ts';
+import { ownCommand } from '../util/words/own-command.ts';
 import { addAcceptCommand } from './accept/command.ts';
 import type { CheckFlags } from './check.ts';
 import type { DemoFlags } from './demo.ts';

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CallToolResult, Client } from '@modelcontextprotocol/client';
 import { VERSION } from '../server/version.ts';
-import { ownCommand } from '../words/own-command.ts';
+import { ownCommand } from '../util/words/own-command.ts';
 import { QUESTIONS } from './demo-questions.ts';
 import { answerForTerminal, callText } from './demo-text.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';

@@ -1,7 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { selectToolsets } from '../config/toolsets.ts';
 import { CALLER_NAME, timeOf } from '../server/http/auth-file.ts';
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { endIn } from './typed-end.ts';
 

@@ -4,8 +4,8 @@ import { certificatesOf } from '../api/tls.ts';
 import { localNetworkHint } from '../api/transport-error.ts';
 import type { TlsSettings } from '../config/settings.ts';
 import { cleanText } from '../redact/plain-text.ts';
-import { systemClock } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
+import { systemClock } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 
 /** A server's leaf certificate. The text fields come from the server, so they are sanitised. */
 export interface Leaf {

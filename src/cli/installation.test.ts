@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { ANYWHERE } from '../words/own-command.ts';
+import { ANYWHERE } from '../util/words/own-command.ts';
 import { commandLine, type Installation, invocationOf, lastingNodePath } from './installation.ts';
 
 const onPath = (...names: string[]) => ({ runs: (name: string) => names.includes(name) });

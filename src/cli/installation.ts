@@ -4,8 +4,8 @@ import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, isAbsolute, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { homeFolder } from '../config/read-file.ts';
-import { ANYWHERE, type Invocation } from '../words/own-command.ts';
-import { shellWord, wordFor } from '../words/shell-word.ts';
+import { ANYWHERE, type Invocation } from '../util/words/own-command.ts';
+import { shellWord, wordFor } from '../util/words/shell-word.ts';
 
 /** A command with full paths, which works without a shell's profile. */
 export interface Launch {

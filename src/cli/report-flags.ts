@@ -1,7 +1,7 @@
 /** The flags of `report`, and which of them go together. */
 
 import { ConfigError, ConfigErrors } from '../config/config-error.ts';
-import { secondsIn } from '../time/typed-times.ts';
+import { secondsIn } from '../util/time/typed-times.ts';
 import type { ClusterFlags } from './view.ts';
 
 export interface ReportFlags extends ClusterFlags {

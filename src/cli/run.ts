@@ -1,4 +1,4 @@
-import { setInvocation } from '../words/own-command.ts';
+import { setInvocation } from '../util/words/own-command.ts';
 import { invocationOf, thisInstallation } from './installation.ts';
 
 /** Runs the program as this process. The commands are loaded last, because their texts name the program. */

@@ -1,6 +1,6 @@
 /** Before a report tells of a state that may pass, such as a server that is rebooting, it looks again. */
 
-import { abortAfter, type Clock } from '../time/clock.ts';
+import { abortAfter, type Clock } from '../util/time/clock.ts';
 import { linePrinter } from './print-line.ts';
 
 /** In milliseconds. Each look reads everything, so there are few. */

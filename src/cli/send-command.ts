@@ -9,8 +9,8 @@ import { codeOf } from '../config/read-file.ts';
 import type { Environment } from '../config/variables.ts';
 import type { Secret } from '../redact/secret.ts';
 import { closeOnSignal } from '../server/close-on-signal.ts';
-import { abortAfter, systemClock } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
+import { abortAfter, systemClock } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 
 export interface SendFailure {
   /** Follows "the command". */

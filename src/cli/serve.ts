@@ -4,7 +4,7 @@ import type { Settings } from '../config/settings.ts';
 import type { AuditLog } from '../server/audit-log.ts';
 import type { HttpFlags } from '../server/http/options.ts';
 import { serveOverStdio } from '../server/stdio.ts';
-import { ownCommand } from '../words/own-command.ts';
+import { ownCommand } from '../util/words/own-command.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { type OpenedSettings, openSettings } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';

@@ -1,5 +1,5 @@
-import { DAY } from '../time/durations.ts';
-import { ambiguityText, daysMeant, secondsIn } from '../time/typed-times.ts';
+import { DAY } from '../util/time/durations.ts';
+import { ambiguityText, daysMeant, secondsIn } from '../util/time/typed-times.ts';
 
 /** How long `accept --all-warnings` accepts a finding that passes by itself. */
 export const TRANSIENT_DAYS = 30;

@@ -19,8 +19,8 @@ import type { ClusterSettings } from '../config/settings.ts';
 import { pve } from '../pve/api/product.ts';
 import { checkSegment } from '../pve/api/segments.ts';
 import { oneLine } from '../redact/plain-text.ts';
-import { abortAfter, systemClock } from '../time/clock.ts';
-import { LIMIT_MS } from '../time/limits.ts';
+import { abortAfter, systemClock } from '../util/time/clock.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 
 /** The node, storage and guests to probe. They are chosen from those visible to the token, so that every path exists. */
 export interface ProbeTargets {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { daysMeant } from '../time/typed-times.ts';
+import { daysMeant } from '../util/time/typed-times.ts';
 import { HEALTH_SKIP_NAMES, MAX_ANSWER_CHARS, TIMEOUT_SECONDS } from './settings.ts';
 import { SMALL, TOOLSET_WORDS } from './toolsets.ts';
 

@@ -1,9 +1,9 @@
 /** What answers say about accepting findings. */
 
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
 import { type Acceptance, ENVIRONMENT_CLUSTER, type SkippedEntry } from '../config/settings.ts';
-import { clusterCommand, ownWord } from '../words/own-command.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { clusterCommand, ownWord } from '../util/words/own-command.ts';
 import type { Lapse, LapsedEntry } from './accepting.ts';
 import { shortId } from './check.ts';
 

@@ -1,7 +1,7 @@
 /** Decides which cluster an entry is for. Several clusters can share a file, and a cluster's address can change. */
 
-import { groupBy } from '../collections/group-by.ts';
 import type { Acceptance, ClusterIdentity, GuestIdentity, HealthSettings } from '../config/settings.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { isOtherGuest } from './accepting.ts';
 
 /** What a cluster shows of itself. */

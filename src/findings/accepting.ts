@@ -1,8 +1,8 @@
 /** Decides which findings the administrator has accepted, and what has become of each entry. */
 
-import { groupBy } from '../collections/group-by.ts';
 import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthSettings } from '../config/settings.ts';
-import { isoDay } from '../time/typed-times.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { isoDay } from '../util/time/typed-times.ts';
 import type { Found } from './check.ts';
 import { type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';

@@ -1,7 +1,7 @@
 /** Builds the commands that findings suggest. People paste them into a root shell, so every name from the cluster is quoted. */
 
-import { asClause, Phrase, type Words } from '../words/phrase.ts';
-import { shellWord } from '../words/shell-word.ts';
+import { asClause, Phrase, type Words } from '../util/words/phrase.ts';
+import { shellWord } from '../util/words/shell-word.ts';
 import type { Advice, Change, FindingTarget } from './finding.ts';
 
 /** Builds a command that runs on a node. The words are quoted twice, because ssh hands them to a second shell. */

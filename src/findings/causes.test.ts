@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../test/support/findings.ts';
 import { guest } from '../../test/support/health-facts.ts';
-import type { HealthVerdict } from '../analysis/health/judge.ts';
-import { dataRows, rowContext, textRows } from '../analysis/health/show/finding-rows.ts';
+import type { HealthVerdict } from '../health/run/judge.ts';
+import { dataRows, rowContext, textRows } from '../tools/health/finding-rows.ts';
 import { causesAmong } from './causes.ts';
 import { onGuest, onObject, related, sameFault } from './finding.ts';
 import { groupsOf, troubleGroups } from './groups.ts';

@@ -1,7 +1,7 @@
 /** Links findings to the findings that explain them, so that one cause takes one row. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { unique } from '../collections/unique.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
 import type { Found, Judged } from './check.ts';
 import { type Cause, type Finding, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';

@@ -1,6 +1,6 @@
 /** A finding says that a check failed for an object. This file tells what the lack of a finding says. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { CheckInfo } from './check.ts';
 import { onStorage } from './finding.ts';
 import type { SavedFinding } from './health-run.ts';

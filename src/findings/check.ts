@@ -1,6 +1,6 @@
 import { type ThresholdName, thresholdOf } from '../config/health-thresholds.ts';
 import type { HealthSettings } from '../config/settings.ts';
-import type { Words } from '../words/phrase.ts';
+import type { Words } from '../util/words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
 import type { Advice, Finding } from './finding.ts';
 import type { ReadingName } from './readings.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../analysis/health/checks/catalog.ts';
+import { healthChecks } from '../health/all-checks.ts';
 import { compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import { nodeInName } from './finding.ts';
 import type { CurrentFinding, GapReason, HealthRun } from './health-run.ts';

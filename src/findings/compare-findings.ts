@@ -1,7 +1,7 @@
 /** Compares two health checks. What one of them couldn't see is never new, and never resolved. */
 
 import { requirementText } from '../api/requirement.ts';
-import { DAY } from '../time/durations.ts';
+import { DAY } from '../util/time/durations.ts';
 import type { CheckInfo } from './check.ts';
 import {
   compareVisibility,

@@ -2,7 +2,7 @@
 
 import type { Acceptance } from '../config/settings.ts';
 import { oneLine } from '../redact/plain-text.ts';
-import { MINUTE } from '../time/durations.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import { entryText, skippedText } from './accept-text.ts';
 import { type EntryStates, entryKey } from './accepted-entries.ts';
 import { adviceFor, withNames } from './advice.ts';

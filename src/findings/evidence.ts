@@ -1,6 +1,6 @@
 /** Words the faults of one object together, so that a row doesn't grow with their number. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { Finding, FindingTarget } from './finding.ts';
 
 /** An object's faults are named while they fit in this many characters, and at least this many are. The others are counted. */

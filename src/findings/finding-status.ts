@@ -1,7 +1,7 @@
 /** Decides whether an earlier finding that today's run lacks, or grades lower, is open, resolved or not checked, and why. */
 
 import { requirementText } from '../api/requirement.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { CheckInfo } from './check.ts';
 import { resultsFrom } from './check-result.ts';
 import { sureness, visibilityOf, withheldFor } from './compare-visibility.ts';

@@ -1,4 +1,4 @@
-import type { Words } from '../words/phrase.ts';
+import type { Words } from '../util/words/phrase.ts';
 import type { CheckId } from './check-ids.ts';
 import type { Severity, Stake } from './severity.ts';
 

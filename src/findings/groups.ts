@@ -1,5 +1,5 @@
 import { byText } from '../api/lenient.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Trouble, troublesIn } from './causes.ts';
 import type { CheckInfo, Judged } from './check.ts';
 import { rankOf, type Severity } from './severity.ts';

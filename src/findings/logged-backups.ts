@@ -1,7 +1,7 @@
 /** A task's log shows that a backup was made, not that it still exists. So under logs only a newer backup ends a finding. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { unique } from '../collections/unique.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
 import type { CarriedFinding, HealthRun, LoggedBackups, SavedFinding } from './health-run.ts';
 
 /** Returns a function that gives the time of the newest backup that a finding is about, or 0. Undefined if lists decide it. */

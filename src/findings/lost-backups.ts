@@ -1,6 +1,6 @@
 /** Notices backups that have vanished since the last report. No check can, because it sees only what is there. */
 
-import { unique } from '../collections/unique.ts';
+import { unique } from '../util/collections/unique.ts';
 import type { BackupCount, HealthRun } from './health-run.ts';
 
 /** Pruning can halve a long history too, but seldom leaves this few. The night's job may have added one since the loss. */

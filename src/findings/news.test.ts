@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { DAY, MINUTE } from '../time/durations.ts';
+import { DAY, MINUTE } from '../util/time/durations.ts';
 import type { CurrentFinding, Notice } from './health-run.ts';
 import { hasBadNews, hasNews, type NewsOptions, newsOf, type SavedRun } from './news.ts';
 import type { NamedRun } from './subject.ts';

@@ -1,6 +1,6 @@
 /** Decides what a report has to tell, and what the next one must know of that. */
 
-import { MINUTE } from '../time/durations.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import { statesThatLast } from './lasting-states.ts';

@@ -1,6 +1,6 @@
 /** Matches each finding with the same finding in the earlier run. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { CarriedFinding, CurrentFinding, SavedFinding } from './health-run.ts';
 import { rankOf } from './severity.ts';
 

@@ -1,7 +1,7 @@
 /** Tells a fault in a boot or a shutdown from the complaints that every healthy one prints. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { DAY, MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { DAY, MINUTE } from '../util/time/durations.ts';
 import type { BootSession } from './boot-sessions.ts';
 import { linesIn } from './line-group.ts';
 import { isSlowLink } from './port-changes.ts';

@@ -1,6 +1,6 @@
 /** Keeps the options with which the kernel was started. They are settings of drivers, not the arguments of a command. */
 
-import { mayNameSecret } from '../redact/log-names.ts';
+import { mayNameSecret } from '../redact/text/log-names.ts';
 
 /** The kernel passes these on to the programs that boot, which can take a log-in or a command from them. */
 const FOR_PROGRAMS = /^(?:rd\.|systemd\.(?:set|run)|netroot|iscsi|cifs|ds=|[A-Z_]+=(?<!BOOT_IMAGE=))|[@"']|:\/\//;

@@ -1,7 +1,7 @@
 /** Splits a journal into boot sessions: each has a boot, a time at work, and perhaps a shutdown. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import type { Bucket } from './tally.ts';
 
 export interface BootSession {

@@ -1,6 +1,6 @@
 /** Says how the node went down before each boot. */
 
-import { MINUTE } from '../time/durations.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import { type BootSession, isKernelsFirstLine } from './boot-sessions.ts';
 import type { Boot, LineGroup } from './digest.ts';
 import { endingOf } from './last-lines.ts';

@@ -1,6 +1,6 @@
 /** Whether notifications reached their targets. A task's log and the journal use the same words for it. */
 
-import { DAY } from '../time/durations.ts';
+import { DAY } from '../util/time/durations.ts';
 import type { Delivery } from './digest.ts';
 import { quoteOf } from './line-group.ts';
 import type { Bucket } from './tally.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
-import { DAY, HOUR } from '../time/durations.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
 import { groupText, summaryLines } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);

@@ -1,7 +1,7 @@
 /** The one way to pick and to word the lines of a digest, for every answer that shows some. */
 
 import { counted, formatDuration, formatTime, isoTime, shortList } from '../answer/units.ts';
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import type { Boot, History, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { PRIORITIES } from './journal-entry.ts';

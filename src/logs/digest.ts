@@ -1,6 +1,6 @@
 /** What a node's journal says about a period, as data. All times are in seconds since the epoch. */
 
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import type { ClusterLog } from './cluster-log.ts';
 import type { FaultKind, NamedFault } from './faults.ts';
 import type { ProgramFamily } from './quoted-programs.ts';

@@ -1,7 +1,7 @@
 /** Picks the line of a log that says why something failed, and shortens it without losing the cause. */
 
 import { oneLine } from '../redact/plain-text.ts';
-import { shorten } from '../words/cut.ts';
+import { shorten } from '../util/words/cut.ts';
 
 /** What one product's logs say besides the wording that all programs share. Patterns see a message without its time and level. */
 export interface LogWording {

@@ -1,7 +1,7 @@
 /** Lets one line stand for those that belong to it: the same said of other things, and the rest of a longer report. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { HOUR } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { HOUR } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { faultTypeOf } from './faults.ts';
 import { PRIORITIES } from './journal-entry.ts';

@@ -1,6 +1,6 @@
 /** Finds the guest that a line concerns. QEMU's own lines and the kernel's report of a kill name only a process. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { GuestEnd } from './digest.ts';
 import { guestNamedIn } from './line-shape.ts';
 import type { ProgramFamily } from './quoted-programs.ts';

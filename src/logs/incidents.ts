@@ -1,7 +1,7 @@
 /** Groups the trouble of one node into incidents, and decides which line leads. The digest and the timeline both ask here. */
 
-import { MINUTE } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import type { LineGroup } from './digest.ts';
 import { isHaReport } from './digest-lines.ts';
 import { faultTypeOf } from './faults.ts';

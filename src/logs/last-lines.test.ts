@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
-import { DAY, HOUR } from '../time/durations.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
 
 const boot = (ago: number, kernel = '6.14.0-1-pve'): Row[] => [
   [ago, `kernel: Linux version ${kernel} (builder)`],

@@ -1,7 +1,7 @@
 /** What a node logged last before it went down without a shutdown. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { HOUR, MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { HOUR, MINUTE } from '../util/time/durations.ts';
 import { classifyBootLines } from './boot-noise.ts';
 import type { BootSession } from './boot-sessions.ts';
 import { linesIn } from './line-group.ts';

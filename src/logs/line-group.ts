@@ -1,8 +1,8 @@
 /** Makes the lines of one shape presentable. No text from the journal gets into a digest in any other way. */
 
 import type { SealedText } from '../redact/sealed-text.ts';
-import { DAY, HOUR } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import type { Category, LineGroup } from './digest.ts';
 import { shortenError } from './error-line.ts';
 import { FAULTS } from './faults.ts';

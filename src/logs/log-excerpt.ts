@@ -1,6 +1,6 @@
 /** Picks the few lines of a log that matter. The reader judges them better than a pattern that bets on one line. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { kindOf, type LineKind, type LogWording, messageOf, shortenError } from './error-line.ts';
 
 export interface LogLine {

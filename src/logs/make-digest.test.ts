@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
-import { DAY, HOUR, MINUTE } from '../time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../util/time/durations.ts';
 import type { Digest } from './digest.ts';
 import { groupText, troubleIn } from './digest-lines.ts';
 

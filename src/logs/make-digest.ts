@@ -1,8 +1,8 @@
 /** From a journal's counted lines to its digest. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { MINUTE } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import { classifyBootLines, significantInShutdown } from './boot-noise.ts';
 import { bootSessionsIn } from './boot-sessions.ts';
 import { bootOf } from './boots.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, type Row, repeated } from '../../test/support/digest.ts';
-import { DAY, HOUR } from '../time/durations.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
 import { groupText } from './digest-lines.ts';
 
 const CRASH = "systemd[1]: corosync.service: Failed with result 'signal'.";

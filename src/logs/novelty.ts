@@ -1,8 +1,8 @@
 /** Judges how unusual lines are, against the node's own ordinary days. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { DAY, HOUR, MINUTE } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { DAY, HOUR, MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import type { History } from './digest.ts';
 import type { Bucket } from './tally.ts';
 

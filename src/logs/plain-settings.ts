@@ -1,6 +1,6 @@
 /** Keeps the values of those settings in a line that the redaction knows to be harmless. */
 
-import { isPlainSetting } from '../redact/endpoint-rules.ts';
+import { isPlainSetting } from '../redact/fields/endpoint-rules.ts';
 
 /** Proxmox itself leaves out a new cloud-init password. */
 const SETTING = /(?<= )-(?!cipassword <hidden>)-?([\w.-]+)/g;

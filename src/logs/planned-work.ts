@@ -1,8 +1,8 @@
 /** Finds the complaints that only echo something done on purpose, by when they came and not by what they say. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { HOUR, MINUTE } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { HOUR, MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import { lastWordsIn, programOf } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
 import { isTrouble, reportsTrouble } from './tone.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../test/support/digest.ts';
-import { DAY } from '../time/durations.ts';
+import { DAY } from '../util/time/durations.ts';
 import { troubleIn } from './digest-lines.ts';
 
 const up = (ago: number, mode: string, port = 'eno2'): Row => [ago, `kernel: igc ${port}: NIC Link is Up ${mode}`];

@@ -1,7 +1,7 @@
 /** A port that slows down or leaves its bridge says so in everyday words. If it stays that way, its line is shown as a warning. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
 import { isTrouble } from './tone.ts';

@@ -3,7 +3,7 @@
  * them or is being debugged. So a line is quoted only as far as it is of a kind that is listed here.
  */
 
-import { shorten } from '../words/cut.ts';
+import { shorten } from '../util/words/cut.ts';
 
 const PEER = String.raw`[\w.-]+\[[\w.:/-]+\](?::\d+)?`;
 const PATH = String.raw`/[\w./-]+`;

@@ -3,7 +3,7 @@
  * how often somebody looked. What they say can still be true.
  */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { groupOf } from './line-group.ts';
 import { journalShapeOf } from './line-shape.ts';
 import type { Bucket } from './tally.ts';

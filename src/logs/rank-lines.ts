@@ -1,7 +1,7 @@
 /** Puts a digest's lines in order: first those of its incidents, in turns, and then those that are only unusual. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import type { LineGroup } from './digest.ts';
 import { inOrder } from './fold-lines.ts';
 import { groupIntoIncidents, inTurns, rankOfIncident } from './incidents.ts';

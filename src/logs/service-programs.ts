@@ -1,6 +1,6 @@
 /** Connects systemd's services with the programs that log for them. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { Bucket } from './tally.ts';
 import { isTransient, isTrouble } from './tone.ts';
 

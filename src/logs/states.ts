@@ -1,7 +1,7 @@
 /** Follows each array, file system and thin pool through all the lines that were read, and says what state it was left in. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { MINUTE } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { MINUTE } from '../util/time/durations.ts';
 import { ANY_DEVICE, type Layer, STATES, type StateKind, type StateLine, stateLineIn } from './state-lines.ts';
 import type { Bucket } from './tally.ts';
 

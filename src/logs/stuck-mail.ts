@@ -1,6 +1,6 @@
 /** Whether a node's Postfix gets its mail out. The result holds no text from the journal. */
 
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import type { Bucket } from './tally.ts';
 
 /** A time in which every attempt to deliver failed. */

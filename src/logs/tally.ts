@@ -1,8 +1,8 @@
 /** Counts a journal's lines as they arrive, by what they say and when. */
 
 import type { SealedText } from '../redact/sealed-text.ts';
-import { MINUTE } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { MINUTE } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import type { JournalEntry } from './journal-entry.ts';
 import { backupStepIn, isTaskLine } from './line-shape.ts';
 import { createSorter, type Template } from './templates.ts';

@@ -1,6 +1,6 @@
 /** A task's worker logs its errors without naming its guest. Its PID is in the task's UPID, which is in the journal too. */
 
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { backupStepIn, isTaskLine } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
 

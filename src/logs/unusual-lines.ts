@@ -1,8 +1,8 @@
 /** Picks the lines of a period that are unlike the node's ordinary days, and the errors that those days have too. */
 
-import { groupBy } from '../collections/group-by.ts';
-import { DAY, HOUR } from '../time/durations.ts';
-import type { Period } from '../time/period.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
+import type { Period } from '../util/time/period.ts';
 import type { Category, LineGroup } from './digest.ts';
 import { startsContainer } from './guests-of-lines.ts';
 import { type Buckets, groupOf, linesIn } from './line-group.ts';

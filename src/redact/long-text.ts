@@ -1,4 +1,4 @@
-import type { TextKind } from './endpoint-rules.ts';
+import type { TextKind } from './fields/endpoint-rules.ts';
 import type { Scrubbed } from './marker.ts';
 
 /** QEMU's longest command lines fit into a log's limit, and the longest notes several times into the others. Files have none. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { redactPve } from '../../test/support/redact-pve.ts';
-import { createScrubber } from './scrub-text.ts';
+import { createScrubber } from './text/scrub-text.ts';
 
 /** The made-up secret that all cases below use. */
 const C = 'CANARY-q7Xv9Lw2';

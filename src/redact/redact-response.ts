@@ -1,18 +1,24 @@
-import { scrubCloudConfig, scrubConfigText, scrubGuestConfigText } from './config-text.ts';
 import { decodeBase64Text, decodePercent } from './encodings.ts';
-import { type EndpointRules, FREE_TEXT_FIELDS, GENERAL_FIELDS, type RedactionRules, type TextKind } from './endpoint-rules.ts';
-import { DROPPED, type FieldRule, hideAll } from './field-rules.ts';
+import { scrubCloudConfig, scrubConfigText, scrubGuestConfigText } from './fields/config-text.ts';
+import {
+  type EndpointRules,
+  FREE_TEXT_FIELDS,
+  GENERAL_FIELDS,
+  type RedactionRules,
+  type TextKind,
+} from './fields/endpoint-rules.ts';
+import { DROPPED, type FieldRule, hideAll } from './fields/field-rules.ts';
+import { redactPropertyString } from './fields/property-string.ts';
+import { isSecretName } from './fields/secret-names.ts';
+import { scrubUnmistakable } from './fields/unmistakable.ts';
 import { applyScrubbers } from './hide.ts';
-import { sealJournal } from './journal-lines.ts';
-import { keyLinesIn, withoutKeyPart } from './key-lines.ts';
-import { scrubLogText } from './log-text.ts';
 import { scrubWithinLimit } from './long-text.ts';
 import { REDACTED, type Scrubbed } from './marker.ts';
-import { redactPropertyString } from './property-string.ts';
-import { createScrubber, type Scrubber, scrubFreeText, scrubVendorIds, scrubVisible } from './scrub-text.ts';
-import { isSecretName } from './secret-names.ts';
-import { scrubUnmistakable } from './unmistakable.ts';
-import { scrubUrls } from './url-secrets.ts';
+import { sealJournal } from './text/journal-lines.ts';
+import { keyLinesIn, withoutKeyPart } from './text/key-lines.ts';
+import { scrubLogText } from './text/log-text.ts';
+import { createScrubber, type Scrubber, scrubFreeText, scrubVendorIds, scrubVisible } from './text/scrub-text.ts';
+import { scrubUrls } from './text/url-secrets.ts';
 
 /** An API response: `data` and its sibling fields (`total`, `changes`, `message`, `errors`). */
 export type ResponseBody = { data: unknown } & Record<string, unknown>;

@@ -4,12 +4,12 @@ import { open } from 'node:fs/promises';
 import { unusable } from '../config/config-error.ts';
 import { configuredSecrets } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
-import { knownSecrets } from '../redact/known-secrets.ts';
+import { knownSecrets } from '../redact/fields/known-secrets.ts';
+import { isSecretName } from '../redact/fields/secret-names.ts';
 import { REDACTED } from '../redact/marker.ts';
-import { type Scrubber, scrubFreeText } from '../redact/scrub-text.ts';
 import type { Secret } from '../redact/secret.ts';
-import { isSecretName } from '../redact/secret-names.ts';
-import { shorten } from '../words/cut.ts';
+import { type Scrubber, scrubFreeText } from '../redact/text/scrub-text.ts';
+import { shorten } from '../util/words/cut.ts';
 import type { Caller } from './caller.ts';
 import type { Dispatched } from './dispatch.ts';
 

@@ -2,7 +2,7 @@ import { ApiError } from '../api/errors.ts';
 import type { ClusterSettings } from '../config/settings.ts';
 import { BACKUP_SERVER_TOOLSET, type ToolsetName } from '../config/toolsets.ts';
 import type { Secret } from '../redact/secret.ts';
-import { onlyWith, phrase } from '../words/phrase.ts';
+import { onlyWith, phrase } from '../util/words/phrase.ts';
 import type { Runtime } from './runtime.ts';
 
 export interface ProxmoxToken {

@@ -2,10 +2,10 @@ import type { Tool as ListedTool } from '@modelcontextprotocol/server';
 import { z } from 'zod';
 import { outputSchema } from '../answer/output-schema.ts';
 import { withEarlierNames } from '../answer/with-earlier-names.ts';
-import { toolsOf } from '../catalog.ts';
 import { isInToolsets } from '../config/toolsets.ts';
 import { pbs } from '../pbs/api/product.ts';
-import { formFor, type Tool } from '../tool/define-tool.ts';
+import { formFor, type Tool } from '../toolkit/define-tool.ts';
+import { toolsOf } from '../tools/catalog.ts';
 import { declarationOf } from './dispatch.ts';
 import type { Runtime } from './runtime.ts';
 

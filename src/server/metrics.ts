@@ -1,6 +1,6 @@
 /** HTTP server metrics in Prometheus text format. They never include caller, guest or node names. */
 
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 import { type CallRecord, outcomeOf } from './audit-log.ts';
 
 /** Upper bounds of the duration buckets, in seconds. */

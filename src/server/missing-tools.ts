@@ -6,7 +6,7 @@ import {
   OPT_IN_TOOLSETS,
   type ToolsetName,
 } from '../config/toolsets.ts';
-import type { MissingTools } from '../words/phrase.ts';
+import type { MissingTools } from '../util/words/phrase.ts';
 import type { Runtime } from './runtime.ts';
 import { TOOL_INDEX } from './tool-index.ts';
 

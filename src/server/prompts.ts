@@ -1,6 +1,6 @@
 import type { GetPromptResult, Prompt } from '@modelcontextprotocol/server';
 import { ApiError } from '../api/errors.ts';
-import { toolsOf } from '../catalog.ts';
+import { toolsOf } from '../tools/catalog.ts';
 import type { Runtime } from './runtime.ts';
 
 /** A predefined prompt, offered only if all the tools it uses are enabled. */

@@ -7,12 +7,12 @@ import {
 } from '@modelcontextprotocol/server';
 import { toApiError } from '../api/errors.ts';
 import type { Session } from '../api/session.ts';
-import { toolsOf } from '../catalog.ts';
 import { createCall } from '../pve/api/call.ts';
 import { type Inventory, readInventory } from '../pve/inventory/read-inventory.ts';
-import { LIMIT_MS } from '../time/limits.ts';
-import type { Tool } from '../tool/define-tool.ts';
-import { runTool, type ToolOutcome } from '../tool/run-tool.ts';
+import type { Tool } from '../toolkit/define-tool.ts';
+import { runTool, type ToolOutcome } from '../toolkit/run-tool.ts';
+import { toolsOf } from '../tools/catalog.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { callerLimits } from './caller-limits.ts';
 import type { Runtime } from './runtime.ts';
 

@@ -7,9 +7,9 @@ import { configuredSecrets } from '../config/secrets.ts';
 import type { ClusterSettings, Settings } from '../config/settings.ts';
 import { pbs } from '../pbs/api/product.ts';
 import { pve } from '../pve/api/product.ts';
-import { knownSecrets } from '../redact/known-secrets.ts';
-import type { Scrubber } from '../redact/scrub-text.ts';
-import { type Clock, systemClock } from '../time/clock.ts';
+import { knownSecrets } from '../redact/fields/known-secrets.ts';
+import type { Scrubber } from '../redact/text/scrub-text.ts';
+import { type Clock, systemClock } from '../util/time/clock.ts';
 
 /** The settings, connections and sessions that all calls share. Nothing is opened before the first request needs it. */
 export interface Runtime {

@@ -59,7 +59,7 @@ async function preload(open: () => Promise<Runtime>): Promise<void> {
   const session = runtime.backupServers()[0] ?? runtime.session();
   session.scrubber.text(' '.repeat(2_000));
   await new Promise<void>((resolve) => runtime.clock.after(PRELOAD_TOOLS_AFTER_MS, resolve, { inBackground: true }));
-  await import('../catalog.ts');
+  await import('../tools/catalog.ts');
   // Saves compiled code for the next start. This can't wait until exit, because clients kill their servers.
   // The function needs Node 22 and is missing from the Node 20 types, hence the cast.
   (module as { flushCompileCache?(): void }).flushCompileCache?.();

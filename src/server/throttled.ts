@@ -1,4 +1,4 @@
-import { systemClock } from '../time/clock.ts';
+import { systemClock } from '../util/time/clock.ts';
 
 /** Reports that one more item of a long read is done. `done` and `total` count only that read; a call can have several. */
 export type Report = (done: number, total: number) => void;

@@ -1,5 +1,5 @@
-import { catalog } from '../catalog.ts';
-import type { Tool } from '../tool/define-tool.ts';
+import type { Tool } from '../toolkit/define-tool.ts';
+import { catalog } from '../tools/catalog.ts';
 
 interface IndexedTool extends Pick<Tool, 'name' | 'toolset'> {
   load(): Promise<Tool>;

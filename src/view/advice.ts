@@ -1,6 +1,6 @@
 /** What an opened finding says: why it matters, how to look, what to change at which risk, and how to accept it. */
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Row, text, texts } from './answers.ts';
 import { capital } from './format.ts';
 import { andMore } from './table.ts';

@@ -1,4 +1,4 @@
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
 import { byName, count, thousands } from './format.ts';

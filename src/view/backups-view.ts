@@ -1,6 +1,6 @@
 import { formatDuration } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
-import { DAY } from '../time/durations.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { DAY } from '../util/time/durations.ts';
 import { type Alarms, alarmsOf, type Level, withLevel, worstOf } from './alarms.ts';
 import {
   type Answer,

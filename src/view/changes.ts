@@ -1,13 +1,14 @@
 /** Words what has changed since the last report, for the mail and the page alike. */
-import { healthChecks } from '../analysis/health/checks/catalog.ts';
+
 import { inSentence, isoTime, shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
-import { unique } from '../collections/unique.ts';
 import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange, NO_NEWS } from '../findings/compare-findings.ts';
 import type { CurrentFinding, LoggedBackups } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
-import { isoDay } from '../time/typed-times.ts';
+import { healthChecks } from '../health/all-checks.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
+import { isoDay } from '../util/time/typed-times.ts';
 import { count } from './format.ts';
 
 export const WORDS: Readonly<Record<ChangeKind, { readonly heading: string; readonly counted: string }>> = {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
 import { formatDuration } from '../answer/units.ts';
-import { HOUR } from '../time/durations.ts';
-import { secondsIn } from '../time/typed-times.ts';
+import { HOUR } from '../util/time/durations.ts';
+import { secondsIn } from '../util/time/typed-times.ts';
 import { scaleOf } from './chart.ts';
 import { toText } from './tree.ts';
 import { viewAt } from './views.ts';

@@ -1,6 +1,6 @@
 /** Charts over time that stay sharp at any width. */
 import { nice, ticks } from 'd3-array';
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import { shortTime } from './format.ts';
 import { along, timeAxis, timeGrid } from './time-axis.ts';
 import { type Child, type Element, h } from './tree.ts';

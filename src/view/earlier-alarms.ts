@@ -1,10 +1,10 @@
 /** Adds what earlier reports have found to the health check, which knows nothing of them. */
 
-import { unique } from '../collections/unique.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import { isState } from '../findings/lasting-states.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf } from '../findings/severity.ts';
+import { unique } from '../util/collections/unique.ts';
 import { type Answer, answerOf, type Replies, type Row, record, rows } from './answers.ts';
 import { count } from './format.ts';
 import { titleWithObjects } from './mail-alarms.ts';

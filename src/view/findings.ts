@@ -1,7 +1,7 @@
 /** Draws the troubles of a health check: one card for each, with one line for each object. */
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { adviceOn, copyable } from './advice.ts';
 import { type Answer, number, type Replies, type Row, record, rows, text } from './answers.ts';
 import { capital, count } from './format.ts';

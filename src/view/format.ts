@@ -1,8 +1,8 @@
 /** Formats numbers, times and names for the views. */
 
 import { formatDuration } from '../answer/units.ts';
-import { DAY, MINUTE } from '../time/durations.ts';
-import { offsetText } from '../time/zone.ts';
+import { DAY, MINUTE } from '../util/time/durations.ts';
+import { offsetText } from '../util/time/zone.ts';
 
 /** Formats an approximate duration: `5 days`, `10 weeks`, `4 months`. */
 export function roughDuration(seconds: number): string {

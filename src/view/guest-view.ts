@@ -1,5 +1,5 @@
 import { formatBytes, formatDuration } from '../answer/units.ts';
-import { lengthOf } from '../time/period.ts';
+import { lengthOf } from '../util/time/period.ts';
 import { type Alarms, alarmsOf } from './alarms.ts';
 import {
   type Answer,

@@ -1,7 +1,7 @@
 /** The list of guests, and the busiest of them on the overview. */
 import { formatBytes } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
 import { rankOf } from '../findings/severity.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, alarmsOf } from './alarms.ts';
 import {
   type Answer,

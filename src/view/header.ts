@@ -1,5 +1,5 @@
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { copyable, riskyCommands } from './advice.ts';
 import { answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
 import { readAt, type ViewContext } from './parts.ts';

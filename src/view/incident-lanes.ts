@@ -1,6 +1,6 @@
 /** The time line of incidents: a lane for each node, hatched where its journal wasn't read. */
-import { groupBy } from '../collections/group-by.ts';
-import type { Period } from '../time/period.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import type { Period } from '../util/time/period.ts';
 import { type Answer, number, type Row, record, rows, text, texts, time } from './answers.ts';
 import { byName, shortTime } from './format.ts';
 import { along, timeAxis, timeGrid } from './time-axis.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { columns, drawnAt, LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { type HarnessOptions, openHarness } from '../../test/support/harness.ts';
 import { callWhole } from '../server/serve-view.ts';
-import { DAY, HOUR } from '../time/durations.ts';
+import { DAY, HOUR } from '../util/time/durations.ts';
 import { type Answer, answerOf, record, rows } from './answers.ts';
 import { drawCard } from './card.ts';
 import { incidentsQuestion, weekLink } from './incidents-view.ts';

@@ -1,6 +1,6 @@
 /** "What happened": the answer of get_incident_timeline, for its own page, a guest's page and the chat. */
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import {
   type Answer,
   answerOf,

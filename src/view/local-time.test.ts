@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { columns, drawnAt, visible } from '../../test/support/drawn.ts';
-import { momentsMeant } from '../time/typed-moment.ts';
-import { fixedZone } from '../time/zone.ts';
+import { momentsMeant } from '../util/time/typed-moment.ts';
+import { fixedZone } from '../util/time/zone.ts';
 import { shortTime } from './format.ts';
 import { inLocalTime, timeText } from './local-time.ts';
 import { h, toText } from './tree.ts';

@@ -1,11 +1,11 @@
 /** The mail's alarms: what happened, its figures, and what to do. Each is one trouble, which is also what the totals count. */
 import { shortList } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
-import { unique } from '../collections/unique.ts';
 import { BAD_NEWS, type FindingChange } from '../findings/compare-findings.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { unique } from '../util/collections/unique.ts';
 import { objectsText, titlesOf, UNCERTAIN, WORDS } from './changes.ts';
 
 export const MAX_NAMED = 10;

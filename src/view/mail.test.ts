@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { beforeAll, expect, test } from 'vitest';
 import { dataOf, plantCanaries, reportOf } from '../../test/support/reports.ts';
-import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import { newsOf, type SavedRun } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
+import { healthChecks } from '../health/all-checks.ts';
 import { mailOf } from './mail.ts';
 import type { ReportData } from './report.ts';
 

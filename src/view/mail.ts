@@ -3,12 +3,12 @@
  * but not its evidence, which can quote logs, and no command that changes the cluster.
  */
 import { isoTime } from '../answer/units.ts';
-import { groupBy } from '../collections/group-by.ts';
 import type { Comparison } from '../findings/compare-findings.ts';
 import { hasLostVisibility } from '../findings/compare-visibility.ts';
 import type { News } from '../findings/news.ts';
 import { oneLine } from '../redact/plain-text.ts';
-import { clusterCommand } from '../words/own-command.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { clusterCommand } from '../util/words/own-command.ts';
 import { answerOf, type Replies } from './answers.ts';
 import { type ChangeLine, objectsText, remarksOf, sectionsOf, UNCERTAIN } from './changes.ts';
 import { noticeTexts } from './entry-notices.ts';

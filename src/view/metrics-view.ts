@@ -1,5 +1,5 @@
 import { formatBytes, formatDuration, formatPercent, formatRate } from '../answer/units.ts';
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import {
   type Answer,
   answerOf,

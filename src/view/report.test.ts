@@ -4,7 +4,7 @@ import { LIVE_PAGE, visible } from '../../test/support/drawn.ts';
 import { CHATTER, dataOf, plantCanaries, REASON, reportOf } from '../../test/support/reports.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import type { ListedObject } from '../findings/readings.ts';
-import { fixedZone } from '../time/zone.ts';
+import { fixedZone } from '../util/time/zone.ts';
 import { answerOf, rows } from './answers.ts';
 import { verdict } from './overview.ts';
 import type { ReportData } from './report.ts';

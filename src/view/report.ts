@@ -1,6 +1,5 @@
 /** The daily report: a static HTML page, and its summary as text and as data. */
 
-import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import { isoTime, shortList } from '../answer/units.ts';
 import type { Permissions } from '../api/permissions.ts';
 import { nodeInName } from '../findings/finding.ts';
@@ -8,7 +7,8 @@ import type { RunResults, SavedFinding } from '../findings/health-run.ts';
 import { hasBadNews, hasNews, type News, type NewsOptions, newsOf } from '../findings/news.ts';
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import type { NamedRun } from '../findings/subject.ts';
-import { type TimeZone, toLocal, UTC } from '../time/zone.ts';
+import { healthChecks } from '../health/all-checks.ts';
+import { type TimeZone, toLocal, UTC } from '../util/time/zone.ts';
 import {
   answerOf,
   clusterIn,

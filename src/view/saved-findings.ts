@@ -1,6 +1,5 @@
 /** What a report stores in its page, so that the next report can show what has changed. */
 import { createHash } from 'node:crypto';
-import { healthChecks } from '../analysis/health/checks/catalog.ts';
 import { currentCheckId } from '../answer/earlier-releases.ts';
 import { ApiError } from '../api/errors.ts';
 import { checkJsonLimits } from '../api/json-limits.ts';
@@ -17,6 +16,7 @@ import type {
 } from '../findings/health-run.ts';
 import type { SavedRun } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
+import { healthChecks } from '../health/all-checks.ts';
 import { items, number, type Row, record, text, texts } from './answers.ts';
 import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
 import { type Element, h, unescapeHtml } from './tree.ts';

@@ -1,5 +1,5 @@
 import { FORECAST_REACH, formatBytes, shortList } from '../answer/units.ts';
-import { DAY } from '../time/durations.ts';
+import { DAY } from '../util/time/durations.ts';
 import { type Alarms, worstOf } from './alarms.ts';
 import { answerOf, emptyMessage, items, number, type Replies, type Row, record, rows, text } from './answers.ts';
 import { roughDuration } from './format.ts';

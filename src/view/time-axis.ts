@@ -1,6 +1,6 @@
 /** The time axis that all charts share. Its ticks are round in the reader's time zone. */
 import { timeDay, timeTicks } from 'd3-time';
-import type { Period } from '../time/period.ts';
+import type { Period } from '../util/time/period.ts';
 import { type Element, HIDDEN, h } from './tree.ts';
 
 interface Tick {

@@ -1,6 +1,7 @@
 /** Reads the troubles of a health check: one for each row of its text, with the findings that are folded into it. */
-import { groupBy } from '../collections/group-by.ts';
+
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Answer, type Question, type Row, rows, text } from './answers.ts';
 
 /** The views that draw findings ask alike, so that one answer serves them all. */

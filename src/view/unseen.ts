@@ -1,7 +1,7 @@
 /** Gathers what the answers of a view lack, with one entry for each cause. */
 import { shortList } from '../answer/units.ts';
 import { isFailure } from '../api/errors.ts';
-import { groupBy } from '../collections/group-by.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import { type Answer, answerOf, answersIn, items, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { byName } from './format.ts';
 

@@ -1,16 +1,16 @@
 /** For about five minutes after an NFS server has died, the inventory still calls its storage available. */
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { examine } from '../../src/analysis/health/examine.ts';
-import { selectChecks } from '../../src/analysis/health/select-checks.ts';
 import { createConnection } from '../../src/api/connection.ts';
 import { createSession } from '../../src/api/session.ts';
+import { examine } from '../../src/health/run/examine.ts';
+import { selectChecks } from '../../src/health/run/select-checks.ts';
 import { createCall } from '../../src/pve/api/call.ts';
 import { endpoints } from '../../src/pve/api/endpoints.ts';
 import { pve } from '../../src/pve/api/product.ts';
 import { routeOf } from '../../src/pve/api/routes.ts';
 import { parseInventory } from '../../src/pve/inventory/read-inventory.ts';
-import { systemClock } from '../../src/time/clock.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 import { scopeOf } from '../support/health-facts.ts';
 import { jobOf } from '../support/node-workers.ts';
 import { clusterAt } from '../support/small-server.ts';

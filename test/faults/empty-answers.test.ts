@@ -1,8 +1,8 @@
 /** An empty or reassuring answer mustn't deny what the call has read, or has failed to read. */
 
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
-import { taskHeadline } from '../../src/analysis/details/task-headline.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
+import { taskHeadline } from '../../src/tools/tasks/task-headline.ts';
 import { openHarness } from '../support/harness.ts';
 import { linesOf, tableOf } from '../support/read-answer.ts';
 

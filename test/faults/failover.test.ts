@@ -7,7 +7,7 @@ import { afterAll, afterEach, beforeAll, expect, it, onTestFinished } from 'vite
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import type { ClusterSettings } from '../../src/config/settings.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';
 

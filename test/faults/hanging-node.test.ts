@@ -7,7 +7,7 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
-import type { ToolOutcome } from '../../src/tool/run-tool.ts';
+import type { ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 
 /** Cluster-wide calls that query the nodes, each with a pattern for the data expected from the healthy node. */

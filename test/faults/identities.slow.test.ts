@@ -3,7 +3,7 @@
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { type Args, coveredTools, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';

@@ -7,7 +7,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
 import { createCall } from '../../src/pve/api/call.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import type { Args } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';

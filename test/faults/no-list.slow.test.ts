@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { z } from 'zod';
 import type { Session } from '../../src/api/session.ts';
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { typicalInParts } from '../support/combinations.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';

@@ -2,7 +2,7 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
-import { systemClock } from '../../src/time/clock.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 import { settingsFor } from '../support/harness.ts';
 import { callTool, openHttp } from '../support/http.ts';
 import { connectClient, serverEnv } from '../support/server-process.ts';

@@ -13,7 +13,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { fillPath } from '../../src/api/allow-list.ts';
 import { segments } from '../../src/pve/api/segments.ts';
 import { Secret } from '../../src/redact/secret.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { typical } from '../support/combinations.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type HarnessOptions, openHarness } from '../support/harness.ts';

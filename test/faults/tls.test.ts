@@ -13,7 +13,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import type { ClusterSettings, TlsSettings } from '../../src/config/settings.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { settingsFor } from '../support/harness.ts';
 import { openTcpProxy } from '../support/tcp-proxy.ts';
 import { toolNamed } from '../support/tool-named.ts';

@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { headlineOf, linesOf, tableOf } from '../support/read-answer.ts';
 import { BASEMENT_QUESTIONS } from './basement-questions.ts';

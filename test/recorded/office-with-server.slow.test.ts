@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { TransportError } from '../../src/api/transport-error.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { openOffice } from './office.ts';
 import { openRecordedServer, PBS_AT, PBS_TOKENS, type PbsToken, type RecordedServerOptions } from './pbs/replay.ts';

@@ -1,6 +1,6 @@
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { clockShowing } from '../support/clocks.ts';
 import { type Harness, settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';

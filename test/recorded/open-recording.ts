@@ -1,7 +1,7 @@
 import type { OpenSender } from '../../src/api/http-client.ts';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { clockShowing } from '../support/clocks.ts';
 import { type Harness, settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import type { EndpointFacts } from '../contract/facts.ts';
+import type { EndpointFacts } from '../contract/api/facts.ts';
 import { type QueryValues, type Recording, type RecordingSet, rowsOf } from './recording-set.ts';
 
 export interface ReplayRequest {

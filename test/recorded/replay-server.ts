@@ -3,7 +3,7 @@ import { createServer } from 'node:https';
 import { parseTarget, segmentsOf } from 'fake-proxmox/request-target.ts';
 import { createServerIdentity } from 'fake-proxmox/tls.ts';
 import type { LoggedRequest } from 'fake-proxmox/types.ts';
-import { endpointsOf, matchTemplate, parameterProblems } from '../contract/facts.ts';
+import { endpointsOf, matchTemplate, parameterProblems } from '../contract/api/facts.ts';
 import { ALL_ROLES, clusterOf, loadRecordings, type QueryValues, type RecordedRole } from './recording-set.ts';
 import { replay } from './replay.ts';
 

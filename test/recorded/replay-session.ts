@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { clockShowing } from '../support/clocks.ts';
 import { settingsFor } from '../support/harness.ts';
 import { toolNamed } from '../support/tool-named.ts';

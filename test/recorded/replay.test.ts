@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { endpointsOf, matchTemplate } from '../contract/facts.ts';
+import { endpointsOf, matchTemplate } from '../contract/api/facts.ts';
 import { loadRecordings, objectOf, type RecordedRole, type Recording, type RecordingSet, rowsOf } from './recording-set.ts';
 import { replay } from './replay.ts';
 

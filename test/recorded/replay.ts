@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { matchTemplate } from '../contract/facts.ts';
+import { matchTemplate } from '../contract/api/facts.ts';
 import { journalFromFile, syslogFromFile } from './journal-files.ts';
 import {
   clusterOf,

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { resolutionOf } from '../../src/pve/access/holders.ts';
+import { resolutionOf } from '../../src/models/access/holders.ts';
 import { parseAccessRoles, parseAccessUsers } from '../../src/pve/access/read-access.ts';
 import { parseAcl, parsePermissions } from '../../src/pve/api/rights.ts';
 import { loadRecordings, objectOf, type RecordedRole, rowsOf } from './recording-set.ts';

@@ -7,7 +7,7 @@ import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-clus
 import type { FaultKind } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Secret } from '../../src/redact/secret.ts';
-import type { ToolOutcome } from '../../src/tool/run-tool.ts';
+import type { ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
 import { encodingsOf } from '../support/secret-encodings.ts';

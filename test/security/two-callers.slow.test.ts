@@ -1,9 +1,9 @@
 /** Every tool, with its later pages, gives a limited caller the same answer whether or not an administrator asks at that moment. */
 import { afterAll, describe, expect, test } from 'vitest';
-import { catalog } from '../../src/catalog.ts';
 import { TOOLSETS } from '../../src/config/toolsets.ts';
 import { Secret } from '../../src/redact/secret.ts';
 import type { Caller } from '../../src/server/caller.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 import { examplesFor } from '../support/examples.ts';
 import { openHarness } from '../support/harness.ts';
 import { pagesFor } from '../support/two-callers.ts';

@@ -1,7 +1,7 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { authFile, bearer, callTool, openHttp, settingsForAll } from '../support/http.ts';

@@ -1,4 +1,4 @@
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { responsesOf, type SmallCluster } from './small-cluster.ts';
 import { stubCall } from './stub-call.ts';
 import { toolNamed } from './tool-named.ts';

@@ -1,8 +1,8 @@
 /** Builds the input of the judge of backups. */
-import { NO_CREATION_TIMES } from '../../src/analysis/backups/copy.ts';
-import { type BackupFacts, backupJudge } from '../../src/analysis/backups/coverage.ts';
-import { issuesOf } from '../../src/analysis/backups/coverage-issues.ts';
-import type { LocationReading } from '../../src/analysis/backups/read-coverage.ts';
+import { NO_CREATION_TIMES } from '../../src/models/backups/copy.ts';
+import { type BackupFacts, backupJudge } from '../../src/models/backups/coverage.ts';
+import { issuesOf } from '../../src/models/backups/coverage-issues.ts';
+import type { LocationReading } from '../../src/models/backups/read-coverage.ts';
 import type { BackupJob } from '../../src/pve/backups/read-jobs.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 import type { Backup } from '../../src/pve/storage/read-backups.ts';

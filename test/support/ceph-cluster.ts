@@ -5,7 +5,7 @@
 
 import { ApiError } from '../../src/api/errors.ts';
 import { rowsOf } from '../../src/api/lenient.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { GIB } from './small-cluster.ts';
 import { stubCall } from './stub-call.ts';
 import { toolNamed } from './tool-named.ts';

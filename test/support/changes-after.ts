@@ -1,14 +1,14 @@
-import type { Check } from '../../src/analysis/health/checks/define-check.ts';
-import { FACT_NAMES, type HealthFacts } from '../../src/analysis/health/facts/catalog.ts';
-import { inSightOf } from '../../src/analysis/health/in-sight.ts';
-import { readingsOf } from '../../src/analysis/health/readings.ts';
-import { incompleteChecksOf } from '../../src/analysis/health/run-results.ts';
-import { uncheckedOf, unsureOf } from '../../src/analysis/health/unchecked.ts';
 import { checkContext } from '../../src/findings/check.ts';
 import { compareFindings, type FindingChange } from '../../src/findings/compare-findings.ts';
 import { currentFindingsOf } from '../../src/findings/current-findings.ts';
 import type { HealthRun } from '../../src/findings/health-run.ts';
 import { runChecks } from '../../src/findings/judge.ts';
+import { FACT_NAMES, type HealthFacts } from '../../src/health/all-facts.ts';
+import type { Check } from '../../src/health/engine/define-check.ts';
+import { inSightOf } from '../../src/health/run/in-sight.ts';
+import { readingsOf } from '../../src/health/run/readings.ts';
+import { incompleteChecksOf } from '../../src/health/run/run-results.ts';
+import { uncheckedOf, unsureOf } from '../../src/health/run/unchecked.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 import { type GivenFacts, guest, NOW } from './health-facts.ts';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { AREAS } from '../../src/findings/check.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
 import type { Args } from './examples.ts';
 import { spread } from './spread.ts';
 

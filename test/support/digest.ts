@@ -1,7 +1,7 @@
 import type { Digest } from '../../src/logs/digest.ts';
 import { digestOf } from '../../src/logs/make-digest.ts';
 import { createTally } from '../../src/logs/tally.ts';
-import { DAY, HOUR } from '../../src/time/durations.ts';
+import { DAY, HOUR } from '../../src/util/time/durations.ts';
 import { journalEntry } from './journal-entry.ts';
 
 export type Row = readonly [secondsAgo: number, line: string, priority?: number];

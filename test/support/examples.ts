@@ -1,6 +1,6 @@
 import { createWorld } from 'fake-proxmox/world/create-world.ts';
 import type { DemoGuest, DemoTask, DemoWorld } from 'fake-proxmox/world/types.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
 import { clusterTools } from './cluster-tools.ts';
 import { spread } from './spread.ts';
 

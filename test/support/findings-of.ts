@@ -1,6 +1,6 @@
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { adviceFor } from '../../src/findings/advice.ts';
 import { checkContext } from '../../src/findings/check.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
 import { factsOf, type GivenFacts, NOW } from './health-facts.ts';
 
 /** What a check such as `G01` finds in the given facts, with each finding's severity and advice filled in. */

@@ -1,10 +1,10 @@
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
-import { defineCheck } from '../../src/analysis/health/checks/define-check.ts';
-import { judgeHealth } from '../../src/analysis/health/judge.ts';
 import type { Acceptance } from '../../src/config/settings.ts';
 import { type Area, checkContext } from '../../src/findings/check.ts';
 import type { Finding } from '../../src/findings/finding.ts';
 import type { Severity } from '../../src/findings/severity.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
+import { defineCheck } from '../../src/health/engine/define-check.ts';
+import { judgeHealth } from '../../src/health/run/judge.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 import { factsOf, NOW } from './health-facts.ts';
 

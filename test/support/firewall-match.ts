@@ -1,6 +1,6 @@
 /** Addresses and names for the firewall tests. */
 
-import type { FirewallNames } from '../../src/pve/firewall/names.ts';
+import type { FirewallNames } from '../../src/models/firewall/names.ts';
 import { type IpRange, parseIpRange } from '../../src/pve/inventory/ip-ranges.ts';
 
 export function ranges(...texts: string[]): IpRange[] {

@@ -1,6 +1,7 @@
 /** Does what an assistant does with `Next:` lines: makes the calls that they name, as they stand. */
-import { catalog } from '../../src/catalog.ts';
-import type { ToolOutcome } from '../../src/tool/run-tool.ts';
+
+import type { ToolOutcome } from '../../src/toolkit/run-tool.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 import type { Args } from './examples.ts';
 
 export type ToolCall = readonly [tool: string, args: Args];

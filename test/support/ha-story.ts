@@ -4,7 +4,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { TaskList } from 'fake-proxmox/world/tasks-data.ts';
 import { onTestFinished } from 'vitest';
-import { DAY } from '../../src/time/durations.ts';
+import { DAY } from '../../src/util/time/durations.ts';
 import { worldOf } from './demo-world.ts';
 import { openHarness } from './harness.ts';
 

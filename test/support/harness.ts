@@ -8,8 +8,8 @@ import { demoClusterSettings, demoServerSettings } from '../../src/cli/demo-sett
 import type { ClusterSettings, OutputForm, Settings } from '../../src/config/settings.ts';
 import { TOOLSETS } from '../../src/config/toolsets.ts';
 import { createRuntime, type Runtime } from '../../src/server/runtime.ts';
-import { systemClock } from '../../src/time/clock.ts';
-import { type RunOptions, runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { type RunOptions, runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 import { inProcess } from './in-process.ts';
 import { toolNamed } from './tool-named.ts';
 

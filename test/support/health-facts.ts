@@ -1,8 +1,8 @@
-import { FACT_NAMES, type FactData, type HealthFacts } from '../../src/analysis/health/facts/catalog.ts';
-import type { HealthScope } from '../../src/analysis/health/read/define-fact.ts';
-import type { GuestDetail } from '../../src/analysis/health/read/guest-detail.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
-import { accessFindings } from '../../src/pve/access/access-findings.ts';
+import { FACT_NAMES, type FactData, type HealthFacts } from '../../src/health/all-facts.ts';
+import type { HealthScope } from '../../src/health/engine/define-fact.ts';
+import type { GuestDetail } from '../../src/health/engine/guest-detail.ts';
+import { accessFindings } from '../../src/models/access/access-findings.ts';
 import type { AccessData } from '../../src/pve/access/read-access.ts';
 import type { BackupJob } from '../../src/pve/backups/read-jobs.ts';
 import type { CephStatus } from '../../src/pve/ceph-map/parse-ceph.ts';

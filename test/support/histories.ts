@@ -2,7 +2,7 @@
 
 import type { Point } from '../../src/pve/metrics/read-metrics.ts';
 import type { Task } from '../../src/pve/tasks/read-tasks.ts';
-import { HOUR, MINUTE } from '../../src/time/durations.ts';
+import { HOUR, MINUTE } from '../../src/util/time/durations.ts';
 
 /** Midnight UTC, where every history ends. */
 export const END = Date.UTC(2026, 10, 30) / 1000;

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { ClusterSettings, Settings } from '../../src/config/settings.ts';
 import { type HttpFlags, httpOptions } from '../../src/server/http/options.ts';
 import { type HttpServer, type ServeHttpParts, serveHttp } from '../../src/server/http.ts';
-import { systemClock } from '../../src/time/clock.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 import { clockShowing } from './clocks.ts';
 import { settingsFor } from './harness.ts';
 

@@ -1,6 +1,6 @@
 import type { JournalEntry } from '../../src/logs/journal-entry.ts';
-import { scrubLogText } from '../../src/redact/log-text.ts';
 import { SealedText } from '../../src/redact/sealed-text.ts';
+import { scrubLogText } from '../../src/redact/text/log-text.ts';
 
 /** An entry as the reader gives it, from a line such as `kernel: text` or `pvestatd[912]: text`. */
 export function journalEntry(time: number, line: string, more: Partial<JournalEntry> = {}): JournalEntry {

@@ -1,9 +1,9 @@
 /** A small cluster in which pvestatd's copy of a VM and its live status can differ, with the fields that qemu-server gives them. */
 
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import { ApiError } from '../../src/api/errors.ts';
 import { rowsOf } from '../../src/api/lenient.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { GIB } from './small-cluster.ts';
 import { stubCall } from './stub-call.ts';
 import { toolNamed } from './tool-named.ts';

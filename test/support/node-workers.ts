@@ -10,7 +10,7 @@ import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import { createCall } from '../../src/pve/api/call.ts';
 import { endpoints } from '../../src/pve/api/endpoints.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { settingsFor } from './harness.ts';
 import { toolNamed } from './tool-named.ts';
 

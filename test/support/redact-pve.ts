@@ -1,7 +1,7 @@
 import { redaction } from '../../src/pve/api/redaction-rules.ts';
-import { JournalLine } from '../../src/redact/journal-lines.ts';
 import { type ResponseBody, redactResponse } from '../../src/redact/redact-response.ts';
-import type { Scrubber } from '../../src/redact/scrub-text.ts';
+import { JournalLine } from '../../src/redact/text/journal-lines.ts';
+import type { Scrubber } from '../../src/redact/text/scrub-text.ts';
 
 /** Redacts a response by the rules of Proxmox VE. */
 export function redactPve(template: string, body: ResponseBody, own?: Scrubber) {

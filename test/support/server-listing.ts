@@ -1,11 +1,11 @@
 /** Builds what a backup server holds for VM 100 on the storage `store`. */
 
-import { type ListedNamespace, listingWith, type ServerListing } from '../../src/analysis/backups/servers/listing.ts';
 import { NO_GAPS } from '../../src/api/reading.ts';
+import type { ServerGroup } from '../../src/models/backup-server/read-survey.ts';
+import { type ListedNamespace, listingWith, type ServerListing } from '../../src/models/backups/servers/listing.ts';
 import type { CopyRoute, RouteEnd } from '../../src/pbs/jobs/copy-routes.ts';
 import type { SyncJob, TapeJob } from '../../src/pbs/jobs/job.ts';
 import type { Snapshot } from '../../src/pbs/snapshots/read-snapshots.ts';
-import type { ServerGroup } from '../../src/pbs/survey/read-survey.ts';
 
 export function snapshotAt(time: number, state?: 'ok' | 'failed', datastore = 'main'): Snapshot {
   const verification = state && { state, time: time + 60, node: 'pbs', datastore };

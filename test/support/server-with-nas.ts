@@ -14,7 +14,7 @@ import { createSession, type Session } from '../../src/api/session.ts';
 import type { ConnectionSettings } from '../../src/config/settings.ts';
 import { backupServersOf, type ServerCall } from '../../src/pbs/api/call.ts';
 import { pbs } from '../../src/pbs/api/product.ts';
-import { runTool } from '../../src/tool/run-tool.ts';
+import { runTool } from '../../src/toolkit/run-tool.ts';
 import { type Data, dataOf, findingsIn, WHOLE } from '../recorded/pbs/answers.ts';
 import { inProcess } from './in-process.ts';
 import { toolNamed } from './tool-named.ts';

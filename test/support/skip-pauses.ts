@@ -1,5 +1,5 @@
 import { onTestFinished, vi } from 'vitest';
-import { systemClock } from '../../src/time/clock.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 
 /** Anything shorter is a poll, which must still take its time. */
 const PAUSE_MS = 10_000;

@@ -1,8 +1,8 @@
 /** Describes a cluster in a few lines, and turns it into API responses or straight into the placement model. */
 
-import type { CephFacts } from '../../src/analysis/placement/ceph-loss.ts';
-import { type HaReview, reviewHa } from '../../src/analysis/placement/ha-review.ts';
-import { type Model, modelOf, type PlacementFacts } from '../../src/analysis/placement/model.ts';
+import type { CephFacts } from '../../src/models/placement/ceph-loss.ts';
+import { type HaReview, reviewHa } from '../../src/models/placement/ha-review.ts';
+import { type Model, modelOf, type PlacementFacts } from '../../src/models/placement/model.ts';
 import { parseGuestConfig } from '../../src/pve/guests/read-guest-config.ts';
 import { parseHaGroups, parseHaRules, parseHaStatus } from '../../src/pve/ha/read-ha.ts';
 import { parseReplicationRow } from '../../src/pve/ha/read-replication.ts';

@@ -1,14 +1,14 @@
 import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import type { Query } from '../../src/api/allow-list.ts';
 import { ApiError } from '../../src/api/errors.ts';
-import { createNodeLedger } from '../../src/api/node-ledger.ts';
 import { parseRelease } from '../../src/api/release.ts';
 import type { ApiResponse } from '../../src/api/response.ts';
+import { createNodeLedger } from '../../src/api/workers/node-ledger.ts';
 import { type Call, createCall } from '../../src/pve/api/call.ts';
 import { pve } from '../../src/pve/api/product.ts';
-import { createScrubber } from '../../src/redact/scrub-text.ts';
-import type { Clock } from '../../src/time/clock.ts';
-import type { PagePosition } from '../../src/tool/define-tool.ts';
+import { createScrubber } from '../../src/redact/text/scrub-text.ts';
+import type { PagePosition } from '../../src/toolkit/define-tool.ts';
+import type { Clock } from '../../src/util/time/clock.ts';
 
 /** Paging position of the first page, for tests that call a tool directly. */
 export const FIRST_PAGE: PagePosition = { after: undefined, asked: Math.floor(Date.now() / 1000) };

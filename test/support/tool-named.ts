@@ -1,5 +1,5 @@
-import { catalog } from '../../src/catalog.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
+import { catalog } from '../../src/tools/catalog.ts';
 
 export function toolNamed(name: string): Tool {
   const tool = catalog.find((t) => t.name === name);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { type EndpointPath, isEndpoint } from '../../src/pve/api/endpoints.ts';
-import type { Tool } from '../../src/tool/define-tool.ts';
+import type { Tool } from '../../src/toolkit/define-tool.ts';
 
 /** The file that lists the endpoints each tool reads. test/contract/sweep checks that it is up to date; `npm run snapshots` regenerates it. */
 export const READS_FILE = 'test/contract/golden/tool-reads.json';

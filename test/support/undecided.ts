@@ -1,8 +1,8 @@
 import { expect } from 'vitest';
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
-import type { Check, Undecided } from '../../src/analysis/health/checks/define-check.ts';
 import { checkContext } from '../../src/findings/check.ts';
 import type { Finding } from '../../src/findings/finding.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
+import type { Check, Undecided } from '../../src/health/engine/define-check.ts';
 import { changesAfter } from './changes-after.ts';
 import { factsOf, type GivenFacts, NOW } from './health-facts.ts';
 

@@ -1,8 +1,8 @@
 /** What the forms of `mcp-proxmox accept` work with. */
 
-import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import type { ClusterMatch } from '../../findings/accepted-cluster.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
 import type { Terms } from './entries.ts';
 
 export interface AcceptContext {

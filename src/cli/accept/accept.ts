@@ -2,7 +2,7 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { createRuntime } from '../../server/runtime.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { linePrinter } from '../print-line.ts';
 import { exitCodeFor } from '../shell/call.ts';

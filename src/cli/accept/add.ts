@@ -1,14 +1,14 @@
 /** Accepts findings by name, or all present warnings. */
 
-import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { acceptCommand, entryText } from '../../findings/accept-text.ts';
 import { type Found, type Judged, shortId } from '../../findings/check.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { rankOf } from '../../findings/severity.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import type { Request } from './arguments.ts';

@@ -1,7 +1,7 @@
-import { checkOf } from '../../analysis/health/select-checks.ts';
 import { currentCheckId } from '../../answer/earlier-releases.ts';
 import { acceptanceSchema } from '../../config/config-schema.ts';
-import { isoDay } from '../../time/typed-times.ts';
+import { checkOf } from '../../health/run/select-checks.ts';
+import { isoDay } from '../../util/time/typed-times.ts';
 import { UsageError } from '../shell/tool-words.ts';
 import { endIn, TRANSIENT_DAYS } from '../typed-end.ts';
 import type { ClusterFlags } from '../view.ts';

@@ -10,7 +10,7 @@ import { withPlainIndents } from '../../config/json-file.ts';
 import { codeOf, MAX_FILE_BYTES } from '../../config/read-file.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { readIfExists } from '../clients/backup-and-write.ts';
 import { appendJsonc, removeJsonc } from '../clients/jsonc-edit.ts';
 import { replaceFile, UnusableFile } from '../replace-file.ts';

@@ -1,6 +1,5 @@
 /** Decides which entries accept the findings that a person was shown, and no others. */
 
-import { groupBy } from '../../collections/group-by.ts';
 import type { Acceptance, AcceptedCause } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
 import { type ClusterObjects, faultOf, faultOfAnyGuest, guestAtFault } from '../../findings/accepting.ts';
@@ -8,6 +7,7 @@ import { causesAmong, findingsOf, troublesIn } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import { rankOf } from '../../findings/severity.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 
 /** What the entries for some findings have in common. There is no `cluster` if there are only backup servers. */
 export type Terms = Pick<Acceptance, 'reason' | 'until' | 'cluster' | 'clusterIdentity' | 'cause' | 'allWarnings'>;

@@ -2,7 +2,7 @@ import { faultName } from '../../findings/accept-text.ts';
 import { type ClusterObjects, guestOf } from '../../findings/accepting.ts';
 import { type Found, shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
-import { ownWord } from '../../words/own-command.ts';
+import { ownWord } from '../../util/words/own-command.ts';
 
 /** The finding's name, as the command takes it. */
 export function nameOf({ finding: { on, fault } }: Found): string {

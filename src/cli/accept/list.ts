@@ -1,12 +1,12 @@
 /** Lists the entries, and says which accept nothing and which accept too much. */
 
-import { healthChecks } from '../../analysis/health/checks/catalog.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText, faultName, LAPSE_TEXT, narrowingAdvice } from '../../findings/accept-text.ts';
 import { isBroad } from '../../findings/accepted-entries.ts';
-import { ownWord } from '../../words/own-command.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { ownWord } from '../../util/words/own-command.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { keyOf } from './entries.ts';

@@ -1,10 +1,10 @@
 /** Decides which findings a person means by what they typed. */
 
-import type { HealthVerdict } from '../../analysis/health/judge.ts';
 import { type ClusterObjects, directNamesOf, faultOf, guestNamesOf, isWithin, namedBy } from '../../findings/accepting.ts';
 import type { Found } from '../../findings/check.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
 import { oneLine } from '../../redact/plain-text.ts';
-import { guestInLabel } from '../../words/guest-label.ts';
+import { guestInLabel } from '../../util/words/guest-label.ts';
 
 export interface Wanted {
   readonly id: string;

@@ -1,12 +1,12 @@
 /** Replaces each entry that would also silence later faults by entries for the faults that it accepts today. */
 
-import type { HealthVerdict } from '../../analysis/health/judge.ts';
-import { hasFailed, type Unchecked } from '../../analysis/health/missing-data.ts';
 import { counted } from '../../answer/units.ts';
 import type { Acceptance } from '../../config/settings.ts';
 import { entryText } from '../../findings/accept-text.ts';
 import type { BroadEntry } from '../../findings/accepted-entries.ts';
 import { nodeInName } from '../../findings/finding.ts';
+import { hasFailed, type Unchecked } from '../../health/engine/missing-data.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { entriesAccepting, entriesForTag, keyOf } from './entries.ts';

@@ -1,20 +1,20 @@
 /** Connects `mcp-proxmox accept` to the cluster and to the terminal. */
 
-import { examineServers } from '../../analysis/health/check-servers.ts';
-import { healthChecks } from '../../analysis/health/checks/catalog.ts';
-import { backupServerChecks } from '../../analysis/health/checks/pbs.ts';
-import { examine } from '../../analysis/health/examine.ts';
-import { readHealthBase } from '../../analysis/health/read/read-facts.ts';
-import { readClusterMatch } from '../../analysis/health/read-accepted.ts';
-import { readClusterMarks } from '../../analysis/health/read-cluster-marks.ts';
 import { type CallContext, createCallContext } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Acceptance, ENVIRONMENT_CLUSTER } from '../../config/settings.ts';
 import { belongingAmong, NO_MARKS, needsMarks } from '../../findings/accepted-cluster.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { backupServerChecks } from '../../health/backups/server-checks.ts';
+import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { examine } from '../../health/run/examine.ts';
+import { readClusterMatch } from '../../health/run/read-accepted.ts';
+import { readClusterMarks } from '../../health/run/read-cluster-marks.ts';
 import { clusterCallIn } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import type { Runtime } from '../../server/runtime.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { examineServers } from '../../tools/health/check-servers.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { inTodaysNames } from '../accepted-findings.ts';
 import type { AcceptContext } from './accept-context.ts';
 import { confirmed, show } from './dialog.ts';

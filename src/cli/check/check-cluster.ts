@@ -1,10 +1,10 @@
-import { noticeRestarts } from '../../analysis/health/facts/hangs.ts';
 import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import type { Problem } from '../../api/reading.ts';
 import type { ClusterSettings } from '../../config/settings.ts';
-import { readTokenAccess } from '../../pve/access/read-token.ts';
-import type { TokenAccess } from '../../pve/access/token-access.ts';
+import { noticeRestarts } from '../../health/nodes/hangs-facts.ts';
+import { readTokenAccess } from '../../models/access/read-token.ts';
+import type { TokenAccess } from '../../models/access/token-access.ts';
 import { type Call, createCall } from '../../pve/api/call.ts';
 import { lostError } from '../../pve/api/hang-gate.ts';
 import { lostOn } from '../../pve/api/lost-requests.ts';
@@ -13,7 +13,7 @@ import { pve } from '../../pve/api/product.ts';
 import { type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { parseStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { ProbeResult, ProbeTargets } from '../write-probe.ts';
 import { type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
 

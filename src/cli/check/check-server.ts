@@ -7,7 +7,7 @@ import { pbs } from '../../pbs/api/product.ts';
 import { readRights } from '../../pbs/api/rights.ts';
 import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type ConnectionReport, checkTargets, createStopwatch, withSession } from './check-targets.ts';
 
 export interface ServerReport extends ConnectionReport {

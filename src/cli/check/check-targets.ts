@@ -7,7 +7,7 @@ import type { Problem } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { createSession, type Session } from '../../api/session.ts';
 import type { ConnectionSettings } from '../../config/settings.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { inspectTls, type TlsState } from '../inspect-tls.ts';
 
 /** A failure with a human-readable message. */

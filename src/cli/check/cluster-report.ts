@@ -1,9 +1,9 @@
 import { PROXMOX_VE } from '../../config/products.ts';
-import type { Excess, TokenAccess } from '../../pve/access/token-access.ts';
-import { LOG_AREA, type OwnerFacts } from '../../pve/access/token-areas.ts';
-import type { Grant } from '../../pve/access/token-grants.ts';
-import { expiryText, JOURNAL_NOTICE, missingText, pathsText, reachText } from '../../pve/access/token-text.ts';
+import type { Excess, TokenAccess } from '../../models/access/token-access.ts';
+import { LOG_AREA, type OwnerFacts } from '../../models/access/token-areas.ts';
+import type { Grant } from '../../models/access/token-grants.ts';
 import { pve } from '../../pve/api/product.ts';
+import { expiryText, JOURNAL_NOTICE, missingText, pathsText, reachText } from '../../tools/access/token-text.ts';
 import { alignColumns, hangingColumns, wrapWords } from '../terminal.ts';
 import type { ProbeResult } from '../write-probe.ts';
 import type { ClusterReport } from './check-cluster.ts';

@@ -2,7 +2,7 @@
 import { formatDuration, formatTime } from '../../answer/units.ts';
 import type { ConnectionHelp } from '../../api/connection-help.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { TlsState } from '../inspect-tls.ts';
 import { alignColumns, type Paint, paintFor, widthOf, wrapWords } from '../terminal.ts';

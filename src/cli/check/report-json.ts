@@ -1,6 +1,6 @@
 import { requirementText } from '../../api/requirement.ts';
-import { missingText, reachText } from '../../pve/access/token-text.ts';
 import { VERSION } from '../../server/version.ts';
+import { missingText, reachText } from '../../tools/access/token-text.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import type { ServerReport } from './check-server.ts';
 import type { ConnectionReport } from './check-targets.ts';

@@ -1,8 +1,8 @@
-import { groupBy } from '../../collections/group-by.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import type { Area, Remedy, ServerAccess } from '../../pbs/access/token-access.ts';
 import { AUDIT_ROLES } from '../../pbs/access/token-commands.ts';
 import { pbs } from '../../pbs/api/product.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { hangingColumns } from '../terminal.ts';
 import type { ServerReport } from './check-server.ts';
 import {

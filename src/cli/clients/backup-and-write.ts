@@ -3,7 +3,7 @@ import { lstatSync } from 'node:fs';
 import { chmod, constants, copyFile, mkdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { codeOf, whyUnreadable } from '../../config/read-file.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { UnusableFile } from '../replace-file.ts';
 
 /** Reads a file, or returns undefined if it doesn't exist. @throws UnusableFile */

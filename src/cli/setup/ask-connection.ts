@@ -4,7 +4,7 @@ import { BACKUP_SERVER, PROXMOX_VE } from '../../config/products.ts';
 import { readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import type { TlsSettings } from '../../config/settings.ts';
 import { parseCaPem } from '../../config/tls-values.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { absolute } from '../configure-client.ts';
 import { inspectTls, type Leaf, type TlsState } from '../inspect-tls.ts';
 import { type Dialog, SKIP, Skipped } from './dialog.ts';

@@ -3,7 +3,7 @@ import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import type { Environment } from '../../config/variables.ts';
-import { logGrantLines } from '../../pve/access/token-grants.ts';
+import { logGrantLines } from '../../models/access/token-grants.ts';
 import { Secret } from '../../redact/secret.ts';
 import { EXIT } from '../exit-codes.ts';
 import { askConnection, type ConnectionAnswers, type Proposal } from './ask-connection.ts';

@@ -1,12 +1,12 @@
 import { isIPv6 } from 'node:net';
-import { groupBy } from '../../collections/group-by.ts';
 import { parseBaseUrl } from '../../config/base-urls.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
 import { parseFingerprints } from '../../config/tls-values.ts';
 import { isSet } from '../../config/variables.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { ownCommand, ownWord } from '../../words/own-command.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import type { Proposal } from './ask-connection.ts';
 import { connect } from './connect.ts';
 import { type Dialog, Skipped } from './dialog.ts';

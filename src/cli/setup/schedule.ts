@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { posix, win32 } from 'node:path';
+import { shellWord } from '../../util/words/shell-word.ts';
 import { escapeHtml } from '../../view/tree.ts';
-import { shellWord } from '../../words/shell-word.ts';
 import { isImage, type Launch, linksOnPath, ownLaunch, thisInstallation } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 

@@ -1,5 +1,5 @@
 import { resolvePath } from '../../config/read-file.ts';
-import { ownCommand, ownWord } from '../../words/own-command.ts';
+import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { UnusableFile } from '../replace-file.ts';

@@ -1,5 +1,5 @@
 import { AUDIT_ROLES } from '../../pbs/access/token-commands.ts';
-import { shellQuoted } from '../../words/shell-word.ts';
+import { shellQuoted } from '../../util/words/shell-word.ts';
 
 /** The parts of `user@realm!name`. */
 interface TokenParts {

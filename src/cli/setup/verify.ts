@@ -1,7 +1,7 @@
 import { configuredSecrets } from '../../config/secrets.ts';
 import type { ConnectionSettings, Settings } from '../../config/settings.ts';
-import { BACKUPS_BY_LOGS } from '../../pve/access/token-text.ts';
-import { knownSecrets } from '../../redact/known-secrets.ts';
+import { knownSecrets } from '../../redact/fields/known-secrets.ts';
+import { BACKUPS_BY_LOGS } from '../../tools/access/token-text.ts';
 import { type ClusterReport, checkCluster } from '../check/check-cluster.ts';
 import { checkServer } from '../check/check-server.ts';
 import { renderClusterReport } from '../check/cluster-report.ts';

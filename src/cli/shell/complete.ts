@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { catalog } from '../../catalog.ts';
 import { OPT_IN_TOOLSETS, SMALL, TOOLSET_WORDS } from '../../config/toolsets.ts';
+import { catalog } from '../../tools/catalog.ts';
 import { CALL_FLAGS, flagOf, parametersOf } from './tool-words.ts';
 
 /** Special candidate that makes the shell complete file names. */

@@ -1,6 +1,6 @@
 /** `call --output json` for the lists of what a cluster has: joins all pages into one answer. */
 import { rawOf } from '../../api/lenient.ts';
-import type { ToolOutcome } from '../../tool/run-tool.ts';
+import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 
 type Structured = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,7 @@
 /** `call --output csv`: reads every page of an answer, and writes one of its tables. */
 import { stringify } from 'csv-stringify/sync';
 import type { ExportedTable, Tables } from '../../answer/render-tables.ts';
-import type { ToolOutcome } from '../../tool/run-tool.ts';
+import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 import { UsageError } from './tool-words.ts';
 
 export interface Export {

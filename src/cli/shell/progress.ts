@@ -1,5 +1,5 @@
 import { type Report, throttled } from '../../server/throttled.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 
 /** The part of a stream, such as `process.stderr`, that is needed to show progress. */
 export interface ProgressScreen {

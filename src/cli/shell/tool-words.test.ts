@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { catalog } from '../../catalog.ts';
-import type { Tool } from '../../tool/define-tool.ts';
+import type { Tool } from '../../toolkit/define-tool.ts';
+import { catalog } from '../../tools/catalog.ts';
 import { CALL_FLAGS, parametersOf, parseCallArgs, UsageError } from './tool-words.ts';
 
 function toolOf(name: string): Tool {

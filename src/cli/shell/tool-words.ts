@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { closest } from '../../config/suggest.ts';
-import type { Tool } from '../../tool/define-tool.ts';
-import { ownCommand } from '../../words/own-command.ts';
+import type { Tool } from '../../toolkit/define-tool.ts';
+import { ownCommand } from '../../util/words/own-command.ts';
 
 /** A tool parameter, exposed as a command-line flag. */
 export interface Parameter {

@@ -1,10 +1,10 @@
-import { toolsOf } from '../../catalog.ts';
 import { ConfigErrors } from '../../config/config-error.ts';
 import { loadSettings } from '../../config/load-settings.ts';
 import type { Settings } from '../../config/settings.ts';
 import { BACKUP_SERVER_TOOLSET, TOOLSETS } from '../../config/toolsets.ts';
 import { isSet } from '../../config/variables.ts';
 import { describeTool } from '../../server/list-tools.ts';
+import { toolsOf } from '../../tools/catalog.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { withUsualFile } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';

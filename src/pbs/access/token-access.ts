@@ -2,7 +2,7 @@
 
 import { byText } from '../../api/lenient.ts';
 import type { Requirement } from '../../api/requirement.ts';
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Privilege } from '../api/endpoints.ts';
 import type { AclEntry, Rights } from '../api/rights.ts';
 import {

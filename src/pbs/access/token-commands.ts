@@ -1,5 +1,5 @@
 /** Commands for a root shell on the backup server. */
-import { shellWord } from '../../words/shell-word.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
 import type { AclEntry } from '../api/rights.ts';
 
 /** Together they show all that the tools read, and allow nothing else. */

@@ -7,9 +7,9 @@ import type { HostResponse } from '../../api/product.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { scrubEnds } from '../../redact/long-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
-import { clusterCommand } from '../../words/own-command.ts';
-import { see } from '../../words/phrase.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
+import { see } from '../../util/words/phrase.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 
 export function errorFromResponse(

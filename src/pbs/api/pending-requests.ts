@@ -1,5 +1,10 @@
 import { commaList } from '../../api/lenient.ts';
-import { createRequestMemory, openRequestFiles, type RecordedRequest, type RequestFiles } from '../../api/request-files.ts';
+import {
+  createRequestMemory,
+  openRequestFiles,
+  type RecordedRequest,
+  type RequestFiles,
+} from '../../api/workers/request-files.ts';
 import { perServer, type UnguardedCall } from './server-call.ts';
 
 export interface PendingRequest extends RecordedRequest {

@@ -1,7 +1,7 @@
 import { endpointIn, type Params, withoutPlaceholders } from '../../api/allow-list.ts';
 import type { Product, Route } from '../../api/product.ts';
 import { BACKUP_SERVER } from '../../config/products.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
 import { errorFromResponse } from './http-error.ts';
 import { redaction } from './redaction-rules.ts';

@@ -1,5 +1,5 @@
-import { fields, redactionRules } from '../../redact/endpoint-rules.ts';
-import { dropped, type FieldRule } from '../../redact/field-rules.ts';
+import { fields, redactionRules } from '../../redact/fields/endpoint-rules.ts';
+import { dropped, type FieldRule } from '../../redact/fields/field-rules.ts';
 
 /** For fields that the server restricts to plain names. Scanning them would take most of the time for a list of snapshots. */
 const unscanned: FieldRule = (value) => value;

@@ -3,7 +3,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { isOutOfTime, within } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 
 /**

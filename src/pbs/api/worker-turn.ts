@@ -7,7 +7,7 @@ import { inSentence } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { within } from '../../api/call.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
-import { type Outcome, type OwnRequest, shownPath } from '../../api/request-files.ts';
+import { type Outcome, type OwnRequest, shownPath } from '../../api/workers/request-files.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
 import { openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';

@@ -1,7 +1,7 @@
 /** Decides whether to believe the server's forecast, which is a straight line through as little as three hours of history. */
 
 import { numberOf, type Raw, timeOf } from '../../api/lenient.ts';
-import { DAY, MINUTE } from '../../time/durations.ts';
+import { DAY, MINUTE } from '../../util/time/durations.ts';
 
 const MIN_HISTORY = 3 * DAY;
 const USUAL_STEP = 30 * MINUTE;

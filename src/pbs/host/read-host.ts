@@ -1,7 +1,7 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
-import { type TimeZone, zoneOfClock } from '../../time/zone.ts';
+import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { ServerCall } from '../api/call.ts';
 import type { Privilege } from '../api/endpoints.ts';
 import { hiddenGaps, readRights } from '../api/rights.ts';

@@ -1,6 +1,6 @@
 /** The `group-filter` of sync and tape jobs: `type:vm`, `group:ct/200` or `regex:^vm/1`, each optionally after `exclude:`. */
 import { Script } from 'node:vm';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 
 const MATCH_ALL = new Script('names.map((name) => pattern.test(name))');
 

@@ -1,5 +1,5 @@
 /** The true state of a job. The server reports only its last run, and a job that can't start leaves no run. */
-import { HOUR, MINUTE } from '../../time/durations.ts';
+import { HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { DatastoreState } from '../datastores/read-datastores.ts';
 import { type Outcome, outcomeOf } from '../tasks/read-tasks.ts';
 import { isIdle, isScheduled, type Job } from './job.ts';

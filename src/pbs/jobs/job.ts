@@ -1,4 +1,4 @@
-import { jobTitle } from '../../words/job-title.ts';
+import { jobTitle } from '../../util/words/job-title.ts';
 import { type JobScope, type Place, placeText } from '../datastores/place.ts';
 
 /** What the server reports about a job's last run. See `jobState` for what it means. */

@@ -1,5 +1,5 @@
 /** Works out which rule of a prune job keeps each snapshot of a group. */
-import { DAY } from '../../time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import { KEEP_RULES, type KeepRule, type PruneJob } from './job.ts';
 
 interface Kept {

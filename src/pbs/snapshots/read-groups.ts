@@ -4,7 +4,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { commaList, intOf, listOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
 import { HeldBack } from '../api/worker-turn.ts';

@@ -2,8 +2,8 @@
 
 import { oncePerCall } from '../../api/ask-once.ts';
 import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';
 import { readRights } from '../api/rights.ts';
 import { placeText } from '../datastores/place.ts';

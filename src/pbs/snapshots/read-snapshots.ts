@@ -4,7 +4,7 @@ import { ApiError, outOfTimeError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { isRaw, numberOf, type Raw, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { ServerCall } from '../api/call.ts';
 import { type Place, placeText } from '../datastores/place.ts';
 import { firstLine, type Group, type GroupName, groupName, groupNameOf, groupText, MANIFEST } from './read-groups.ts';

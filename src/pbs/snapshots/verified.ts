@@ -1,6 +1,6 @@
 /** What a snapshot's verification mark is worth. */
-import { DAY } from '../../time/durations.ts';
-import { longestPause, UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { longestPause, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { isScheduled, type VerifyJob } from '../jobs/job.ts';
 import type { Snapshot } from './read-snapshots.ts';
 

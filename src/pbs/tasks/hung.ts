@@ -3,7 +3,7 @@
 import { formatDuration } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';
 import type { TaskLog } from './read-task-log.ts';
 import type { Task } from './read-tasks.ts';

@@ -1,5 +1,5 @@
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { DAY } from '../../time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';
 import { type Hang, hangOf, runsLong } from './hung.ts';
 import { readLogs } from './read-task-log.ts';

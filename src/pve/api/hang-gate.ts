@@ -2,9 +2,9 @@
 import { isoTime } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
-import { SLOTS } from '../../api/limiter.ts';
 import type { Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
-import { onlyWith, phrase, variable, type Words } from '../../words/phrase.ts';
+import { SLOTS } from '../../api/workers/limiter.ts';
+import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, resourcesOf, runBy, storagesBehind } from './blocking.ts';
 import type { Resource } from './endpoints.ts';
 import {

@@ -6,8 +6,8 @@ import { atLeast, type Release } from '../../api/release.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { cleanText, oneLine, repairMojibake } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
-import { phrase, see, variable, type Words } from '../../words/phrase.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { phrase, see, variable, type Words } from '../../util/words/phrase.ts';
 import { endpointSpec, isRelayed } from './endpoints.ts';
 import { daemonDown, daemonDownText, NO_QUORUM, silentNode } from './outages.ts';
 

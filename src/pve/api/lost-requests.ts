@@ -9,11 +9,11 @@
  */
 import { allowedPath } from '../../api/allow-list.ts';
 import { commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { SLOTS } from '../../api/limiter.ts';
-import { isBounded, isLost, type NodeLedger } from '../../api/node-ledger.ts';
 import type { GateReader, GateRequest } from '../../api/product.ts';
-import type { RecordedRequest } from '../../api/request-files.ts';
 import type { Session } from '../../api/session.ts';
+import { SLOTS } from '../../api/workers/limiter.ts';
+import { isBounded, isLost, type NodeLedger } from '../../api/workers/node-ledger.ts';
+import type { RecordedRequest } from '../../api/workers/request-files.ts';
 import { resourcesOf, runBy } from './blocking.ts';
 import { endpoints, isEndpoint, type Resource } from './endpoints.ts';
 import { type ListedStorage, type NodeSigns, readDaemonRestart, readFiguresSince, whyCephBlocks } from './node-signs.ts';

@@ -3,7 +3,7 @@ import { type ApiError, lacksResponse, toApiError } from '../../api/errors.ts';
 import { boolOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { GateReader } from '../../api/product.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { derive } from '../../collections/derive.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { type CephMap, cephPlaceOf } from '../ceph-map/ceph-map.ts';
 import { parseCephPools, parseCephStatus } from '../ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../ceph-map/stoppages.ts';

@@ -1,5 +1,5 @@
 import type { Outage } from '../../api/outage.ts';
-import { onlyWith, type Phrase, phrase, variable } from '../../words/phrase.ts';
+import { onlyWith, type Phrase, phrase, variable } from '../../util/words/phrase.ts';
 
 export function silentNode(node: string): Outage {
   return {

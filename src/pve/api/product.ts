@@ -1,6 +1,6 @@
 import { rowsOf, textOf } from '../../api/lenient.ts';
 import type { Product } from '../../api/product.ts';
-import { clusterCommand } from '../../words/own-command.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
 import { endpoints } from './endpoints.ts';
 import { createHangGate } from './hang-gate.ts';
 import { errorFromResponse } from './http-error.ts';

@@ -1,4 +1,4 @@
-import { type EndpointRules, fields, redactionRules } from '../../redact/endpoint-rules.ts';
+import { type EndpointRules, fields, redactionRules } from '../../redact/fields/endpoint-rules.ts';
 import {
   acmeData,
   configText,
@@ -11,7 +11,7 @@ import {
   userKeys,
   webhookHeader,
   webhookUrl,
-} from '../../redact/field-rules.ts';
+} from '../../redact/fields/field-rules.ts';
 
 const TASKS: EndpointRules = { logText: new Set(['status', 'exitstatus']) };
 const LOG: EndpointRules = { logText: new Set(['t', 'msg']) };

@@ -3,9 +3,9 @@ import { toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
-import { derive } from '../../collections/derive.ts';
-import { awaitAll } from '../../promises/await-all.ts';
-import { asClause } from '../../words/phrase.ts';
+import { awaitAll } from '../../util/await-all.ts';
+import { derive } from '../../util/collections/derive.ts';
+import { asClause } from '../../util/words/phrase.ts';
 import type { EndpointPath, QueryOf } from './endpoints.ts';
 import type { Privilege } from './privileges.ts';
 

@@ -1,6 +1,6 @@
 import { type Params, type Query, withoutPlaceholders } from '../../api/allow-list.ts';
 import type { Route } from '../../api/product.ts';
-import { phrase, variable, type Words } from '../../words/phrase.ts';
+import { phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, resourcesOf } from './blocking.ts';
 import { isRelayed } from './endpoints.ts';
 

@@ -1,7 +1,7 @@
 /** How long each guest of a backup task took, and how much data that was, going by the task's log. */
 
 import { sizeOf } from '../../api/lenient.ts';
-import { HOUR, MINUTE } from '../../time/durations.ts';
+import { HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { LogLine } from '../tasks/read-task-log.ts';
 import { backupStepOf } from '../tasks/task-failure.ts';
 

@@ -1,5 +1,5 @@
 import { type Gaps, unreadGaps } from '../../api/reading.ts';
-import { unique } from '../../collections/unique.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import type { BackupJob } from './read-jobs.ts';

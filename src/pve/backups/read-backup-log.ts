@@ -1,6 +1,6 @@
 /** What the logs of backup tasks say about each guest. The task list names neither a job's guests nor its storage. */
 
-import { MINUTE } from '../../time/durations.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { type LogLine, readTaskLogForSearch, readTaskLogPage } from '../tasks/read-task-log.ts';

@@ -1,7 +1,7 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { taskExcerpt } from '../tasks/failure-reason.ts';

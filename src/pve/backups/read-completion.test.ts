@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { askLive, now } from '../../../test/support/live-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import { readDryRun } from '../storage/read-backups.ts';
 import { withCompletion } from './read-completion.ts';
 

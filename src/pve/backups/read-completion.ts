@@ -6,7 +6,7 @@
 import { oncePerCall } from '../../api/ask-once.ts';
 import { within } from '../../api/call.ts';
 import { attemptPart, complete, type Reading } from '../../api/reading.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, isOnline, onlineNodes, readInventory } from '../inventory/read-inventory.ts';
 import type { Backup } from '../storage/read-backups.ts';

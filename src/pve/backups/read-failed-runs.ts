@@ -1,8 +1,8 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY } from '../../time/durations.ts';
-import { allowedAge, longestPause } from '../../time/schedule.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { allowedAge, longestPause } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { type LogLine, readTaskLogPage } from '../tasks/read-task-log.ts';

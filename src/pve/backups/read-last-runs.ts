@@ -2,9 +2,9 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY } from '../../time/durations.ts';
-import { UNKNOWN_SCHEDULE } from '../../time/schedule.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
 import { newestTaskFirst, ranSince, readTasks, type Task, type TaskQuery, taskVmid } from '../tasks/read-tasks.ts';

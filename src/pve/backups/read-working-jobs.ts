@@ -1,7 +1,7 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { allowedAge } from '../../time/schedule.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { allowedAge } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { readTaskLogPage } from '../tasks/read-task-log.ts';

@@ -1,6 +1,6 @@
 /** The backups that a log shows to have been written whole. */
 
-import { MINUTE } from '../../time/durations.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
 import type { LogLine } from '../tasks/read-task-log.ts';
 import type { Task } from '../tasks/read-tasks.ts';

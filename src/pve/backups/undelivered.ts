@@ -1,5 +1,5 @@
-import { groupBy } from '../../collections/group-by.ts';
 import { deliveryIn } from '../../logs/deliveries.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { BackupLog } from './read-backup-log.ts';
 
 /** A notification that a node failed to hand to its target. */

@@ -1,8 +1,8 @@
 /** What rests on what in Ceph: a storage on pools, a pool on the OSDs of its rule, and an OSD on its node. */
 
 import { type Raw, textOf } from '../../api/lenient.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { oneLine } from '../../redact/plain-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { CrushRule } from './crush.ts';
 import type { CephOsd, CephPool, CephStatus } from './parse-ceph.ts';
 

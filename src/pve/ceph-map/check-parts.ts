@@ -1,6 +1,6 @@
 /** Which parts of Ceph one of its health checks is about. That is taken from its words, so an unknown code is placed too. */
 
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { type CephMap, type CephPlace, isOnPool, mayBeSame, mayUseOsd } from './ceph-map.ts';
 import type { CephCheck, CephPool } from './parse-ceph.ts';
 

@@ -2,8 +2,8 @@
 
 import { lineOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, commaList, intOf, listOf, numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { unique } from '../../collections/unique.ts';
 import { oneLine } from '../../redact/plain-text.ts';
+import { unique } from '../../util/collections/unique.ts';
 
 /** A problem that Ceph's own health check found. */
 export interface CephCheck {

@@ -1,10 +1,10 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
-import { nonEmpty } from '../../collections/non-empty.ts';
-import { awaitAll } from '../../promises/await-all.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { awaitAll } from '../../util/await-all.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
 import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';

@@ -1,7 +1,7 @@
 import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
+import { readByGuest } from '../inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
-import { readByGuest } from '../tool/guest-by-guest.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
 const MAX_UNREPORTED = 100;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { samplesOf } from '../metrics/watched.ts';
+import { samplesOf } from '../../models/metrics/watched.ts';
 import { memoryShare } from './guest-memory.ts';
 
 test.each([

@@ -1,7 +1,7 @@
 import { formatBytes, formatPercent, shareOf } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
-import { DAY } from '../../time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { GuestStatus } from './read-guest-status.ts';
 

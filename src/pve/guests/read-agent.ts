@@ -4,7 +4,7 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import type { Privilege } from '../api/privileges.ts';

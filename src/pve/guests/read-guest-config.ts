@@ -3,7 +3,7 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, intOf, isRaw, numberOf, propertiesOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
 import type { Problem } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { onlyWith, phrase, variable } from '../../words/phrase.ts';
+import { onlyWith, phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import { type GuestDisk, isDiskKey, parseDisks } from './guest-disks.ts';

@@ -1,9 +1,9 @@
 import { counted, shareOf, shortList } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
+import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { readByGuest, unreadGuestGaps } from '../tool/guest-by-guest.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
 
 export interface GuestFileSystem {

@@ -5,7 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import { byText, listOf, numberOf, rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { phrase, variable } from '../../words/phrase.ts';
+import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { claimedDevices } from './claimed-devices.ts';

@@ -2,8 +2,8 @@
 
 import pLimit, { type LimitFunction } from 'p-limit';
 import { toApiError } from '../../api/errors.ts';
-import { SLOTS } from '../../api/limiter.ts';
 import { type Gaps, gapFrom, type Reading, withGaps } from '../../api/reading.ts';
+import { SLOTS } from '../../api/workers/limiter.ts';
 import { type Call, remembering } from '../api/call.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import { statusOf } from '../inventory/guest-state.ts';

@@ -1,7 +1,7 @@
 import { boolOf, byText, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 

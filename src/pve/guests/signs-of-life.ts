@@ -1,6 +1,6 @@
 /** What a VM's balloon driver and disks show of the system inside. */
 
-import { MINUTE } from '../../time/durations.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { GuestConfig } from './read-guest-config.ts';
 

@@ -1,9 +1,9 @@
 /** A fencing as one event, put together from the journals of HA's master and the fenced node, or else from the tasks. */
 
 import { inSentence, shortList } from '../../answer/units.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
-import { MINUTE } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { NodeDigest } from '../logs/read-digest.ts';
 
 export interface Fencing {

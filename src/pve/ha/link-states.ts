@@ -1,7 +1,7 @@
 /** Whether corosync's links are up. The API doesn't tell, and a journal does only if a link has changed within what was read. */
 
-import { groupBy } from '../../collections/group-by.ts';
-import { unique } from '../../collections/unique.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { CorosyncNode } from '../inventory/read-cluster-status.ts';
 import type { NodeDigest } from '../logs/read-digest.ts';
 

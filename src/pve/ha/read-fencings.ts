@@ -1,10 +1,10 @@
 /** Reads the evidence of fencings. It sends no request unless a node was lost or a guest has turned up without a migration. */
 
 import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { unique } from '../../collections/unique.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
-import { DAY, MINUTE } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { DAY, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { isManaged } from '../inventory/guest-state.ts';
 import { type Inventory, isOnline, onlineNodes } from '../inventory/read-inventory.ts';

@@ -5,7 +5,7 @@ import { boolOf, byText, intOf, listOf, numberOf, type Raw, textOf, timeOf, vmid
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { oneLine } from '../../redact/plain-text.ts';
-import { longestPause } from '../../time/schedule.ts';
+import { longestPause } from '../../util/time/schedule.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';

@@ -1,6 +1,6 @@
 import { cleaned, namedRows, oneLineOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, intOf, listOf, numberOf } from '../../api/lenient.ts';
-import { awaitAll } from '../../promises/await-all.ts';
+import { awaitAll } from '../../util/await-all.ts';
 import type { Call } from '../api/call.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 

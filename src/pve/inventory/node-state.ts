@@ -1,5 +1,5 @@
 import { inSentence } from '../../answer/units.ts';
-import type { Words } from '../../words/phrase.ts';
+import type { Words } from '../../util/words/phrase.ts';
 
 /** What the cluster knows about a node. */
 export interface NodeState {

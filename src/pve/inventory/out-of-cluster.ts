@@ -2,10 +2,10 @@
 
 import { within } from '../../api/call.ts';
 import { attempt, type Gaps, NO_GAPS, type Problem } from '../../api/reading.ts';
-import { derive } from '../../collections/derive.ts';
-import { unique } from '../../collections/unique.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
-import type { Words } from '../../words/phrase.ts';
+import { derive } from '../../util/collections/derive.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { readClusterStatus, readCorosyncNodes } from './read-cluster-status.ts';
 import { correctionsOf, type Inventory, readInventory } from './read-inventory.ts';

@@ -1,6 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import type { Outage } from '../../api/outage.ts';
-import { phrase, see, type Words } from '../../words/phrase.ts';
+import { phrase, see, type Words } from '../../util/words/phrase.ts';
 import { NO_QUORUM } from '../api/outages.ts';
 import { isFencedWithoutQuorum } from './guest-state.ts';
 import { stateText } from './node-state.ts';

@@ -1,5 +1,5 @@
 import { ApiError } from '../../api/errors.ts';
-import { noSuch } from '../../tool/no-such.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest } from './read-inventory.ts';
 

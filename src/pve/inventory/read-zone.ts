@@ -2,9 +2,9 @@ import { oncePerCall } from '../../api/ask-once.ts';
 import { within } from '../../api/call.ts';
 import { numberOf, rawOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
-import { type TimeZone, zoneOfClock } from '../../time/zone.ts';
-import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../tool/time-param.ts';
+import { type AskedPeriod, type PeriodArguments, parsePeriod } from '../../toolkit/time-param.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { Call } from '../api/call.ts';
 import { readInventory } from './read-inventory.ts';
 

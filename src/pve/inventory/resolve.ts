@@ -1,9 +1,9 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { attempt } from '../../api/reading.ts';
-import { noSuch } from '../../tool/no-such.ts';
-import { guestInLabel } from '../../words/guest-label.ts';
-import { phrase, see, variable } from '../../words/phrase.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { guestInLabel } from '../../util/words/guest-label.ts';
+import { phrase, see, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
 import { isReachable } from './node-state.ts';

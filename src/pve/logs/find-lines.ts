@@ -11,7 +11,7 @@ import { shapeOf } from '../../logs/log-excerpt.ts';
 import type { Pattern } from '../../logs/pattern.ts';
 import { familyOf, type ProgramFamily, programNameOf } from '../../logs/quoted-programs.ts';
 import { isChildOfSystemd, isSpawnFailure } from '../../logs/spawn-failures.ts';
-import type { Period } from '../../time/period.ts';
+import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { containing, hasPattern, headOf, type LineFilter } from './line-filters.ts';
 import { type Extent, extentOf } from './read-digest.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { zoneNamed } from '../../time/zone.ts';
+import { zoneNamed } from '../../util/time/zone.ts';
 import { pageClock } from './journal-clock.ts';
 
 const seconds = (iso: string): number => Date.parse(`${iso}Z`) / 1000;

@@ -1,7 +1,7 @@
 /** Text lines of a journal have the node's local time, without a year or a zone. This turns them into UTC. */
 
-import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
-import type { TimeZone } from '../../time/zone.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
+import type { TimeZone } from '../../util/time/zone.ts';
 
 const QUARTER_S = 15 * MINUTE;
 

@@ -1,7 +1,7 @@
 /** Finds where a period begins in a journal that is read backwards, even if the node's clock was wrong for a while. */
 
 import type { JournalEntry } from '../../logs/journal-entry.ts';
-import { HOUR, MINUTE } from '../../time/durations.ts';
+import { HOUR, MINUTE } from '../../util/time/durations.ts';
 
 /** A running node logs at least cron's hourly job, so a longer pause within a boot is likely to be a step of the clock. */
 const LONGEST_PAUSE_S = HOUR + 5 * MINUTE;

@@ -1,7 +1,7 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { readDigests, readLastDayDigests, readShortDigest } from './read-digest.ts';
 

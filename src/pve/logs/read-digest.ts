@@ -7,8 +7,8 @@ import { attempt, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } f
 import type { Digest } from '../../logs/digest.ts';
 import { digestOf } from '../../logs/make-digest.ts';
 import { createTally } from '../../logs/tally.ts';
-import { DAY } from '../../time/durations.ts';
-import type { Period } from '../../time/period.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type JournalReach, readJournal, type Skipped } from './read-journal.ts';
 

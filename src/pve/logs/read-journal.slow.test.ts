@@ -6,7 +6,7 @@ import { type Harness, openHarness } from '../../../test/support/harness.ts';
 import type { Query } from '../../api/allow-list.ts';
 import { tooLarge } from '../../api/json-limits.ts';
 import { isFromKernel, type JournalEntry } from '../../logs/journal-entry.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import { createCall, remembering } from '../api/call.ts';
 import { type JournalQuery, readJournal } from './read-journal.ts';
 

@@ -1,8 +1,8 @@
 /** Steps that lead to a search of the journal. Offer one only if that journal could be read. */
 
 import { isoTime } from '../../answer/units.ts';
-import { MINUTE } from '../../time/durations.ts';
-import { type Phrase, see } from '../../words/phrase.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { type Phrase, see } from '../../util/words/phrase.ts';
 
 export interface Search {
   readonly node?: string | undefined;

@@ -2,7 +2,7 @@ import { cleaned, namedRows } from '../../answer/shown-text.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf, type Raw, rowsOf, timeOf } from '../../api/lenient.ts';
 import { atLeast } from '../../api/release.ts';
-import type { Period } from '../../time/period.ts';
+import type { Period } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { endpoints } from '../api/endpoints.ts';
 import { readNodeRelease } from '../inventory/read-node-release.ts';

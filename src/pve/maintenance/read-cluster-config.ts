@@ -2,7 +2,7 @@ import { cleaned, commentOf, flat, flatSettings, namedRows } from '../../answer/
 import { boolOf, byText, intOf, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
 import { decodeBase64Text } from '../../redact/encodings.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 export interface DatacenterOptions {

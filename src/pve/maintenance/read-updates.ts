@@ -1,8 +1,8 @@
 import { cleaned, commentOf, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, byText, intOf, isRaw, listOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import type { NodeVersions, Package } from '../nodes/read-node-versions.ts';
 

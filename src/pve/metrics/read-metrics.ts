@@ -2,9 +2,9 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
-import { MINUTE } from '../../time/durations.ts';
-import type { Period } from '../../time/period.ts';
-import { phrase, see, variable } from '../../words/phrase.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+import { phrase, see, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
 

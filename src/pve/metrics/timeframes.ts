@@ -1,7 +1,7 @@
 /** The histories that Proxmox VE keeps: how far back each reaches, and how fine it is. */
 
 import { atLeast, type Release } from '../../api/release.ts';
-import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Timeframe } from './read-metrics.ts';
 
 interface Archive {

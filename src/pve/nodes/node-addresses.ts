@@ -1,6 +1,6 @@
 /** Compares the addresses of the nodes with each other and with those that the cluster expects. */
 
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { type IpRange, parseIpRange, relationOf } from '../inventory/ip-ranges.ts';
 import type { Member } from '../inventory/read-cluster-status.ts';
 import { leavesNode, stackOf } from './network-faults.ts';

@@ -3,7 +3,7 @@ import { boolOf, intOf, listOf, type Raw, textOf } from '../../api/lenient.ts';
 import { type Gaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 /** A configured network interface, or an unconfigured NIC detected on the node. */

@@ -1,7 +1,7 @@
 import { cleaned } from '../../answer/shown-text.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { onlyWith, phrase, variable } from '../../words/phrase.ts';
+import { onlyWith, phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 
 /** Maximum number of disks per node whose SMART values are read, one request each. */

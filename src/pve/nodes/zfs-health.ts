@@ -1,7 +1,7 @@
 /** Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong. */
 
 import { inSentence, sum } from '../../answer/units.ts';
-import { groupBy } from '../../collections/group-by.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { type Disk, diskNamed } from './read-disks.ts';
 import type { ZfsDevice, ZfsPool } from './read-zfs.ts';
 

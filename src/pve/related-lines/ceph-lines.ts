@@ -1,8 +1,8 @@
 /** Ceph says that a daemon is down, and only the journal of its node says why. */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { unique } from '../../collections/unique.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { Call } from '../api/call.ts';
 import { readLastDayDigests } from '../logs/read-digest.ts';
 import type { PickedLine } from './read-lines-about.ts';

@@ -3,7 +3,7 @@
 import type { Boot, Digest, LineGroup } from '../../logs/digest.ts';
 import { complaintsIn } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
-import type { Period } from '../../time/period.ts';
+import type { Period } from '../../util/time/period.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import type { GuestLines } from './guest-lines.ts';

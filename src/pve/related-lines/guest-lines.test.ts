@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import { parseGuestConfig } from '../guests/read-guest-config.ts';
 import type { Dependency } from '../needs/dependencies.ts';
 import { parseDisks } from '../nodes/read-disks.ts';

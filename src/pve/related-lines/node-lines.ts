@@ -1,10 +1,10 @@
 /** The lines of a node that name nothing of a guest, but came when it was in trouble. They needn't be the cause. */
 
-import { groupBy } from '../../collections/group-by.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { beginsOrEndsIn, troubleIn } from '../../logs/digest-lines.ts';
-import { MINUTE } from '../../time/durations.ts';
-import { lengthOf, type Period, widened } from '../../time/period.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { lengthOf, type Period, widened } from '../../util/time/period.ts';
 import type { Task } from '../tasks/read-tasks.ts';
 import { does } from '../tasks/task-types.ts';
 

@@ -1,10 +1,10 @@
 /** The last day's few journal lines about storages, pools, disks, links or services that are in trouble. */
 
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { complaintsIn, lineText } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import { type NodeDigest, readLastDayDigests } from '../logs/read-digest.ts';
 import { anyOf, exactly } from './guest-patterns.ts';

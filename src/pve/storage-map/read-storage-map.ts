@@ -2,10 +2,10 @@ import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { scanGuestConfigs } from '../guests/config-scan.ts';
+import { unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { type Guest, guestCoverage, type Inventory } from '../inventory/read-inventory.ts';
 import { type DiskSection, type NodeDisks, readNodeDisks } from '../nodes/read-node-disks.ts';
 import { readStorageDefinitions } from '../storage/read-storage.ts';
-import { unreadGuestGaps } from '../tool/guest-by-guest.ts';
 import type { StorageMap } from './storage-map.ts';
 
 const POOL_SECTIONS: readonly DiskSection[] = ['lvm', 'zfs'];

@@ -3,7 +3,7 @@ import { boolOf, byText, isRaw, listOf, numberOf, textOf, timeOf, vmidOf } from 
 import { attempt, type Gaps, type Hidden, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast, type Release } from '../../api/release.ts';
 import { cleanText } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
 import { askStorage, readContent } from './ask-storage.ts';

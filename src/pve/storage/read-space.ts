@@ -1,7 +1,7 @@
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, listOf, numberOf, textOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Call, createCall } from '../api/call.ts';
 import { WouldHang } from '../api/hang-gate.ts';
 import { overdueOn } from '../api/lost-requests.ts';

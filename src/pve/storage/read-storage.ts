@@ -1,7 +1,7 @@
 import { boolOf, byText, commaList, intOf, isRaw, listOf, propertiesOf, type Raw, textOf } from '../../api/lenient.ts';
 import { attemptReading, type Reading } from '../../api/reading.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { cleanText } from '../../redact/plain-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
 import { type CephPlace, cephPlaceOf } from '../ceph-map/ceph-map.ts';
 import { type Inventory, type StorageRow, storageCoverage } from '../inventory/read-inventory.ts';

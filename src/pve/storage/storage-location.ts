@@ -2,8 +2,8 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { noSuch } from '../../tool/no-such.ts';
-import { see } from '../../words/phrase.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { see } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { requireOnlineNode } from '../inventory/resolve.ts';

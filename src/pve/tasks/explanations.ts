@@ -1,5 +1,5 @@
 import { NO_SPACE, wordsOf } from '../../logs/error-line.ts';
-import { onlyWith, phrase, type Words } from '../../words/phrase.ts';
+import { onlyWith, phrase, type Words } from '../../util/words/phrase.ts';
 
 /** A wording of an error, and what it meant at the time. The health checks say how things are now. */
 type Explanation = readonly [wording: RegExp, meaning: Words];

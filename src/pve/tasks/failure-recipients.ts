@@ -1,4 +1,4 @@
-import { type Coverage, runsWithin } from '../../time/schedule.ts';
+import { type Coverage, runsWithin } from '../../util/time/schedule.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import { type Condition, combined, type Expression, expressionText, plainValue, unknownIn } from './match-expression.ts';
 import type { NotificationMatcher, Notifications } from './read-notifications.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { END, taskOf } from '../../../test/support/histories.ts';
-import { HOUR } from '../../time/durations.ts';
+import { HOUR } from '../../util/time/durations.ts';
 import { nodeAt, takeoversIn } from './guest-moves.ts';
 
 test('a guest was on the node of its next migration that succeeded', () => {

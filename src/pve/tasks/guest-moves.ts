@@ -1,8 +1,8 @@
 /** Where a guest was, going by its tasks. They stay on the node where they ran. */
 
-import { groupBy } from '../../collections/group-by.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
-import { MINUTE } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { hasSucceeded, newestTaskFirst, type Task, taskVmid } from './read-tasks.ts';
 import { does } from './task-types.ts';

@@ -2,7 +2,7 @@
 
 import { formatDuration } from '../../answer/units.ts';
 import type { GuestEnd } from '../../logs/digest.ts';
-import { HOUR, MINUTE } from '../../time/durations.ts';
+import { HOUR, MINUTE } from '../../util/time/durations.ts';
 import { HALTED, isManaged } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { MAX_GUEST_TASKS, RECENT } from './read-guest-tasks.ts';

@@ -2,7 +2,7 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { readTasks, startTicks, type Task } from './read-tasks.ts';

@@ -1,7 +1,7 @@
 /** One guest's latest tasks, and those of them that still matter. */
 
 import { attempt, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { DAY } from '../../time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';

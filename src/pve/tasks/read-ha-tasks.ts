@@ -3,7 +3,7 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
-import { MINUTE } from '../../time/durations.ts';
+import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
 import { migrationBehind } from './guest-moves.ts';

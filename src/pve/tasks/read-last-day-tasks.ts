@@ -1,5 +1,5 @@
 import { attempt, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
-import { DAY } from '../../time/durations.ts';
+import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { IN_CLUSTER_LIST } from './read-kept-since.ts';

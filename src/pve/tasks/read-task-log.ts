@@ -1,7 +1,7 @@
 import { intOf, listOf, textOf } from '../../api/lenient.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 /** Maximum number of lines per request. */

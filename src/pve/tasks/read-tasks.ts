@@ -5,10 +5,10 @@ import { attempt, complete, mergeGaps, NOT_ASKED, type Reading, withGaps } from 
 import { shortenError } from '../../logs/error-line.ts';
 import { guestOfTask } from '../../logs/task-workers.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
-import { scrubFreeText } from '../../redact/scrub-text.ts';
-import { DAY } from '../../time/durations.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
-import { type Period, widened } from '../../time/period.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { type Period, widened } from '../../util/time/period.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes } from '../inventory/read-inventory.ts';
 import { droppedTaskGaps, keptSinceOf, reachesBack, readKeptSince } from './read-kept-since.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { NOW, task } from '../../../test/support/health-facts.ts';
-import { DAY, HOUR } from '../../time/durations.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
 import type { Task, TaskState } from './read-tasks.ts';
 import { startLoopIn } from './repeats.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the tasks that ran again and again in a period, and their rhythm. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY, HOUR, MINUTE } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { migrationBehind } from './guest-moves.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';

@@ -1,7 +1,7 @@
 /** Tells what a cluster does by itself from what people did, so that routine doesn't drown the changes in a long period. */
 
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
 import { FAILURES, type Task } from './read-tasks.ts';
 import { type Streak, streakOf, taskStreaks } from './streaks.ts';
 import { does } from './task-types.ts';

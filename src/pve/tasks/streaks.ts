@@ -1,5 +1,5 @@
-import { groupBy } from '../../collections/group-by.ts';
-import { DAY } from '../../time/durations.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
 import { needsLog } from './failure-reason.ts';
 import { hasSucceeded, newestTaskFirst, type Task, type TaskState, taskVmid } from './read-tasks.ts';
 import { isBackupJob } from './task-types.ts';

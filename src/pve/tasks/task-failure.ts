@@ -1,9 +1,9 @@
 import { shortList } from '../../answer/units.ts';
-import { groupBy } from '../../collections/group-by.ts';
 import { messageOf, shortenError, wordsOf } from '../../logs/error-line.ts';
 import { shapeOf } from '../../logs/log-excerpt.ts';
-import { MINUTE } from '../../time/durations.ts';
-import type { Words } from '../../words/phrase.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { Words } from '../../util/words/phrase.ts';
 import { labelled } from '../inventory/guest-names.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { explanationOf, LOCAL_IMAGE } from './explanations.ts';

@@ -10,7 +10,7 @@ import { Problems } from '../../config/problems.ts';
 import { type NamedFile, readFileFromDisk, readNamedFile } from '../../config/read-file.ts';
 import { jsonPath, unknownSetting } from '../../config/schema-issues.ts';
 import { selectToolsets, TOOLSET_WORDS } from '../../config/toolsets.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import type { Caller } from '../caller.ts';
 import { COMMON_CLAIMS, hasClaims, type WantedClaims } from './claims.ts';
 

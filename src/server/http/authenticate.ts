@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { parseTokenId, parseTokenSecret } from '../../config/token.ts';
 import { Secret } from '../../redact/secret.ts';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import type { Caller, ProxmoxToken } from '../caller.ts';
 import { isPeer } from './address.ts';
 import type { AuthFile, RegisteredCaller } from './auth-file.ts';

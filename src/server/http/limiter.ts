@@ -1,5 +1,5 @@
 import { LRUCache } from 'lru-cache';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import type { CallerLimits } from './options.ts';
 
 /** Why a request is refused. */

@@ -1,7 +1,7 @@
 /** This server as an OAuth resource server: it checks the tokens of the team's identity provider, and issues none. */
 import { buildOAuthProtectedResourceMetadata, getOAuthProtectedResourceMetadataUrl } from '@modelcontextprotocol/server';
 import { type JWTPayload, jwtVerify } from 'jose';
-import { systemClock } from '../../time/clock.ts';
+import { systemClock } from '../../util/time/clock.ts';
 import type { OAuthOptions } from './oauth-options.ts';
 import { providerKeys } from './provider-keys.ts';
 import { expired, faultOf, idToken, type TokenFault, wrongIssuer } from './token-faults.ts';

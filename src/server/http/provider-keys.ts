@@ -1,8 +1,8 @@
 /** The signing keys of the team's identity provider: cached, renewed when they rotate, and kept while the provider is down. */
 import { createLocalJWKSet, errors, type JWTVerifyGetKey } from 'jose';
 import { z } from 'zod';
-import { abortAfter, systemClock } from '../../time/clock.ts';
-import { LIMIT_MS } from '../../time/limits.ts';
+import { abortAfter, systemClock } from '../../util/time/clock.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { parseWebUrl } from './oauth-options.ts';
 
 /** A key that the provider has withdrawn is trusted for at most this long, if the provider can be reached. */

@@ -1,4 +1,4 @@
-import type { Clock } from '../../time/clock.ts';
+import type { Clock } from '../../util/time/clock.ts';
 import type { Refusal } from './refusal.ts';
 
 /** Each reason is logged at most once per interval, however many requests are refused. */

@@ -5,7 +5,7 @@
  */
 import { expect, test } from 'vitest';
 import { instructionsFor } from '../../../src/server/instructions.ts';
-import type { Tool } from '../../../src/tool/define-tool.ts';
+import type { Tool } from '../../../src/toolkit/define-tool.ts';
 import { clusterTools } from '../../support/cluster-tools.ts';
 import queries from './queries.json' with { type: 'json' };
 

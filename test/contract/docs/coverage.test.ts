@@ -5,9 +5,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { catalog } from '../../../src/catalog.ts';
 import { DEFAULT_GROUP } from '../../../src/config/toolsets.ts';
-import type { Tool } from '../../../src/tool/define-tool.ts';
+import type { Tool } from '../../../src/toolkit/define-tool.ts';
+import { catalog } from '../../../src/tools/catalog.ts';
 
 const page = readFileSync(new URL('../../../docs/coverage.md', import.meta.url), 'utf8');
 const toolsByName = new Map(catalog.map((tool) => [tool.name, tool]));

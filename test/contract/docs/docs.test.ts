@@ -2,8 +2,8 @@ import { readdirSync } from 'node:fs';
 import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { endpointsPage, type Shown, toolIndex, toolPage } from '../../../dev/docs/write-docs.ts';
-import { catalog } from '../../../src/catalog.ts';
-import type { Tool } from '../../../src/tool/define-tool.ts';
+import type { Tool } from '../../../src/toolkit/define-tool.ts';
+import { catalog } from '../../../src/tools/catalog.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
 import { keepFile } from './keep.ts';
 

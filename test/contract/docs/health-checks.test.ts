@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { checkIdsModule, healthChecksPage } from '../../../dev/docs/write-health-checks.ts';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 
 test.each([
   ['docs/health-checks.md', healthChecksPage],

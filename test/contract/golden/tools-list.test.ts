@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { DEFAULT_TOOLSETS, TOOLSETS, type ToolsetName } from '../../../src/config/toolsets.ts';
 import { instructionsFor } from '../../../src/server/instructions.ts';
 import { describeTool } from '../../../src/server/list-tools.ts';
-import { catalog, toolsOf } from '../../../src/catalog.ts';
+import { catalog, toolsOf } from '../../../src/tools/catalog.ts';
 
 const GOLDEN = new URL('./tools.json', import.meta.url);
 const MAX_DEFAULT_BYTES = 24_995;

@@ -1,9 +1,9 @@
 /** Advice fits the object that it is given for, and a change is offered only where the data shows that it is safe. */
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { adviceFor } from '../../../src/findings/advice.ts';
 import { checkContext } from '../../../src/findings/check.ts';
-import { Phrase } from '../../../src/words/phrase.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { Phrase } from '../../../src/util/words/phrase.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { ceph, factsOf, HOUR, iface, NOW, replication, rule } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';

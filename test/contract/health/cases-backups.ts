@@ -1,6 +1,6 @@
-import { type ClusterBackups, NO_SERVER } from '../../../src/analysis/backups/read-coverage.ts';
-import { listedCopies } from '../../../src/analysis/backups/servers/listing.ts';
-import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
+import type { FactData } from '../../../src/health/all-facts.ts';
+import { type ClusterBackups, NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
+import { listedCopies } from '../../../src/models/backups/servers/listing.ts';
 import type { Backup } from '../../../src/pve/storage/read-backups.ts';
 import { DAY, definition, detail, details, GIB, guest, HOUR, job, NOW, node, storage } from '../../support/health-facts.ts';
 import { type GivenListing, listingOf, snapshotAt } from '../../support/server-listing.ts';

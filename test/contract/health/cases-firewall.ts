@@ -1,4 +1,4 @@
-import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
+import type { FactData } from '../../../src/health/all-facts.ts';
 import { access, detail, details, guest, iface, rule } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 

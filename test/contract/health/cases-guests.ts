@@ -1,4 +1,4 @@
-import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
+import type { FactData } from '../../../src/health/all-facts.ts';
 import type { Snapshot } from '../../../src/pve/guests/read-snapshots.ts';
 import {
   config,

@@ -1,4 +1,4 @@
-import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
+import type { FactData } from '../../../src/health/all-facts.ts';
 import { guest, HOUR, ha, haRule, NOW, node, task } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';
 

@@ -1,4 +1,4 @@
-import { NO_SERVER } from '../../../src/analysis/backups/read-coverage.ts';
+import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
 import type { FailedRuns } from '../../../src/pve/backups/read-failed-runs.ts';
 import { backup } from '../../support/backup-facts.ts';
 import { DAY, definition, type GivenFacts, guest, job, NOW, node, task } from '../../support/health-facts.ts';

@@ -1,11 +1,11 @@
 /** The cases for the backup server's own checks are the recorded server, whose truths are known, and a server that is in order. */
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import { createCallContext } from '../../../src/api/call.ts';
+import type { GroupVerdict } from '../../../src/models/backup-server/group-verdict.ts';
+import { readReports, type ServerReport } from '../../../src/models/backup-server/read-reports.ts';
+import type { ServerGroup } from '../../../src/models/backup-server/read-survey.ts';
 import { backupServersOf } from '../../../src/pbs/api/call.ts';
 import type { Host } from '../../../src/pbs/host/read-host.ts';
-import type { GroupVerdict } from '../../../src/pbs/survey/group-verdict.ts';
-import { readReports, type ServerReport } from '../../../src/pbs/survey/read-reports.ts';
-import type { ServerGroup } from '../../../src/pbs/survey/read-survey.ts';
 import type { TroubledTask } from '../../../src/pbs/tasks/read-troubles.ts';
 import { openRecordedServer } from '../../recorded/pbs/replay.ts';
 import { openHarness } from '../../support/harness.ts';

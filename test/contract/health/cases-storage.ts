@@ -1,4 +1,4 @@
-import { forecastStorages } from '../../../src/pve/metrics/forecast.ts';
+import { forecastStorages } from '../../../src/models/metrics/forecast.ts';
 import type { Storage } from '../../../src/pve/storage/read-storage.ts';
 import {
   config,

@@ -1,7 +1,7 @@
 /** What keeps an answer about Ceph from going further than its evidence. */
 
 import { describe, expect, test } from 'vitest';
-import { cephChecks } from '../../../src/analysis/health/checks/ceph.ts';
+import { cephChecks } from '../../../src/health/ceph/checks.ts';
 import { partsOf } from '../../../src/pve/ceph-map/check-parts.ts';
 import { parseCephPools } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { askCeph, type CephCluster, groupLines, TIMEOUT } from '../../support/ceph-cluster.ts';

@@ -1,10 +1,10 @@
 /** Ceph's faults, from the API's responses to the pools, storages and guests that they affect. */
 
 import { describe, expect, test } from 'vitest';
-import { cephChecks } from '../../../src/analysis/health/checks/ceph.ts';
 import { ApiError } from '../../../src/api/errors.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
+import { cephChecks } from '../../../src/health/ceph/checks.ts';
 import { parseCephOsds, parseCephPools } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { askCeph, type CephCluster, DOWN_AND_OUT, filled, groupLines, TIMEOUT } from '../../support/ceph-cluster.ts';
 import { changesAfter } from '../../support/changes-after.ts';

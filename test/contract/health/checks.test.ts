@@ -1,9 +1,9 @@
 /** Runs every health check against hand-written data. Each check must report real problems without raising false alarms. */
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import type { Check } from '../../../src/analysis/health/checks/define-check.ts';
 import { HEALTH_THRESHOLDS } from '../../../src/config/health-thresholds.ts';
 import { AREAS, checkContext } from '../../../src/findings/check.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import type { Check } from '../../../src/health/engine/define-check.ts';
 import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

@@ -1,9 +1,9 @@
 /** Each ordinary or deliberate set-up stands beside the accident that looks like it, and each trouble takes one row. */
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import type { FactData } from '../../../src/analysis/health/facts/catalog.ts';
 import { linksAmong, troublesIn } from '../../../src/findings/causes.ts';
 import { checkContext, type Found } from '../../../src/findings/check.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import type { FactData } from '../../../src/health/all-facts.ts';
 import type { FirewallRule } from '../../../src/pve/firewall/read-rules.ts';
 import { parseCorosyncNodes, quorumOf } from '../../../src/pve/inventory/read-cluster-status.ts';
 import { parseUpdates } from '../../../src/pve/maintenance/read-updates.ts';

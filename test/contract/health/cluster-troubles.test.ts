@@ -1,7 +1,7 @@
 /** Troubles with quorum, nodes, networks and Ceph, from the simulated API to the findings and the detail tools. */
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { cephChecks } from '../../../src/analysis/health/checks/ceph.ts';
 import { checkContext } from '../../../src/findings/check.ts';
+import { cephChecks } from '../../../src/health/ceph/checks.ts';
 import type { AccessUser } from '../../../src/pve/access/read-access.ts';
 import { parseCephStatus } from '../../../src/pve/ceph-map/parse-ceph.ts';
 import { worldOf } from '../../support/demo-world.ts';

@@ -2,14 +2,14 @@
 
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import type { Check } from '../../../src/analysis/health/checks/define-check.ts';
-import type { HealthFacts } from '../../../src/analysis/health/facts/catalog.ts';
-import { factsOf as neededBy } from '../../../src/analysis/health/judge.ts';
-import { readHealthBase, readHealthFacts } from '../../../src/analysis/health/read/read-facts.ts';
 import { adviceFor } from '../../../src/findings/advice.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import type { Finding } from '../../../src/findings/finding.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import type { HealthFacts } from '../../../src/health/all-facts.ts';
+import type { Check } from '../../../src/health/engine/define-check.ts';
+import { readHealthBase, readHealthFacts } from '../../../src/health/engine/read-facts.ts';
+import { factsOf as neededBy } from '../../../src/health/run/judge.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
 import { isOnline } from '../../../src/pve/inventory/read-inventory.ts';
 import { openOffice } from '../../recorded/office.ts';

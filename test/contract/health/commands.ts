@@ -1,4 +1,4 @@
-import { matchTemplate } from '../facts.ts';
+import { matchTemplate } from '../api/facts.ts';
 
 /**
  * The Proxmox VE 9.1 commands that findings may suggest. A placeholder in braces matches an existing object of that type, and

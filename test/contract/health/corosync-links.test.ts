@@ -2,7 +2,7 @@
 import type { JournalRow } from 'fake-proxmox/world/journal.ts';
 import { expect, test } from 'vitest';
 import { connectionsOf, linksUp } from '../../../src/pve/ha/link-states.ts';
-import { DAY } from '../../../src/time/durations.ts';
+import { DAY } from '../../../src/util/time/durations.ts';
 import { digestOfRows, NOW, type Row } from '../../support/digest.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { knet, openStory, type Story } from '../../support/ha-story.ts';

@@ -1,12 +1,12 @@
 /** The mail gives the figures of every alarm, and nothing that a log, a task's status or a server's error said. */
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
-import { entryOf, FACT_NAMES } from '../../../src/analysis/health/facts/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import { figuresOf } from '../../../src/findings/current-findings.ts';
 import { CLUSTER } from '../../../src/findings/finding.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { entryOf, FACT_NAMES } from '../../../src/health/all-facts.ts';
+import { defineCheck } from '../../../src/health/engine/define-check.ts';
 import { factsOf, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

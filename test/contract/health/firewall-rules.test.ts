@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { walk } from '../../../src/pve/firewall/chain.ts';
+import { walk } from '../../../src/models/firewall/chain.ts';
 import { type LevelRules, parseFirewallRules } from '../../../src/pve/firewall/read-rules.ts';
 import { NAMES, ranges } from '../../support/firewall-match.ts';
 import { detail, details, type GivenFacts, guest } from '../../support/health-facts.ts';

@@ -1,11 +1,11 @@
 /** Whatever fills up steadily says when it will be full. */
 import { expect, test } from 'vitest';
-import { readHealthFacts } from '../../../src/analysis/health/read/read-facts.ts';
 import { ApiError } from '../../../src/api/errors.ts';
+import { readHealthFacts } from '../../../src/health/engine/read-facts.ts';
+import { forecast } from '../../../src/models/metrics/forecast.ts';
 import type { Guest } from '../../../src/pve/inventory/read-inventory.ts';
-import { forecast } from '../../../src/pve/metrics/forecast.ts';
 import type { Storage } from '../../../src/pve/storage/read-storage.ts';
-import { isoDay } from '../../../src/time/typed-times.ts';
+import { isoDay } from '../../../src/util/time/typed-times.ts';
 import { findingsOf } from '../../support/findings-of.ts';
 import { DAY, GIB, guest, NOW, node, scopeOf, storage } from '../../support/health-facts.ts';
 import { stubCall } from '../../support/stub-call.ts';

@@ -1,9 +1,9 @@
 /** What a report says of a finding that has gone because its object changed. */
 import { sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import { defineCheck } from '../../../src/analysis/health/checks/define-check.ts';
 import { CLUSTER, onDisk } from '../../../src/findings/finding.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { defineCheck } from '../../../src/health/engine/define-check.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import { DAY, definition, detail, details, type GivenFacts, guest, job, NOW, node, storage } from '../../support/health-facts.ts';
 import { reviewFrom } from '../../support/small-cluster.ts';

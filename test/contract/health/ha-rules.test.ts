@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import { failoverOf } from '../../../src/analysis/placement/capacity.ts';
-import { lossOf } from '../../../src/analysis/placement/node-loss.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { failoverOf } from '../../../src/models/placement/capacity.ts';
+import { lossOf } from '../../../src/models/placement/node-loss.ts';
 import { parseHaRules } from '../../../src/pve/ha/read-ha.ts';
 import { type GivenFacts, ha, node } from '../../support/health-facts.ts';
 import { modelFrom, nodeRule, resourceRule, reviewFrom, type SmallCluster } from '../../support/small-cluster.ts';

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { parseInterfaces } from '../../../src/pve/nodes/read-node-network.ts';
-import { DAY } from '../../../src/time/durations.ts';
+import { DAY } from '../../../src/util/time/durations.ts';
 import { findingsOf, gradesOf } from '../../support/findings-of.ts';
 import { ceph, certificate, NOW } from '../../support/health-facts.ts';
 

@@ -1,8 +1,8 @@
 /** No `command` can change anything, in any branch of any check. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { adviceFor, overSsh } from '../../../src/findings/advice.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { commandsIn } from './command-templates.ts';
 import { changesIn } from './looking-commands.ts';
 
@@ -60,7 +60,7 @@ test('commands are found in every branch, and one that is hidden from view is re
 });
 
 test('every command in the source only looks', () => {
-  const files = ['src/analysis/health/checks', 'src/pbs/checks', 'src/pve/access']
+  const files = ['src/health', 'src/models/access', 'src/tools/access', 'src/pve/access']
     .flatMap((folder) => readdirSync(folder, { recursive: true }).map((name) => `${folder}/${name}`))
     .filter((file) => /(?<!\.test)\.ts$/.test(file))
     .map((file) => readFileSync(file, 'utf8'))

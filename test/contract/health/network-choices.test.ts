@@ -1,7 +1,7 @@
 /** A grade is lowered only on evidence of a choice: each accident in a firewall or a network stands beside its innocent twin. */
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import type { FirewallOptions, FirewallRule } from '../../../src/pve/firewall/read-rules.ts';
 import type { NodeInterface } from '../../../src/pve/nodes/read-node-network.ts';
 import { access, detail, details, factsOf, type GivenFacts, guest, iface, NOW, rule } from '../../support/health-facts.ts';

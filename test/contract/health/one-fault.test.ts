@@ -1,7 +1,5 @@
 /** A known fault never hides the next one: neither from the health check once it is accepted, nor from the morning's report. */
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import type { Check } from '../../../src/analysis/health/checks/define-check.ts';
 import { entriesAccepting } from '../../../src/cli/accept/entries.ts';
 import type { Acceptance } from '../../../src/config/settings.ts';
 import { NO_OBJECTS } from '../../../src/findings/accepting.ts';
@@ -10,6 +8,8 @@ import { compareFindings, hasChanged, hasWorsened } from '../../../src/findings/
 import { currentFindingsOf, savedEntriesOf } from '../../../src/findings/current-findings.ts';
 import type { HealthRun } from '../../../src/findings/health-run.ts';
 import { runChecks } from '../../../src/findings/judge.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import type { Check } from '../../../src/health/engine/define-check.ts';
 import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

@@ -1,8 +1,8 @@
 /** review_access and check_health give a password alone the same grade. */
 import { expect, test } from 'vitest';
-import { checkHealth } from '../../../src/analysis/health/check-health.ts';
-import { reviewAccess } from '../../../src/pve/access/review-access.ts';
-import { runTool } from '../../../src/tool/run-tool.ts';
+import { runTool } from '../../../src/toolkit/run-tool.ts';
+import { reviewAccess } from '../../../src/tools/access/review-access.ts';
+import { checkHealth } from '../../../src/tools/health/check-health.ts';
 import { stubCall } from '../../support/stub-call.ts';
 
 type Row = Record<string, unknown>;

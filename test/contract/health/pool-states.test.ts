@@ -1,10 +1,10 @@
 /** Each state of a pool gets the advice that works in it. */
 import { vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
-import { datastoreChecks } from '../../../src/pbs/checks/datastores.ts';
-import { hostChecks } from '../../../src/pbs/checks/host.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { datastoreChecks } from '../../../src/health/backup-server/datastores.ts';
+import { hostChecks } from '../../../src/health/backup-server/host.ts';
 import { factsOf, NOW, node, storage } from '../../support/health-facts.ts';
 import { pool } from './cases-disks.ts';
 

@@ -1,7 +1,7 @@
 /** "Resolved" needs a pass. Each check's firing case loses a fact, its objects or one value, and then is really repaired. */
 import { describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
-import { READINGS } from '../../../src/analysis/health/facts/readings.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { READINGS } from '../../../src/health/run/fact-readings.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import type { GivenFacts } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';

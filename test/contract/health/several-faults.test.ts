@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { checkContext } from '../../../src/findings/check.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { factsOf, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

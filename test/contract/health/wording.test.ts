@@ -1,9 +1,9 @@
 /** What holds for the words of every check's findings. */
 import { expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
 import { withNames } from '../../../src/findings/advice.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import { type Finding, titleOf } from '../../../src/findings/finding.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { factsOf, type GivenFacts, NOW } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
 

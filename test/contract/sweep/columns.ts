@@ -1,7 +1,7 @@
 import { columnKey, sectionKey } from '../../../src/answer/structured-shape.ts';
 import { rawOf } from '../../../src/api/lenient.ts';
-import type { Tool } from '../../../src/tool/define-tool.ts';
-import type { ToolOutcome } from '../../../src/tool/run-tool.ts';
+import type { Tool } from '../../../src/toolkit/define-tool.ts';
+import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
 
 /** Every column that a tool declares: `list_pools pools.mem_used_bytes`. */
 export function columnsOf({ name, output }: Tool): readonly string[] {

@@ -2,7 +2,7 @@
  * T5, T29 (test/field-faults.md): hidden objects must never be presented as nonexistent. If a token sees less than a fully
  * privileged one, the answer must say so and state the missing privilege.
  */
-import type { ToolOutcome } from '../../../src/tool/run-tool.ts';
+import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
 import { Structured } from './seen.ts';
 
 const NO_TABLES: ReadonlySet<string> = new Set(['problems', 'hidden', 'notes', 'next']);

@@ -1,7 +1,7 @@
 /** The cheap cases of the sweeps in this folder and the one above: one call for each tool, or one tool for each rule. */
 import { afterAll, expect, it } from 'vitest';
-import { catalog } from '../../../src/catalog.ts';
-import { runTool } from '../../../src/tool/run-tool.ts';
+import { runTool } from '../../../src/toolkit/run-tool.ts';
+import { catalog } from '../../../src/tools/catalog.ts';
 import { type Args, coveredTools, examplesFor, examplesOf } from '../../support/examples.ts';
 import { followNext } from '../../support/follow-next.ts';
 import { openHarness } from '../../support/harness.ts';

@@ -1,6 +1,6 @@
 import type { DemoRelease, LoggedRequest } from 'fake-proxmox/types.ts';
 import { isEndpoint } from '../../../src/pve/api/endpoints.ts';
-import { matchTemplate, validateRequest } from '../facts.ts';
+import { matchTemplate, validateRequest } from '../api/facts.ts';
 
 /** T1, T18 (test/field-faults.md): every request must be a GET that exists in the release and is on the allow-list. */
 export function wrongRequest(release: DemoRelease, { method, path, query, status }: LoggedRequest): string[] {

@@ -1,7 +1,7 @@
 import type { DemoRelease } from 'fake-proxmox/types.ts';
 import { z } from 'zod';
-import type { Tool } from '../../../src/tool/define-tool.ts';
-import type { ToolOutcome } from '../../../src/tool/run-tool.ts';
+import type { Tool } from '../../../src/toolkit/define-tool.ts';
+import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
 import type { Args } from '../../support/examples.ts';
 
 /** One call and its results. Each check in the sweep takes one of these and returns a list of error messages. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import type { Release } from '../../../src/api/release.ts';
-import { assessToken } from '../../../src/pve/access/token-access.ts';
+import { assessToken } from '../../../src/models/access/token-access.ts';
 import { type AclRow, parsePermissions } from '../../../src/pve/api/rights.ts';
 
 const setup = ['SETUP.md', 'docs/privileges.md'].map((file) => readFileSync(file, 'utf8')).join('\n');

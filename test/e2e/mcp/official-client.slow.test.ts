@@ -6,9 +6,9 @@
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { toolsOf } from '../../../src/catalog.ts';
 import { DEFAULT_TOOLSETS } from '../../../src/config/toolsets.ts';
 import { INSTRUCTIONS } from '../../../src/server/instructions.ts';
+import { toolsOf } from '../../../src/tools/catalog.ts';
 import { clusterTools } from '../../support/cluster-tools.ts';
 import { representatives } from '../../support/combinations.ts';
 import { worldOf } from '../../support/demo-world.ts';

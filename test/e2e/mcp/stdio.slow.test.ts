@@ -5,8 +5,8 @@
 
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { toolsOf } from '../../../src/catalog.ts';
 import { describeTool } from '../../../src/server/list-tools.ts';
+import { toolsOf } from '../../../src/tools/catalog.ts';
 import { connectClient, ERAS, type RawServer, serverEnv, spawnRaw } from '../../support/server-process.ts';
 
 let demo: DemoCluster;

@@ -1,6 +1,6 @@
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { healthChecks } from '../../../src/analysis/health/checks/catalog.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
 import { serveView } from '../../../src/server/serve-view.ts';
 import { worldOf } from '../../support/demo-world.ts';
 import { type Harness, type HarnessOptions, openHarness } from '../../support/harness.ts';

@@ -1,4 +1,4 @@
-import type { ToolOutcome } from '../../../src/tool/run-tool.ts';
+import type { ToolOutcome } from '../../../src/toolkit/run-tool.ts';
 import { openRecordedServer, type PbsToken, type RecordedServerOptions } from './replay.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: the tests compare cells of every kind

@@ -10,7 +10,7 @@ import { createSession, type Session } from '../../../src/api/session.ts';
 import type { HealthSettings } from '../../../src/config/settings.ts';
 import { backupServersOf, type ServerCall } from '../../../src/pbs/api/call.ts';
 import { pbs } from '../../../src/pbs/api/product.ts';
-import { runTool } from '../../../src/tool/run-tool.ts';
+import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { clockShowing } from '../../support/clocks.ts';
 import type { Harness } from '../../support/harness.ts';
 import { toolNamed } from '../../support/tool-named.ts';

@@ -1,0 +1,110 @@
+/** Sends the requests that can block a worker. The node goes on with them when their caller stops waiting, so we go on listening. */
+
+import { type Clock, waitAtMost } from '../../util/time/clock.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { phrase } from '../../util/words/phrase.ts';
+import { isDropped, isGivenUp } from '../blame.ts';
+import type { ApiRequest, EntryNodes, Result } from '../entry-nodes.ts';
+import { ApiError, cancelledError, toApiError } from '../errors.ts';
+import { isUnsent, TransportError, timeoutError } from '../transport-error.ts';
+import { type Claim, ClearanceExpired, createLimiter, WAIT_HINT } from './limiter.ts';
+import { isLost, type NodeLedger } from './node-ledger.ts';
+import type { Outcome, OwnRequest } from './request-files.ts';
+
+/** A proxy that fails sooner than this hasn't passed the request on. */
+const REFUSED_MS = 1_000;
+/** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
+const GIVEN_UP_MS = 25_000;
+/** An error that comes this late is a proxy's, even if a reverse proxy has turned its status into 500. */
+const PROXY_LIMIT_MS = 30_000;
+
+export interface BlockingRequests {
+  /**
+   * Runs `work` once the node has a slot for it.
+   *
+   * @param work can send one request with `ask`
+   */
+  withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T>;
+  /** Sends no more, and waits for the requests that later processes would otherwise have to count as lost. */
+  close(): Promise<unknown>;
+}
+
+export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedger, clock: Clock): BlockingRequests {
+  const acquire = createLimiter(ledger, clock);
+  const recorded = new Set<Promise<unknown>>();
+  const unsent = new Set<OwnRequest>();
+  let isClosed = false;
+
+  function freeIfUnsent(slot: OwnRequest): void {
+    if (unsent.delete(slot)) slot.end('answered');
+  }
+
+  async function withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T> {
+    const slot = await acquire(claim);
+    unsent.add(slot);
+    async function ask(request: ApiRequest): Promise<Result> {
+      if (isClosed) throw cancelledError();
+      unsent.delete(slot);
+      const listening = listen(request, claim, slot);
+      if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
+      void Promise.allSettled([listening]).then(() => recorded.delete(listening));
+      const result = await waitAtMost(clock, waitMs, listening);
+      if (result !== undefined) return result;
+      const cause = timeoutError('timeout', waitMs);
+      if (claim.blocking.isBounded) return { blame: 'part', response: cause, received: cause };
+      throw new ApiError('timeout', phrase`${request.route.part}: ${cause.words}.`, { hint: WAIT_HINT, cause });
+    }
+    try {
+      if (isClosed) throw cancelledError();
+      return await work(ask);
+    } finally {
+      freeIfUnsent(slot);
+    }
+  }
+
+  async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
+    const started = clock.elapsed();
+    const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
+    if (blocking.isBounded) return asked.finally(() => slot.end('answered'));
+    const result = await asked.catch((thrown: unknown) => {
+      // Unless the program is closing, the response was too large or malformed.
+      slot.end(toApiError(thrown).kind === 'cancelled' ? 'left' : 'answered');
+      throw thrown;
+    });
+    const { received } = result;
+    const outcome = outcomeOf(received, clock.elapsed() - started);
+    const isProof = received !== undefined && !(received instanceof TransportError) && blocking.isProof(received);
+    if (isProof && outcome === 'answered' && clearance.despite.length > 0)
+      for (const earlier of ledger.list(clearance.node))
+        if (isLost(earlier) && earlier.detail['key'] === key) ledger.remove(earlier);
+    slot.end(outcome);
+    const isNodeSilent = result.blame === 'node' && received instanceof TransportError;
+    if (outcome === 'answered' || isNodeSilent) return result;
+    await clearance.afterLoss?.();
+    // The gate decides between a retry and an error that says what hangs.
+    throw new ClearanceExpired();
+  }
+
+  return {
+    withSlot,
+    close() {
+      isClosed = true;
+      unsent.forEach(freeIfUnsent);
+      return Promise.allSettled(recorded);
+    },
+  };
+}
+
+/** Only a proxy can show that a request hangs. Silence or a broken connection can be this machine's fault. */
+function outcomeOf(received: Result['received'], waitedMs: number): Outcome {
+  if (received === undefined || isUnsent(received)) return 'answered';
+  if (isDropped(received)) return 'left';
+  if (received instanceof TransportError) return received.phase === 'proxy' ? outcomeOfProxyError(waitedMs) : 'left';
+  if (isGivenUp(received) || (received.status >= 500 && waitedMs >= PROXY_LIMIT_MS)) return 'failed';
+  return received.status > 595 ? outcomeOfProxyError(waitedMs) : 'answered';
+}
+
+function outcomeOfProxyError(waitedMs: number): Outcome {
+  if (waitedMs < REFUSED_MS) return 'answered';
+  return waitedMs < GIVEN_UP_MS ? 'left' : 'failed';
+}

@@ -1,0 +1,155 @@
+/**
+ * A node's API has three workers and cancels nothing, and without a free worker nobody can log in. So every request that can block
+ * needs one of the node's two slots.
+ *
+ * - Only one unbounded request is pending at a time, so that one accident can't cost both slots.
+ * - An unbounded request that gets no answer is lost. It keeps its slot until there is evidence that it has ended.
+ * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that loss.
+ */
+import { setImmediate } from 'node:timers/promises';
+import type { Clock } from '../../util/time/clock.ts';
+import { phrase, variable } from '../../util/words/phrase.ts';
+import { ApiError, cancelledError } from '../errors.ts';
+import { textOf } from '../lenient.ts';
+import type { Blocking, Clearance } from '../product.ts';
+import { isBounded, isLost, type NodeLedger } from './node-ledger.ts';
+import type { OwnRequest, RecordedRequest } from './request-files.ts';
+
+export const SLOTS = 2;
+/** How often a queue looks for slots that other processes have freed, in milliseconds. */
+const POLL_MS = 40;
+/** Once the requests of a rank have taken this many milliseconds, the other ranks get their turn. */
+const TURN_MS = 4_000;
+
+export interface Claim {
+  readonly blocking: Blocking;
+  readonly clearance: Clearance;
+  /** Equal for requests with the same endpoint and parameters. */
+  readonly key: string;
+  readonly signal: AbortSignal;
+  /** The claim is refused once the request that it waits for is this old, in milliseconds. */
+  readonly overdueMs: number;
+}
+
+/** A request has been lost since the gate cleared this one, so the gate must decide again. */
+export class ClearanceExpired extends ApiError {
+  constructor() {
+    super('timeout', 'It was not read, because a request to its node was lost.');
+  }
+}
+
+/** Waits for a slot. Ending the request as answered frees it. */
+export type Limiter = (claim: Claim) => Promise<OwnRequest>;
+
+interface Waiter extends Claim {
+  admit(slot: OwnRequest): void;
+  refuse(error: ApiError): void;
+}
+
+interface Queue {
+  waiters: Waiter[];
+  /** The milliseconds that the requests of each rank have taken. */
+  readonly spent: Map<number, number>;
+  cancelPoll?: () => void;
+}
+
+export function createLimiter(ledger: NodeLedger, clock: Clock): Limiter {
+  const queues = new Map<string, Queue>();
+  const firstSeen = new WeakMap<RecordedRequest, number>();
+
+  /** The stopwatch goes on even if the date is set back. */
+  function ageOf(request: RecordedRequest): number {
+    const seenAt = firstSeen.get(request) ?? clock.elapsed();
+    firstSeen.set(request, seenAt);
+    return Math.max(clock.now() - request.sentAt, clock.elapsed() - seenAt);
+  }
+
+  function advance(node: string): void {
+    const queue = queues.get(node);
+    if (queue === undefined) return;
+    queue.cancelPoll?.();
+    let held = ledger.list(node);
+    for (const waiter of inTurn(queue.waiters.splice(0), queue)) {
+      let verdict = judge(waiter, held, ageOf);
+      if (verdict === 'go') {
+        const { blocking, clearance, key } = waiter;
+        const slot = ledger.add(node, { ...clearance.detail, key, what: blocking.what, isBounded: blocking.isBounded });
+        // Each process writes before it looks again, so of two that come at once, at least one sees the other.
+        held = ledger.list(node);
+        const others = held.filter(({ name }) => name !== slot.name);
+        verdict = judge(waiter, others, ageOf);
+        if (verdict === 'go') waiter.admit(advancingAfter(waiter, queue, slot));
+        else slot.end('answered');
+      }
+      if (verdict === 'wait') queue.waiters.push(waiter);
+      if (verdict instanceof ApiError) waiter.refuse(verdict);
+    }
+    if (queue.waiters.length === 0) queues.delete(node);
+    // Two processes that have met mustn't meet again.
+    else queue.cancelPoll = clock.after(POLL_MS * (0.5 + Math.random()), () => advance(node));
+  }
+
+  function advancingAfter({ blocking: { rank }, clearance }: Claim, { spent }: Queue, slot: OwnRequest): OwnRequest {
+    const started = clock.elapsed();
+    return {
+      name: slot.name,
+      end(outcome) {
+        slot.end(outcome);
+        spent.set(rank, (spent.get(rank) ?? 0) + clock.elapsed() - started);
+        // The requests that follow from this answer, such as those for each disk in a list, must join the queue first.
+        void setImmediate().then(() => advance(clearance.node));
+      },
+    };
+  }
+
+  return (claim) =>
+    new Promise((admit, refuse) => {
+      const { node } = claim.clearance;
+      const queue: Queue = queues.get(node) ?? { waiters: [], spent: new Map() };
+      queues.set(node, queue);
+      const isBehindItsLike = queue.waiters.some(({ blocking }) => blocking.isBounded === claim.blocking.isBounded);
+      queue.waiters.push({ ...claim, admit, refuse });
+      // Requests that come together are ranked together.
+      if (!isBehindItsLike) queueMicrotask(() => advance(node));
+    });
+}
+
+/** Bounded requests come last, because they have the second slot to themselves. */
+function inTurn(waiters: readonly Waiter[], { spent }: Queue): readonly Waiter[] {
+  const turnOf = ({ rank }: Blocking): number => Math.floor((spent.get(rank) ?? 0) / TURN_MS);
+  return waiters.toSorted(
+    ({ blocking: a }, { blocking: b }) => Number(a.isBounded) - Number(b.isBounded) || turnOf(a) - turnOf(b) || a.rank - b.rank,
+  );
+}
+
+function judge(
+  claim: Claim,
+  held: readonly RecordedRequest[],
+  ageOf: (request: RecordedRequest) => number,
+): 'go' | 'wait' | ApiError {
+  const { blocking, clearance } = claim;
+  if (claim.signal.aborted) return cancelledError();
+  const lost = held.filter(isLost);
+  if (lost.length >= SLOTS) return new ClearanceExpired();
+  if (!blocking.isBounded && lost.some(({ name }) => !clearance.despite.includes(name))) return new ClearanceExpired();
+  const pending = held.filter((request) => !isLost(request));
+  const rival = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
+  const ahead = rival ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
+  if (ahead === undefined) return 'go';
+  return ageOf(ahead) < claim.overdueMs ? 'wait' : stillWaitingError(clearance.node, ahead);
+}
+
+export const WAIT_HINT = 'It may only be slow. In a minute, the same call shows whether the node has answered.';
+
+export function stillWaitingError(node: string, { detail, sentAt }: RecordedRequest): ApiError {
+  const what = textOf(detail['what']) ?? 'another part';
+  const since = `${new Date(sentAt).toISOString().slice(0, 16)}Z`;
+  return new ApiError(
+    'timeout',
+    phrase`Not read: ${variable('node', node)} has been busy with a request for ${what} since ${since}.`,
+    {
+      hint: WAIT_HINT,
+      isUnsent: true,
+    },
+  );
+}

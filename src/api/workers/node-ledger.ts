@@ -1,0 +1,85 @@
+/** The requests that may hold a node's workers, from all tokens and all of this user's processes. */
+import type { ConnectionSettings } from '../../config/settings.ts';
+import type { Clock } from '../../util/time/clock.ts';
+import { numberOf, type Raw } from '../lenient.ts';
+import {
+  createRequestMemory,
+  type OwnRequest,
+  openRequestFiles,
+  type RecordedRequest,
+  type RequestFiles,
+} from './request-files.ts';
+
+/** Two readings of a node's uptime put its boot at most this far apart, in milliseconds. */
+const SAME_BOOT_MS = 3_000;
+/** The folder is checked again after this long, because its owner may have deleted or repaired it. */
+const REOPEN_MS = 1_000;
+
+export interface NodeLedger extends Pick<RequestFiles, 'amend' | 'remove' | 'fileOf'> {
+  /** Pending and lost requests, the oldest first. */
+  list(node: string): readonly RecordedRequest[];
+  add(node: string, detail: Raw): OwnRequest;
+  /** A node's name and boot time identify it for a process that reaches its cluster through another URL. */
+  noteBoot(node: string, bootedAt: number): void;
+  /** Whether requests to a node of that name are recorded that can't be placed without its boot time. */
+  needsBoot(node: string): boolean;
+}
+
+/** Whether nobody is listening for its answer, although the node may still be working on it. */
+export function isLost({ state }: RecordedRequest): boolean {
+  return state !== 'awaited';
+}
+
+export function isBounded({ detail }: RecordedRequest): boolean {
+  return detail['isBounded'] === true;
+}
+
+export function createNodeLedger(
+  { stateFolder, urls, tls }: Pick<ConnectionSettings, 'stateFolder' | 'urls' | 'tls'>,
+  clock: Clock,
+): NodeLedger {
+  const server = { stateFolder, prefix: 'node', urls, fingerprints: tls.fingerprints };
+  const memory = createRequestMemory();
+  const boots = new Map<string, number>();
+  /** Requests that are known to have ended. The file stays if the request was sent to another URL. */
+  const ended = new Set<string>();
+  let opened: { readonly files: RequestFiles; readonly at: number } | undefined;
+
+  function files(): RequestFiles {
+    const at = clock.elapsed();
+    if (opened === undefined || at - opened.at > REOPEN_MS) opened = { files: openRequestFiles(server, memory, clock), at };
+    return opened.files;
+  }
+
+  function isOn(node: string, request: RecordedRequest): boolean {
+    if (request.detail['node'] !== node) return false;
+    if (files().isOfServer(request)) return true;
+    const [ours, theirs] = [boots.get(node), numberOf(request.detail['bootedAt'])];
+    return ours !== undefined && theirs !== undefined && Math.abs(ours - theirs) <= SAME_BOOT_MS;
+  }
+
+  function remove(request: RecordedRequest): void {
+    ended.add(request.name);
+    files().remove(request);
+  }
+
+  return {
+    list(node) {
+      const all = files().list();
+      const own = all.filter((request) => isOn(node, request));
+      // The node ends a bounded request by itself, even if its process was killed.
+      own.filter(isBounded).filter(isLost).forEach(remove);
+      return own.filter(({ name }) => !ended.has(name)).sort((a, b) => a.sentAt - b.sentAt);
+    },
+    add: (node, detail) => files().add({ ...detail, node, bootedAt: boots.get(node) }, clock.now()),
+    needsBoot: (node) =>
+      !boots.has(node) &&
+      files()
+        .list()
+        .some((request) => request.detail['node'] === node && !isOn(node, request)),
+    noteBoot: (node, bootedAt) => void boots.set(node, bootedAt),
+    amend: (request, detail) => files().amend(request, detail),
+    remove,
+    fileOf: (name) => files().fileOf(name),
+  };
+}

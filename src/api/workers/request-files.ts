@@ -1,0 +1,206 @@
+/**
+ * Records the requests that may hold one of a server's workers, so that other processes know of them. Each has a small file from
+ * before it is sent until it is answered. Without a usable folder, only this process knows.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import {
+  accessSync,
+  constants,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import type { Clock } from '../../util/time/clock.ts';
+import { commaList, numberOf, type Raw, rawOf } from '../lenient.ts';
+
+export interface RecordedRequest {
+  readonly name: string;
+  /** Hashes of the server's URLs and certificates. */
+  readonly urls: readonly string[];
+  readonly certificates: readonly string[];
+  /** `left`: nobody is listening for its answer any more. `failed`: the server didn't answer it. */
+  readonly state: 'awaited' | 'left' | 'failed';
+  /** In epoch milliseconds. */
+  readonly sentAt: number;
+  /** What its sender has recorded about it; empty if its file is damaged. */
+  readonly detail: Raw;
+}
+
+export type Outcome = 'answered' | 'left' | 'failed';
+
+export interface OwnRequest {
+  readonly name: string;
+  end(outcome: Outcome): void;
+}
+
+export interface RequestFiles {
+  /** True if there should be a folder, but it can't be used. */
+  readonly lacksFolder: boolean;
+  /** The requests to all servers of the product. */
+  list(): readonly RecordedRequest[];
+  /** Whether it was sent to this server, by whichever token or URL. */
+  isOfServer(request: RecordedRequest): boolean;
+  add(detail: Raw, sentAt: number): OwnRequest;
+  /** Adds to the detail of a request that is no longer awaited. */
+  amend(request: RecordedRequest, detail: Raw): void;
+  /** Leaves the file of a request to another URL, because two servers can share a certificate. */
+  remove(request: RecordedRequest): void;
+  /** The path for a message. Undefined if the file couldn't be written. */
+  fileOf(name: string): string | undefined;
+}
+
+/** What a process knows without reading files. It must last as long as the connection. */
+export interface RequestMemory {
+  readonly unwritten: Map<string, RecordedRequest>;
+  readonly awaited: Map<string, RecordedRequest>;
+}
+
+interface Server {
+  readonly stateFolder: string | undefined;
+  /** Keeps the files of different products apart. */
+  readonly prefix: string;
+  readonly urls: readonly string[];
+  readonly fingerprints: readonly string[];
+}
+
+/** A waiting process renews its file. Unlike a process id, that can't be reused, and works between containers. */
+const RENEW_MS = 1_000;
+const DEAD_AFTER_MS = 5_000;
+
+export function createRequestMemory(): RequestMemory {
+  return { unwritten: new Map(), awaited: new Map() };
+}
+
+export function openRequestFiles(
+  { stateFolder, prefix, urls, fingerprints }: Server,
+  { unwritten, awaited }: RequestMemory,
+  clock: Clock,
+): RequestFiles {
+  const folder = stateFolder !== undefined && ifPossible(() => isPrivateFolder(stateFolder)) ? stateFolder : undefined;
+  const server = { urls: urls.map(hashOf), certificates: fingerprints.map(hashOf) };
+  const fileName = new RegExp(`^${prefix}-request-[0-9a-f]+\\.json$`);
+  const pathOf = (name: string): string | undefined =>
+    folder === undefined || unwritten.has(name) ? undefined : join(folder, name);
+  const hasSameUrl = (request: RecordedRequest): boolean => request.urls.some((url) => server.urls.includes(url));
+
+  function list(): readonly RecordedRequest[] {
+    const names = folder === undefined ? [] : (ifPossible(() => readdirSync(folder)) ?? []);
+    const written = names.flatMap((name) => (fileName.test(name) ? (ifPossible(() => read(name)) ?? []) : []));
+    return [...unwritten.values(), ...written];
+  }
+
+  function read(name: string): RecordedRequest | undefined {
+    const file = pathOf(name);
+    if (file === undefined) return undefined;
+    if (awaited.has(name)) return awaited.get(name);
+    const stats = lstatSync(file);
+    if (!stats.isFile()) return undefined;
+    const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
+    const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
+    const sentAt = numberOf(raw['sentAt']);
+    // It is being written, or is damaged and may be about any server.
+    if (sentAt === undefined) return { ...server, name, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
+    const isAwaited = raw['state'] === 'awaited' && isRenewed;
+    const ended = raw['state'] === 'failed' ? 'failed' : 'left';
+    return {
+      name,
+      urls: commaList(raw['urls']),
+      certificates: commaList(raw['certificates']),
+      detail: raw,
+      state: isAwaited ? 'awaited' : ended,
+      sentAt,
+    };
+  }
+
+  function add(detail: Raw, sentAt: number): OwnRequest {
+    const name = `${prefix}-request-${randomBytes(4).toString('hex')}.json`;
+    const request: RecordedRequest = { ...server, name, detail, state: 'awaited', sentAt };
+    if (!write(request, 'wx')) unwritten.set(name, request);
+    awaited.set(name, request);
+    let cancelRenewal = clock.after(RENEW_MS, renew, { inBackground: true });
+    function renew(): void {
+      update(request);
+      cancelRenewal = clock.after(RENEW_MS, renew, { inBackground: true });
+    }
+    return {
+      name,
+      end(outcome) {
+        cancelRenewal();
+        awaited.delete(name);
+        if (outcome === 'answered') remove(request);
+        else update({ ...request, state: outcome });
+      },
+    };
+  }
+
+  /** The flag `r+` doesn't bring back a file that the owner has deleted. */
+  function update(request: RecordedRequest): void {
+    if (unwritten.has(request.name)) unwritten.set(request.name, request);
+    else write(request, 'r+');
+  }
+
+  function write({ detail, name, urls, certificates, state, sentAt }: RecordedRequest, flag: 'wx' | 'r+'): boolean {
+    const file = pathOf(name);
+    if (file === undefined) return false;
+    const isWritten = ifPossible(() => {
+      // The spaces cover the end of an earlier, longer text.
+      const length = flag === 'wx' ? 0 : statSync(file).size;
+      writeFileSync(file, JSON.stringify({ ...detail, name, urls, certificates, state, sentAt }).padEnd(length), {
+        flag,
+        mode: 0o600,
+      });
+      // A network file system would use its server's clock.
+      ifPossible(() => utimesSync(file, clock.now() / 1000, clock.now() / 1000));
+      return true;
+    });
+    return isWritten === true;
+  }
+
+  function remove(request: RecordedRequest): void {
+    unwritten.delete(request.name);
+    const file = pathOf(request.name);
+    if (file !== undefined && hasSameUrl(request)) ifPossible(() => rmSync(file));
+  }
+
+  return {
+    lacksFolder: folder !== stateFolder,
+    list,
+    isOfServer: (request) => hasSameUrl(request) || request.certificates.some((hash) => server.certificates.includes(hash)),
+    add,
+    amend: (request, detail) => update({ ...request, detail: { ...request.detail, ...detail } }),
+    remove,
+    fileOf: (name) => shownPath(pathOf(name)),
+  };
+}
+
+/** A caller over HTTP needn't learn the user's name. */
+export function shownPath(path: string | undefined): string | undefined {
+  return path?.replace(/^.*(?=[/\\]\.local[/\\]state[/\\])/, '~');
+}
+
+/** Creates it if need be. Someone else who can write there could shut servers out, or clear a block. */
+function isPrivateFolder(folder: string): boolean {
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  accessSync(folder, constants.R_OK | constants.W_OK);
+  const { uid, mode } = statSync(folder);
+  return process.getuid === undefined || (uid === process.getuid() && (mode & 0o022) === 0);
+}
+
+/** The folder may be read-only or full, and other processes delete files at any time. Each caller has a fallback. */
+function ifPossible<T>(action: () => T): T | undefined {
+  try {
+    return action();
+  } catch {
+    return undefined;
+  }
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 16);
+}

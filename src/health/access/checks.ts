@@ -1,0 +1,264 @@
+import { shortList } from '../../answer/units.ts';
+import { byText } from '../../api/lenient.ts';
+import type { CheckInfo } from '../../findings/check.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Change, type Finding, onObject, related } from '../../findings/finding.ts';
+import type { AccessFinding } from '../../models/access/access-finding.ts';
+import { PASSWORD_ONLY, withOpenLogins } from '../../models/access/access-findings.ts';
+import { aclArguments } from '../../models/access/dangling-entries.ts';
+import { openLogins } from '../../models/firewall/open-logins.ts';
+import type { AclRow } from '../../pve/api/rights.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+interface AccessCheck extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'> {
+  /** The rule's code in the access review. */
+  readonly code: string;
+}
+
+/** With A01, one check per rule of the access review (review_access has the details). */
+const RULES: readonly AccessCheck[] = [
+  {
+    id: 'PVE-A02',
+    code: 'root-token',
+    severity: 'warning',
+    what: 'API token for root@pam',
+    why: "it belongs to the most powerful user, and logs don't show which person used it",
+    remark: 'give whatever uses it a token of its own user with only the roles it needs, then delete this one',
+  },
+  {
+    id: 'PVE-A03',
+    code: 'token-not-separated',
+    severity: 'warning',
+    what: "Token with its user's full permissions",
+    why: 'privilege separation is off, so a leaked token can do whatever its user can',
+    remark: 'first grant the token itself the roles it needs, then switch separation on: without them it can do nothing',
+  },
+  {
+    id: 'PVE-A04',
+    code: 'token-never-expires',
+    severity: 'warning',
+    what: 'Non-expiring token with more than read access',
+    why: 'a forgotten copy of the token keeps working indefinitely',
+    remark: 'set an expiry date under Datacenter > Permissions > API Tokens; whatever uses it stops on that day',
+  },
+  {
+    id: 'PVE-A05',
+    code: 'token-expired',
+    severity: 'info',
+    what: 'Expired token',
+    why: 'anything that still uses it fails; if nothing does, delete it',
+  },
+  {
+    id: 'PVE-A06',
+    code: 'recovery-keys-only',
+    severity: 'warning',
+    what: 'Recovery keys as the only second factor',
+    why: 'each login uses up a key, so they will eventually run out',
+    remark: 'add TOTP or WebAuthn for the user under Datacenter > Permissions > Two Factor',
+  },
+  {
+    id: 'PVE-A07',
+    code: 'legacy-second-factor',
+    severity: 'info',
+    what: 'Second factor in legacy format',
+    why: 'its secret is stored in the user list, where anyone who can list users can read it',
+    remark: 'set it up again in the web interface: Datacenter, Permissions, Two Factor',
+  },
+  {
+    id: 'PVE-A08',
+    code: 'disabled-with-rights',
+    severity: 'info',
+    what: 'Disabled user with permissions',
+    why: 'the permissions apply again as soon as the user is re-enabled',
+  },
+  {
+    id: 'PVE-A09',
+    code: 'expired-with-rights',
+    severity: 'info',
+    what: 'Expired user with permissions',
+    why: 'the permissions apply again as soon as the expiry date is extended',
+  },
+  {
+    id: 'PVE-A10',
+    code: 'dangling-entry',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "Permission for a user, group or token that doesn't exist",
+    why: 'a new one with the same name would get these permissions',
+    remark: 'remove the entry under Datacenter > Permissions',
+  },
+  {
+    id: 'PVE-A11',
+    code: 'dangling-path',
+    severity: 'info',
+    what: "Permission on an object that doesn't exist",
+    why: 'if an object with that name is created, the permission applies to it',
+  },
+  {
+    id: 'PVE-A12',
+    code: 'unused-role',
+    severity: 'info',
+    what: 'Custom role not in use',
+    why: 'probably a leftover',
+  },
+  {
+    id: 'PVE-A13',
+    code: 'unused-group',
+    severity: 'info',
+    what: 'Group without permissions',
+    why: 'it is a leftover, or its members lack permissions they should have',
+  },
+  {
+    id: 'PVE-A17',
+    code: 'unused-user',
+    severity: 'info',
+    what: 'Disabled or expired user without permissions',
+    why: 'probably a leftover',
+  },
+  {
+    id: 'PVE-A18',
+    code: 'token-expiring',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Token about to expire',
+    why: 'whatever uses it, such as monitoring or automation, will stop working',
+    remark: 'if it is still needed, move its expiry date under Datacenter > Permissions > API Tokens',
+  },
+];
+
+/** Access review rules that can run without the user list, because they need only permissions and roles. */
+const WITHOUT_USERS: ReadonlySet<string> = new Set(['unused-role']);
+
+/**
+ * The lists of guests, storages and pools. An ACL entry for a deleted object can only be detected if the token can see the whole
+ * list.
+ */
+const OBJECTS = ['guests', 'definitions', 'pools'] as const;
+
+/** ACL paths that normally have no children, so propagation makes no difference. */
+const LEAF =
+  /^\/(?:vms|storage|nodes|pool|access\/(?:groups|realm)|mapping\/\w+|sdn\/(?:controllers|ipams|dns|fabrics|zones\/[^/]+))\/[^/]+$/;
+
+/** The health checks that cover users, tokens, two-factor authentication and permissions. */
+export const accessChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-A01',
+    area: 'access',
+    severity: 'warning',
+    what: 'Administrator without a second factor',
+    why: 'one stolen password gives full control of the cluster',
+    command: 'pveum acl list',
+    remark: 'add a second factor for the user under Datacenter > Permissions > Two Factor',
+    needs: ['access', 'users'],
+    uses: ['networks', 'clusterFirewall', 'nodeFirewalls', 'securityGroups', 'firewallNames'],
+    judge: ({ access, ...defences }) =>
+      withOpenLogins(access.findings, openLogins(defences))
+        .filter(({ code }) => code === PASSWORD_ONLY)
+        .map((finding) => found(finding, access.findings)),
+  }),
+  ...RULES.map(({ code, ...rule }) =>
+    defineCheck({
+      ...rule,
+      area: 'access',
+      command: 'pveum acl list',
+      needs: WITHOUT_USERS.has(code) ? ['access'] : ['access', 'users'],
+      also: code === 'dangling-path' ? OBJECTS : [],
+      judge: ({ access }) => access.findings.filter((f) => f.code === code).map((f) => found(f, access.findings)),
+    }),
+  ),
+  defineCheck({
+    id: 'PVE-A14',
+    area: 'access',
+    severity: 'info',
+    what: 'NoAccess permission',
+    why: 'it hides objects silently: affected users and monitoring tools get an incomplete view',
+    command: 'pveum acl list',
+    needs: ['access'],
+    judge: ({ access: { facts } }) =>
+      entries(
+        facts.acl.filter((row) => row.role === 'NoAccess'),
+        (row) => `NoAccess on ${row.path}`,
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-A15',
+    area: 'access',
+    severity: 'info',
+    what: "Permission that doesn't propagate",
+    why: 'it applies to this path but nothing below it, which is rarely intended',
+    command: 'pveum acl list',
+    needs: ['access'],
+    judge: ({ access: { facts } }) =>
+      entries(
+        facts.acl.filter((row) => !row.propagate && !LEAF.test(row.path)),
+        (row) => `role ${row.role} on ${row.path}`,
+        (row) => ({
+          steps: [`pveum acl modify ${aclArguments(row)} --propagate 1`],
+          risk: `This extends ${row.role} to everything below ${row.path}, also to what is created later`,
+        }),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-A16',
+    area: 'access',
+    severity: 'info',
+    what: 'Non-admin role that can read files inside guests',
+    why: 'PVEVMUser and similar roles look harmless, but can read and write any file through the guest agent',
+    command: 'pveum acl list',
+    remark: 'a role without VM.GuestAgent.FileRead is enough for starting and stopping',
+    needs: ['access'],
+    judge: ({ access: { facts } }) => {
+      // Skip roles with VM.Config.Disk, because anyone who can change a guest's disks can already read its files.
+      const roles = new Set(
+        facts.roles
+          .filter(
+            (r) =>
+              (r.privileges.has('VM.GuestAgent.FileRead') || r.privileges.has('VM.Monitor')) &&
+              !r.privileges.has('VM.Config.Disk'),
+          )
+          .map((r) => r.role),
+      );
+      return entries(
+        facts.acl.filter((row) => roles.has(row.role)),
+        (row) => `role ${row.role} on ${row.path}`,
+      );
+    },
+  }),
+].sort((a, b) => byText(a.id, b.id));
+
+/** Builds one finding per user, token or group in `rows`. The suggested change covers only the first ACL entry in each finding. */
+function entries(
+  rows: readonly AclRow[],
+  describe: (row: AclRow) => string,
+  changeOf?: (row: AclRow) => Change,
+): readonly Finding[] {
+  return [...groupBy(rows, (row) => row.ugid)].map(([who, own]) => ({
+    on: onObject(who),
+    evidence: shortList(own.map(describe), 3),
+    change: changeOf?.(own[0]),
+  }));
+}
+
+/** The faults that one new token settles together, in the order in which they head their row. */
+const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
+  ['root-token', 'PVE-A02'],
+  ['token-not-separated', 'PVE-A03'],
+  ['token-never-expires', 'PVE-A04'],
+]);
+
+function found(finding: AccessFinding, all: readonly AccessFinding[]): Finding {
+  const { code, subject, fault, severity, evidence, command, change } = finding;
+  const faults = TOKEN_FAULTS.has(code) ? all.filter((f) => f.subject === subject && TOKEN_FAULTS.has(f.code)) : [];
+  const head = faults.find((f) => f.severity === 'warning') ?? faults[0];
+  const check = head === finding ? undefined : TOKEN_FAULTS.get(head?.code ?? '');
+  return {
+    on: onObject(subject),
+    fault,
+    evidence,
+    severity,
+    command,
+    change,
+    causedBy: check && related({ check, name: subject }),
+  };
+}

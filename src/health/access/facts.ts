@@ -1,0 +1,35 @@
+/** Facts about users, tokens and permissions. */
+
+import type { Reading } from '../../api/reading.ts';
+import type { AccessFinding } from '../../models/access/access-finding.ts';
+import { accessFindings } from '../../models/access/access-findings.ts';
+import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
+import { knownObjects } from '../../models/access/read-known-objects.ts';
+import { readAccess } from '../../pve/access/read-access.ts';
+import { clusterFact, derivedFact, type Facts, omissionsOf, type ReadContext } from '../engine/define-fact.ts';
+
+const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, { quotesNothing: true });
+
+export const accessFacts = {
+  access,
+  /** Only set if the token can list users. */
+  users: derivedFact(access, ({ facts }) => facts.users),
+  pools: {
+    quotesNothing: true,
+    async read({ call, base }: ReadContext) {
+      const gaps = await call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
+      return { data: base.inventory.pools, omissions: omissionsOf(gaps) };
+    },
+  },
+} as const satisfies Facts;
+
+export interface AccessReview {
+  readonly facts: AccessFacts;
+  readonly findings: readonly AccessFinding[];
+}
+
+async function readAccessReview({ call, base }: ReadContext): Promise<Reading<AccessReview | undefined>> {
+  const [{ data, ...gaps }, known] = await Promise.all([readAccess(call), knownObjects(call, base.inventory)]);
+  const facts = factsOf(data, call.now());
+  return { data: facts === undefined ? undefined : { facts, findings: accessFindings(facts, known.data) }, ...gaps };
+}

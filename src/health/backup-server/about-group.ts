@@ -1,0 +1,23 @@
+/** The parts that all findings about a backup group share. */
+
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { groupText } from '../../pbs/snapshots/read-groups.ts';
+import { isUsable } from '../../pbs/snapshots/read-snapshots.ts';
+import { shorten } from '../../util/words/cut.ts';
+import { see } from '../../util/words/phrase.ts';
+import { ageText, type Limits, type ServerFinding } from './check.ts';
+
+export function about({ group, name }: GroupVerdict, evidence: string): ServerFinding {
+  const which = group.type === 'host' ? `name=${group.id}` : `vmid=${group.id}`;
+  const next = see('list_backup_snapshots', `datastore=${group.datastore} namespace=${group.namespace || '/'} ${which}`);
+  return { on: groupText(group), group, evidence: name === undefined ? evidence : `${shorten(name, 40)}: ${evidence}`, next };
+}
+
+/** What is left to restore from. */
+export function fallbackText({ snapshots, damaged, doubtful, copies }: GroupVerdict, by: Limits): string {
+  const other = snapshots?.find((snapshot) => isUsable(snapshot) && !damaged.includes(snapshot));
+  if (other === undefined) return `there is no usable backup${copies.synced.length > 0 ? ' on this datastore' : ''}`;
+  const age = ageText(other.time, by);
+  if (doubtful.has(other)) return `the other backups (the latest is ${age} old) are in doubt, as they may share the damaged data`;
+  return `the last usable backup is ${age} old`;
+}

@@ -1,0 +1,284 @@
+import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
+import type { Severity } from '../../findings/severity.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
+import type { ServerGroup, ServerSurvey } from '../../models/backup-server/read-survey.ts';
+import { REGULAR } from '../../models/backup-server/rhythm.ts';
+import { aclPathOf, covers, placeText } from '../../pbs/datastores/place.ts';
+import { isScheduled, keptBy } from '../../pbs/jobs/job.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import type { Verified } from '../../pbs/snapshots/verified.ts';
+import { LONG_HAUL } from '../../pbs/tasks/hung.ts';
+import { reasonText } from '../../pbs/tasks/reasons.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { see } from '../../util/words/phrase.ts';
+import { about, fallbackText } from './about-group.ts';
+import { ageText, causedBySpace, type Limits, type ServerCheck, type ServerFinding } from './check.ts';
+
+/** Most backups take less than this. */
+const USUAL_BACKUP = 6 * HOUR;
+/** A new datastore has no verify job, and gets this long to be given one. */
+const SETTING_UP = 7 * DAY;
+
+export const backupChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-V03',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    stake: 'redundancy',
+    what: 'Backups that no verify job covers',
+    why: 'damage to them would be noticed only during a restore',
+    remark: "add a verify job, or widen a job's namespace and depth",
+    parts: ['backups', 'jobs'],
+    quotesNothing: true,
+    judge: (report, by) => [...unverifiedFindings(report, by), ...report.groups.flatMap(inheritedFindings)],
+  },
+  {
+    id: 'PBS-V04',
+    severity: 'info',
+    stake: 'redundancy',
+    what: 'Verification is outdated',
+    why: 'its verify job should have checked these backups again by now',
+    remark: 'give the job a schedule, or run it by hand',
+    parts: ['backups', 'jobs'],
+    judge: ({ groups }) =>
+      [
+        ...groupBy(
+          groups.filter((verdict) => countMarks([verdict], 'outdated') > 0),
+          ({ group }) => placeText(group),
+        ),
+      ].map(([on, members]) => ({
+        on,
+        place: members[0].group,
+        evidence: `${counted(countMarks(members, 'outdated'), 'snapshot')} of ${namesOf(members)}`,
+      })),
+  },
+  {
+    id: 'PBS-B01',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    stake: 'copy',
+    what: 'Last backup did not finish',
+    why: "an unfinished snapshot is listed like any other, but can't be restored",
+    remark: 'read why it was interrupted, then run the backup again',
+    next: see('list_backup_server_tasks', 'type=backup state=failed'),
+    parts: ['backups'],
+    reads: ['result'],
+    judge: ({ groups }, by) => groups.flatMap((verdict) => unfinishedFindings(verdict, by)),
+  },
+  {
+    id: 'PBS-B02',
+    severity: 'warning',
+    isTransient: true,
+    agesInto: 'PBS-B03',
+    stake: 'copy',
+    what: 'Backups have stopped arriving',
+    why: 'a backup that is refused or never started leaves no task on the backup server',
+    remark:
+      "check the client's backup job; if the guest is gone, protect its last backup, or remove the group, which deletes all its backups",
+    parts: ['backups'],
+    quotesNothing: true,
+    judge: ({ groups, survey }, by) =>
+      groups.flatMap((verdict) => {
+        const { group, state, interval, hasOtherOwner, usable } = verdict;
+        if (state !== 'stale' || isCopy(verdict) || by.retired(group) !== undefined) return [];
+        const facts = [
+          `the newest backup is ${ageText(usable?.time ?? group.lastFinished ?? by.now, by)} old`,
+          ...(interval === undefined ? [] : [`though one came at least every ${formatDuration(interval)}`]),
+          ...(hasOtherOwner ? [`and it has another owner (${group.owner}), so new backups would be refused`] : []),
+        ];
+        // A template or a guest that is backed up by hand has no next backup to miss.
+        const isByHand = interval === undefined && !hasOtherOwner && !isPrunedShort(group, survey);
+        const severity = isByHand ? 'info' : 'warning';
+        return [{ ...about(verdict, facts.join(', ')), severity, reason: hasOtherOwner ? 'another owner' : undefined }];
+      }),
+  },
+  {
+    id: 'PBS-B03',
+    severity: 'info',
+    stake: 'other',
+    what: 'Backup groups that are no longer in use',
+    why: 'the guest was removed or its backups stopped over 30 days ago; pruning never removes the last ones',
+    remark: 'if the guest is gone, protect its last backup, or remove the group, which deletes all its backups',
+    parts: ['backups'],
+    judge: ({ groups }, by) =>
+      groups.flatMap((verdict) => {
+        const time = verdict.snapshots?.[0]?.time ?? verdict.group.lastFinished ?? by.now;
+        const retired = by.retired(verdict.group);
+        const isUnused = verdict.state === 'dormant' || (verdict.state === 'stale' && retired === 'gone');
+        if (!isUnused || isCopy(verdict) || retired === 'template') return [];
+        return [
+          about(verdict, `the newest backup is ${ageText(time, by)} old${retired === 'gone' ? ', and its guest is gone' : ''}`),
+        ];
+      }),
+  },
+  {
+    id: 'PBS-B04',
+    severity: 'warning',
+    isTransient: true,
+    stake: 'copy',
+    what: 'Backup dated in the future',
+    why: 'it makes the group look fresh, and the server refuses every backup with an earlier time',
+    remark: "set the client's clock, then remove that snapshot, which deletes it for good",
+    parts: ['backups'],
+    quotesNothing: true,
+    judge: ({ groups }, by) =>
+      groups.flatMap((verdict) => {
+        const { lastFinished = 0 } = verdict.group;
+        return lastFinished > by.now + DAY && !isCopy(verdict)
+          ? [about(verdict, `its newest backup is dated ${formatDuration(lastFinished - by.now)} ahead`)]
+          : [];
+      }),
+  },
+];
+
+/** Whether a prune job keeps too few backups for any schedule to show. */
+function isPrunedShort(group: ServerGroup, { pruneJobs = [] }: ServerSurvey): boolean {
+  return pruneJobs.some((job) => isScheduled(job) && covers(job, group) && keptBy(job) < REGULAR.backups);
+}
+
+/** A copy whose original can be seen. What is wrong with it is reported for the original or for the sync job. */
+export function isCopy({ copies }: GroupVerdict): boolean {
+  return copies.origin?.group !== undefined;
+}
+
+function unfinishedFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
+  const failure = isCopy(verdict) ? undefined : backupFailureOf(verdict, by);
+  if (failure === undefined) return [];
+  const { group, longTask, failedTask } = verdict;
+  const { what, rest, severity, remark } = failure;
+  const why = failedTask === undefined || longTask !== undefined ? '' : ` (${reasonText(failedTask.status)})`;
+  return [
+    {
+      ...about(verdict, what + why + rest),
+      figures: what + rest,
+      fault: longTask === undefined ? 'failed' : 'stuck',
+      severity: by.retired(group) === 'gone' ? 'info' : severity,
+      remark,
+      reason: failedTask?.status,
+      causedBy: [
+        ...causedBySpace(group.datastore, [failedTask?.status]),
+        { check: 'PBS-D01', on: group.datastore, fault: 'emptied' },
+      ],
+    },
+  ];
+}
+
+/** What happened to a group's last backup. The failed task's reason stands between `what` and `rest`. */
+interface BackupFailure {
+  readonly what: string;
+  readonly rest: string;
+  readonly severity: Severity;
+  readonly remark?: string;
+}
+
+function backupFailureOf(verdict: GroupVerdict, by: Limits): BackupFailure | undefined {
+  const { state, failedTask, longTask, writing, usable, snapshots } = verdict;
+  if (longTask !== undefined) {
+    // A first backup sends all data, which can take days.
+    const isFirst = usable === undefined && by.now - longTask.start < LONG_HAUL;
+    return {
+      what: `its task has been running for ${ageText(longTask.start, by)}`,
+      rest: ', and blocks the next backup',
+      severity: isFirst ? 'info' : 'warning',
+      remark: 'read its log; if it is stuck, stop the task on the backup server',
+    };
+  }
+  // A group also stays when all of its snapshots are deleted by hand.
+  if (state === 'empty') return { what: 'the group is empty', rest: '', severity: failedTask === undefined ? 'info' : 'warning' };
+  const rest = `; ${fallbackText(verdict, by)}`;
+  if (state === 'unfinished' && writing?.maybe === true) {
+    if (by.now - writing.snapshot.time < USUAL_BACKUP) return undefined;
+    return { what: 'its newest snapshot is unfinished, or still being written', rest, severity: 'warning' };
+  }
+  if (state === 'unfinished')
+    return { what: 'its newest snapshot is unfinished', rest, severity: usable === undefined ? 'critical' : 'warning' };
+  if (failedTask === undefined || snapshots === undefined || writing !== undefined) return undefined;
+  return { what: `failed ${ageText(failedTask.start, by)} ago`, rest, severity: 'warning' };
+}
+
+function unverifiedFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
+  const { groups, survey, datastores } = report;
+  const { verifyJobs, rights } = survey;
+  // A job that starts above what the token can see would be hidden, so its absence proves nothing.
+  const isUncovered = ({ group }: GroupVerdict): boolean =>
+    rights
+      .canSeeAll('', 'Datastore.Audit', `/datastore/${group.datastore}`)
+      .hidden.every(({ path }) => !`${aclPathOf(group)}/`.startsWith(`${path}/`)) &&
+    verifyJobs?.every((job) => !isScheduled(job) || !covers(job, group)) === true;
+  // A datastore can verify each new snapshot without a job, which takes a while.
+  const unverified = groups.filter(({ verified }) =>
+    [...verified].some(([{ time }, mark]) => (mark === 'never' || mark === 'elsewhere') && by.now - time > USUAL_BACKUP),
+  );
+  const places = [...groupBy(unverified, ({ group }) => placeText(group)).values()].filter(([first]) => isUncovered(first));
+  return datastores.flatMap((store): ServerFinding[] => {
+    const { datastore } = store;
+    const here = places.filter(([{ group }]) => group.datastore === datastore);
+    if (here.length === 0) return [];
+    const finding = (members: readonly GroupVerdict[], where: string): ServerFinding => ({
+      on: datastore,
+      evidence: `never verified here: ${counted(countMarks(members, 'never', 'elsewhere'), 'snapshot')}${where}`,
+      severity: members.some((verdict) => isNobodyVerifying(verdict, by)) && !isNew(store, report, by) ? 'warning' : 'info',
+      next: see('list_backup_snapshots', `datastore=${datastore} state=unverified`),
+    });
+    const hasJob = verifyJobs?.some((job) => job.datastore === datastore && isScheduled(job));
+    if (!hasJob)
+      return [
+        {
+          ...finding(here.flat(), ', and no scheduled verify job'),
+          fault: 'no-job',
+          faultTitle: 'no verify job',
+          place: here[0]?.[0].group,
+        },
+      ];
+    return here.map((members) => {
+      const [{ group }] = members;
+      const where = ` in ${group.namespace || 'the root namespace'}`;
+      return { ...finding(members, where), fault: `/${group.namespace}`, faultTitle: where.trim(), place: group };
+    });
+  });
+}
+
+/** A verify job skips a copy that has a result, even if that only came with the sync. */
+function inheritedFindings(verdict: GroupVerdict): readonly ServerFinding[] {
+  const copy = verdict.snapshots?.find((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere');
+  if (copy === undefined) return [];
+  const original = `datastore ${copy.verification?.datastore} of host ${copy.verification?.node}`;
+  const day = isoTime(copy.time)?.slice(0, 10);
+  return [
+    {
+      ...about(
+        verdict,
+        `the backup of ${day} failed on ${original}; this copy only inherited that result, so verify it: it may be the one good backup`,
+      ),
+      fault: 'inherited-failure',
+      faultTitle: 'an inherited result',
+      severity: copy === verdict.usable ? 'warning' : 'info',
+      remark: 'verify this copy without skipping verified snapshots, and keep it until then',
+    },
+  ];
+}
+
+/** False if its recent backups get verified anyway: on arrival, by hand, or before they are synced here. */
+function isNobodyVerifying({ verified }: GroupVerdict, by: Limits): boolean {
+  const [, mark] = [...verified].find(([{ time }]) => by.now - time > USUAL_BACKUP) ?? [];
+  return mark === 'never';
+}
+
+/** Its oldest snapshot tells a datastore's age only while nothing is pruned. */
+function isNew({ datastore, space }: DatastoreReport, { groups, survey }: ServerReport, by: Limits): boolean {
+  if ((space?.knownFor ?? 0) >= SETTING_UP) return false;
+  if (survey.pruneJobs?.some((job) => job.datastore === datastore && isScheduled(job)) && !space?.knownFor) return false;
+  const held = groups.filter(({ group }) => group.datastore === datastore);
+  return held.every(({ snapshots = [] }) => snapshots.every(({ time }) => by.now - time < SETTING_UP));
+}
+
+export function countMarks(groups: readonly GroupVerdict[], ...marks: readonly Verified[]): number {
+  return groups.reduce((sum, { verified }) => sum + [...verified.values()].filter((mark) => marks.includes(mark)).length, 0);
+}
+
+function namesOf(groups: readonly GroupVerdict[]): string {
+  return shortList(groups.map(({ group }) => groupName(group)));
+}

@@ -1,0 +1,95 @@
+/** The checks that need only a backup server. They name objects as their own server does; this file adds the server's name. */
+
+import { formatDuration } from '../../answer/units.ts';
+import type { CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
+import type { Cause, Finding } from '../../findings/finding.ts';
+import { saysNoSpace } from '../../logs/error-line.ts';
+import type { ReportPart, ServerReport, UnreadServer } from '../../models/backup-server/read-reports.ts';
+import type { ServerGroup } from '../../models/backup-server/read-survey.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
+import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
+
+export interface ServerCause extends Pick<Cause, 'check' | 'fault' | 'isOnlyRelated'> {
+  readonly on: string;
+}
+
+export interface ServerFinding extends Omit<Finding, 'on' | 'causedBy'> {
+  /** Names the object on its server: `main`, `main/office vm/100` or `verify job daily`. Empty for the host. */
+  readonly on: string;
+  /** What to show people instead, if that may hold a made-up id. */
+  readonly title?: string | undefined;
+  /** The findings on the same server that explain this one, the likeliest first. */
+  readonly causedBy?: readonly ServerCause[] | undefined;
+  /** The group that it is about, if any. */
+  readonly group?: ServerGroup | undefined;
+  /** The namespace whose backups it rests on, if it isn't about one group. */
+  readonly place?: ServerPlace | undefined;
+}
+
+/** What a cluster is waiting for from a backup server. */
+export interface ExpectedBackups {
+  /** Its storages on that server. */
+  readonly storages: readonly string[];
+  /** The guests whose backups to those are overdue. */
+  readonly overdue: readonly number[];
+}
+
+/** What the servers report, and what the clusters that write to them add. */
+export interface ServerFacts {
+  readonly reports: readonly ServerReport[];
+  readonly unread: readonly UnreadServer[];
+  awaited?(server: UnreadServer): ExpectedBackups;
+  /** Why a group needs no more backups, if a cluster knows that. */
+  retired(group: ServerGroup): 'gone' | 'template' | undefined;
+  /** Points to a cluster's findings about the same trouble. */
+  sameInCluster?(finding: ServerFinding): readonly Cause[];
+}
+
+export type Limits = CheckContext & Pick<ServerFacts, 'retired'>;
+
+export interface ServerCheck extends Omit<CheckInfo, 'area' | 'about' | 'thresholds'> {
+  /** The parts of the report that it looks at. */
+  readonly parts: readonly [ReportPart, ...ReportPart[]];
+  readonly thresholds?: CheckInfo['thresholds'];
+  judge(report: ServerReport, by: Limits): readonly ServerFinding[];
+}
+
+/** Makes a check of one server's report into a check of all servers. */
+export function onEveryServer({ parts: _, judge, thresholds = [], ...info }: ServerCheck): CheckOn<ServerFacts> {
+  return {
+    ...info,
+    area: 'backups',
+    about: 'cluster',
+    thresholds,
+    judge: ({ reports, retired, sameInCluster }, by) =>
+      reports.flatMap((report) =>
+        judge(report, { ...by, retired }).map((finding) => named(report.survey.server, finding, sameInCluster?.(finding))),
+      ),
+  };
+}
+
+function named(server: string, finding: ServerFinding, others: readonly Cause[] = []): Finding {
+  const { on, title, causedBy = [], group, place = group, ...rest } = finding;
+  const within = place && placeName(place);
+  const own = causedBy.map(({ on: object, ...cause }) => ({ ...cause, name: findingName(server, object) }));
+  return { ...rest, on: { name: findingName(server, on), title, object: on, server, within }, causedBy: [...own, ...others] };
+}
+
+/** A finding's name in answers and among accepted findings. */
+export function findingName(server: string, on: string): string {
+  return `${server} ${on}`.trim();
+}
+
+/** Points to the full datastore, if an error says that there was no space. */
+export function causedBySpace(datastore: string, errors: readonly (string | undefined)[]): readonly ServerCause[] {
+  return errors.some(saysNoSpace) ? [{ check: 'PBS-D03', on: datastore }] : [];
+}
+
+export function ageText(time: number, { now }: Pick<Limits, 'now'>): string {
+  return formatDuration(Math.max(0, now - time));
+}
+
+/** A namespace as `FindingTarget.within` names it: `pbs main/office`. */
+export function placeName(place: ServerPlace): string {
+  return findingName(place.server, placeText(place));
+}

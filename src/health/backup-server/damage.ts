@@ -1,0 +1,122 @@
+import { isoTime, shortList } from '../../answer/units.ts';
+import { related } from '../../findings/finding.ts';
+import { rankOf, type Severity } from '../../findings/severity.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { damageOf } from '../../pbs/snapshots/damage.ts';
+import { groupText } from '../../pbs/snapshots/read-groups.ts';
+import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { see } from '../../util/words/phrase.ts';
+import { about, fallbackText } from './about-group.ts';
+import type { Limits, ServerCheck, ServerFinding } from './check.ts';
+import { onJob } from './jobs.ts';
+
+/** Damage to an older backup stops being an alarm this long after it was found, if the newest backup has passed since. */
+const DAMAGE_IS_NEWS = 30 * DAY;
+
+export const damageChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-V01',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    // Pruning removes the damaged snapshots one by one.
+    resolves: 'with its last fault',
+    stake: 'copy',
+    what: 'Backup failed verification or is damaged',
+    why: "it can't be restored in full, although Proxmox VE counts it as a backup",
+    remark:
+      "verify the whole datastore without skipping verified snapshots, back up each group that fails without pruning, verify again, and check the server's disks and memory",
+    parts: ['backups'],
+    quotesNothing: true,
+    reads: [],
+    judge: ({ groups }, by) => groups.flatMap((verdict) => damageFindings(verdict, by)),
+  },
+  {
+    id: 'PBS-V02',
+    severity: 'warning',
+    isTransient: true,
+    stake: 'copy',
+    what: 'Verify job reports OK over a failed backup',
+    why: 'it skips every snapshot that has a result, even a failed one',
+    remark: "make new backups of the groups that failed, and go by the snapshots' own results, not by the job's",
+    next: see('list_backup_snapshots', 'state=failed'),
+    parts: ['jobs', 'backups'],
+    quotesNothing: true,
+    judge: ({ jobs }, by) =>
+      jobs.flatMap(({ job, state, damaged }) => {
+        if (state !== 'misleading-ok') return [];
+        const worstFirst = [...damaged].sort((a, b) => rankOf(damageSeverity(a, by)) - rankOf(damageSeverity(b, by)));
+        const names = worstFirst.map(({ group }) => groupText(group));
+        const isPast = damaged.every((verdict) => damageSeverity(verdict, by) === 'info');
+        return [
+          {
+            ...onJob(job),
+            place: worstFirst[0]?.group,
+            evidence: `says OK, but ${shortList(names, 3)} failed`,
+            severity: isPast ? 'info' : 'warning',
+            causedBy: related(...names.map((on) => ({ check: 'PBS-V01', on }) as const)),
+          },
+        ];
+      }),
+  },
+];
+
+/**
+ * Each snapshot is a fault of its own, so that accepting old damage doesn't hide new. All have the severity of their group. Missing
+ * chunks are one fault, because each garbage collection names the newest snapshot that needs them.
+ */
+function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFinding[] {
+  const { damaged, usable, doubtful, newestWritten } = verdict;
+  if (damaged.length === 0) return [];
+  const isNewestSound = usable !== undefined && usable === newestWritten && !doubtful.has(usable);
+  const fallback = isNewestSound ? '' : `; ${fallbackText(verdict, by)}`;
+  const severity = damageSeverity(verdict, by);
+  const lacking = damaged.find(lacksChunk);
+  const faulty = damaged.filter((snapshot) => snapshot === lacking || !lacksChunk(snapshot));
+  return faulty.map((snapshot) => ({
+    ...about(verdict, damageText(snapshot, verdict) + fallback),
+    // A snapshot's time is its name on the server.
+    fault: snapshot === lacking ? 'missing-chunk' : isoTime(snapshot.time),
+    faultTitle: snapshot === lacking ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
+    severity,
+    remark: snapshot.hasDamagedManifest
+      ? "check the permissions of its index.json.blob; if the file itself is broken, remove the snapshot, which deletes it for good, and back up again; check the backup server's disks"
+      : undefined,
+  }));
+}
+
+function lacksChunk(snapshot: Snapshot): boolean {
+  return damageOf(snapshot) === 'chunk';
+}
+
+function damageText(snapshot: Snapshot, { newestWritten }: GroupVerdict): string {
+  const isNewest = snapshot === newestWritten;
+  const which = `${isNewest ? 'the newest backup' : 'an older backup'} (${isoTime(snapshot.time)?.slice(0, 10)})`;
+  const damage = damageOf(snapshot);
+  if (damage === 'chunk' && snapshot.isChunkOfRemoved)
+    return `garbage collection found a chunk missing from a removed backup, which ${which} may need too`;
+  if (damage === 'chunk') return `garbage collection found a chunk missing from ${which}`;
+  if (damage !== 'manifest') return `${which} failed verification`;
+  return `the manifest of ${which} is damaged${isNewest ? ', so backups are refused until that snapshot is removed' : ''}`;
+}
+
+/** Whether the newest backup is damaged, or has taken over a chunk that is known to be missing. */
+function isNewestLost({ damaged, doubtful, newestWritten }: GroupVerdict): boolean {
+  const known = damaged.filter((snapshot) => !(lacksChunk(snapshot) && snapshot.isChunkOfRemoved));
+  if (newestWritten === undefined) return false;
+  return known.includes(newestWritten) || (doubtful.has(newestWritten) && known.some(lacksChunk));
+}
+
+function damageSeverity(verdict: GroupVerdict, by: Limits): Severity {
+  const { group, damaged, usable, verified } = verdict;
+  if (isNewestLost(verdict)) return by.retired(group) === 'gone' ? 'warning' : 'critical';
+  const isNews = damaged.some((snapshot) => by.now - foundAt(snapshot, by.now) < DAMAGE_IS_NEWS);
+  const hasPassedSince = usable !== undefined && verified.get(usable) === 'ok';
+  return hasPassedSince && !isNews ? 'info' : 'warning';
+}
+
+/** Only a verification dates its damage. */
+function foundAt({ time, verification }: Snapshot, now: number): number {
+  return verification?.state === 'failed' ? (verification.time ?? time) : now;
+}

@@ -1,0 +1,170 @@
+import { counted, formatBytes, fullText } from '../../answer/units.ts';
+import { related } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { type Loss, lossIn, lossQuestion, lossText } from '../../models/backup-server/lost-backups.ts';
+import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
+import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
+import { isReadable } from '../../pbs/datastores/read-datastores.ts';
+import { isSameFileSystem, type Space } from '../../pbs/datastores/read-space.ts';
+import { isScheduled } from '../../pbs/jobs/job.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { see } from '../../util/words/phrase.ts';
+import { ageText, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
+import { jobName, lackedSpace } from './jobs.ts';
+
+/** A garbage collection without a schedule is taken care of if it ran within this time. */
+const COLLECTED_BY_HAND = 30 * DAY;
+
+export const datastoreChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-D01',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    stake: 'copy',
+    mayPass: true,
+    what: "Datastore can't be opened or has lost its backups",
+    why: 'its backups can neither be restored nor added to',
+    remark: "check on the backup server that the datastore's file system is mounted and responds",
+    parts: ['datastores', 'backups'],
+    reads: ['health'],
+    judge: (report) => report.datastores.flatMap((store) => accessFindings(store, report)),
+  },
+  {
+    id: 'PBS-D02',
+    severity: 'info',
+    stake: 'copy',
+    what: 'Datastore in maintenance',
+    why: "it refuses new backups, and while it is offline its backups can't be restored",
+    remark: "once the work on it is done and its file system is mounted, end the maintenance in the datastore's options",
+    parts: ['datastores'],
+    reads: [],
+    judge: ({ datastores }) =>
+      datastores.flatMap(({ datastore, state, reason }) =>
+        state === 'offline' || state === 'read-only'
+          ? [{ on: datastore, evidence: reason === undefined ? state : `${state}: ${reason}` }]
+          : [],
+      ),
+  },
+  {
+    id: 'PBS-D03',
+    severity: 'critical',
+    gauge: 'space',
+    stake: 'copy',
+    what: 'Datastore filling up',
+    why: 'once it is full, backups fail, and so does the garbage collection that would free space',
+    remark:
+      'prune, which deletes older backups for good, then run garbage collection; it frees only what has been unused for 24 h 5 min',
+    parts: ['datastores'],
+    thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
+    quotesNothing: true,
+    reads: ['space'],
+    judge: (report, by) => report.datastores.flatMap((store) => fillFindings(store, report, by)),
+  },
+  {
+    id: 'PBS-D04',
+    severity: 'warning',
+    stake: 'other',
+    what: 'Datastore without garbage collection',
+    why: 'pruning frees no space; only garbage collection does',
+    remark: "give it a schedule under the datastore's Prune & GC Jobs",
+    parts: ['datastores'],
+    quotesNothing: true,
+    judge: ({ datastores, survey }, by) =>
+      datastores.flatMap((store): ServerFinding[] => {
+        const job = store.collection?.job;
+        if (job === undefined || isScheduled(job) || !isReadable(store)) return [];
+        const last = job.figures?.time;
+        // Some start it by hand or by script, for example before switching the server off.
+        if (last !== undefined && by.now - last < COLLECTED_BY_HAND) return [];
+        const evidence = `no schedule; ${last === undefined ? 'it has never been collected' : `last collected ${ageText(last, by)} ago`}`;
+        const isInUse = store.state !== 'read-only' && !isEmpty(store, survey);
+        return [{ on: store.datastore, evidence, severity: isInUse ? 'warning' : 'info' }];
+      }),
+  },
+];
+
+const SILENT = 'it did not respond in time';
+
+function accessFindings(store: DatastoreReport, report: ServerReport): readonly ServerFinding[] {
+  const { datastore: on, state, isSilent, reason = state } = store;
+  if (state === 'error') return [{ on, fault: 'error', evidence: reason, figures: 'the server reports an error', reason }];
+  // Disks that have to spin up look the same as a dead mount.
+  if (isSilent) return [{ on, fault: 'silent', evidence: SILENT, figures: SILENT, severity: 'warning' }];
+  const loss = lossIn(store, report);
+  return loss === undefined ? [] : [lossFinding(store, loss)];
+}
+
+function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, loss: Loss): ServerFinding {
+  const { onDisk = 0 } = collection?.job.figures ?? {};
+  // Removing backups frees no space until the next garbage collection, so this can't be their file system.
+  const isElsewhere = space !== undefined && !isS3 && space.used < onDisk / 2;
+  const now = loss.left === 0 ? '' : `, where about ${loss.left} are left`;
+  const facts = [
+    `it ${lossText(loss)}, but its last garbage collection counted ${counted(loss.counted, 'index file')}${now}`,
+    ...(isElsewhere ? [`their ${formatBytes(onDisk)} are not on its file system either`] : []),
+  ];
+  const evidence = `${facts.join(', and ')}; ${lossQuestion(loss)}`;
+  return {
+    on: datastore,
+    fault: 'emptied',
+    evidence,
+    figures: evidence,
+    severity: isElsewhere ? 'critical' : 'warning',
+    remark:
+      'check on the backup server that its file systems are mounted, before a garbage collection deletes the data of the missing backups; if they were removed on purpose, the next one ends this finding',
+  };
+}
+
+function isEmpty({ datastore, namespaces }: DatastoreReport, { complete, groups }: ServerSurvey): boolean {
+  const isListed = namespaces?.every((namespace) => complete.has(placeText({ datastore, namespace }))) === true;
+  return isListed && groups.every((group) => group.datastore !== datastore);
+}
+
+const NO_ROOM_TO_COLLECT =
+  'garbage collection needs some room too, so first enlarge its file system or quota, or move other files off it, but delete no chunks by hand; then prune and collect';
+
+function fillFindings(store: DatastoreReport, { survey, datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
+  const { datastore, space, isS3, state, collection } = store;
+  // The space of an S3 datastore is that of its cache, which is meant to be full.
+  if (space === undefined || isS3) return [];
+  const severity = fillSeverity(space, by);
+  if (severity === undefined) return [];
+  const isUnpruned =
+    survey.rights.has('Datastore.Audit', `/datastore/${datastore}`) &&
+    survey.pruneJobs?.every((job) => job.datastore !== datastore || !isScheduled(job));
+  const facts = [
+    `${Math.round((100 * space.used) / space.total)}% of ${formatBytes(space.total)}`,
+    space.fullAt !== undefined && fullText(space.fullAt - by.now, by.now),
+    isUnpruned && 'no prune job removes anything',
+    collection !== undefined && !isScheduled(collection.job) && 'no garbage collection is scheduled',
+    collection?.state === 'failed' && 'its garbage collection fails',
+  ];
+  const before = datastores.slice(0, datastores.indexOf(store));
+  const neighbours = before.filter((other) => other.space !== undefined && isSameFileSystem(other.space, space));
+  const causedBy: ServerCause[] = [
+    { check: 'PBS-D04', on: datastore },
+    ...(collection?.state === 'failed' && !lackedSpace(collection)
+      ? [{ check: 'PBS-S01', on: jobName(collection.job) } as const]
+      : []),
+    ...related(...neighbours.map((other) => ({ check: 'PBS-D03', on: other.datastore }) as const)),
+  ];
+  return [
+    {
+      on: datastore,
+      severity: state === 'read-only' ? 'info' : severity,
+      evidence: facts.filter(Boolean).join(', '),
+      remark: space.free === 0 ? NO_ROOM_TO_COLLECT : undefined,
+      causedBy,
+      next: see('get_backup_server', `datastore=${datastore}`),
+    },
+  ];
+}
+
+function fillSeverity({ used, total, fullAt = Number.POSITIVE_INFINITY }: Space, by: Limits): Severity | undefined {
+  return (['critical', 'warning'] as const).find(
+    (level) =>
+      (100 * used) / total >= by.threshold(`storage-${level}`) || fullAt - by.now <= by.threshold(`forecast-${level}`) * DAY,
+  );
+}

@@ -1,0 +1,94 @@
+import { formatBytes, formatDuration, shareOf } from '../../answer/units.ts';
+import { stoppedPoolAdvice } from '../../findings/zfs-advice.ts';
+import { isSameFileSystem } from '../../pbs/datastores/read-space.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+import type { ServerCheck } from './check.ts';
+
+export const hostChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-H01',
+    severity: 'critical',
+    stake: 'data',
+    what: "Backup server's ZFS pool is not healthy",
+    why: 'another failure could take the backups with it',
+    command: 'zpool status -v',
+    remark:
+      "read in the pool's status on the backup server which disk is affected and what ZFS advises; remove no disk during a resilver",
+    parts: ['host'],
+    quotesNothing: true,
+    reads: [],
+    judge: ({ host }) =>
+      (host?.zfsPools ?? []).flatMap(({ name, health }) =>
+        health === 'ONLINE' || health === 'unknown'
+          ? []
+          : [{ on: `pool ${name}`, evidence: `the pool is ${health}`, ...stoppedPoolAdvice(health) }],
+      ),
+  },
+  {
+    id: 'PBS-H02',
+    severity: 'critical',
+    stake: 'service',
+    what: "Backup server's root file system is filling up",
+    why: "once it is full, tasks can't write their logs and jobs don't start",
+    command: 'du -xsh /var/log /var/cache',
+    remark: 'on the backup server, clear old logs, and look for a datastore whose own file system is not mounted',
+    parts: ['host'],
+    quotesNothing: true,
+    thresholds: ['root-warning', 'root-critical'],
+    reads: ['space'],
+    judge: ({ host, datastores }, by) => {
+      const { used, free, total = 0 } = host?.status?.root ?? {};
+      const percent = 100 * (shareOf(used, total) ?? 0);
+      const isCritical = percent >= by.threshold('root-critical');
+      if (used === undefined || (!isCritical && percent < by.threshold('root-warning'))) return [];
+      const onRoot = datastores.filter(
+        ({ space }) => space !== undefined && isSameFileSystem(space, { used, free: free ?? total - used }),
+      );
+      return [
+        {
+          on: '',
+          evidence: `${Math.round(percent)}% of ${formatBytes(total)}`,
+          severity: isCritical ? 'critical' : 'warning',
+          causedBy: onRoot.map(({ datastore }) => ({ check: 'PBS-D03', on: datastore })),
+        },
+      ];
+    },
+  },
+  {
+    id: 'PBS-H03',
+    severity: 'warning',
+    stake: 'service',
+    mayPass: true,
+    what: 'Service down on the backup server',
+    why: 'the server runs without it',
+    remark: "read the service's log on the backup server, remove the cause, and start it again",
+    parts: ['host'],
+    quotesNothing: true,
+    reads: [],
+    judge: ({ host }) =>
+      (host?.services ?? []).flatMap(({ name, state, isDown }) =>
+        isDown
+          ? [{ on: `service ${name}`, evidence: `its state is ${state}`, command: `systemctl status ${shellWord(name)}` }]
+          : [],
+      ),
+  },
+  {
+    id: 'PBS-H04',
+    severity: 'warning',
+    isTransient: true,
+    stake: 'service',
+    what: "Backup server's certificate expiring",
+    why: 'clients that verify it by its authority, not by its fingerprint, will refuse to back up',
+    remark: 'renew it, then update the fingerprint in every storage and remote that pins it',
+    parts: ['host'],
+    quotesNothing: true,
+    thresholds: ['certificate-warning'],
+    reads: ['age'],
+    judge: ({ host }, by) => {
+      const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
+      if (left > by.threshold('certificate-warning') * DAY) return [];
+      return [{ on: '', evidence: left < 0 ? `expired ${formatDuration(-left)} ago` : `expires in ${formatDuration(left)}` }];
+    },
+  },
+];

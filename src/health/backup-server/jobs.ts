@@ -1,0 +1,240 @@
+import { shortList } from '../../answer/units.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { related } from '../../findings/finding.ts';
+import type { SyncedCopy } from '../../models/backup-server/copies.ts';
+import { isCurrent } from '../../models/backup-server/group-verdict.ts';
+import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
+import { covers, placeText } from '../../pbs/datastores/place.ts';
+import { isScheduled, type Job, keptBy, serverJobTitle } from '../../pbs/jobs/job.ts';
+import { dueTimeOf, isBlocked } from '../../pbs/jobs/job-state.ts';
+import { groupName, groupText } from '../../pbs/snapshots/read-groups.ts';
+import { outcomeOf, seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
+import { failedGroupIn, onlyUnfinished, reasonText } from '../../pbs/tasks/reasons.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { ageText, causedBySpace, type Limits, type ServerCause, type ServerCheck, type ServerFinding } from './check.ts';
+
+export function jobName({ kind, id }: Pick<Job, 'kind' | 'id'>): string {
+  return kind === 'gc' ? `garbage collection of ${id}` : `${kind} job ${id}`;
+}
+
+/** @param otherServer the server that runs the job, if that isn't the one that the finding is on */
+export function onJob(job: Job, otherServer?: string): Pick<ServerFinding, 'on' | 'title'> {
+  const of = otherServer === undefined ? '' : ` of ${otherServer}`;
+  return { on: jobName(job) + of, title: jobName({ kind: job.kind, id: serverJobTitle(job) }) + of };
+}
+
+/** Whether its last run failed because its datastore was full. */
+export function lackedSpace({ job, reasons }: JobVerdict): boolean {
+  return causedBySpace(job.datastore, [job.last?.status, ...reasons]).length > 0;
+}
+
+export function allJobs({ jobs, datastores }: ServerReport): readonly JobVerdict[] {
+  return [...jobs, ...datastores.flatMap(({ collection }) => collection ?? [])];
+}
+
+/** The call that shows a task's log, if the token can read it. */
+export function seeTask(upid: string | undefined, { survey }: ServerReport): Words | undefined {
+  return upid !== undefined && seesAllTasks(survey.rights) ? see('list_backup_server_tasks', `upid=${upid}`) : undefined;
+}
+
+export const jobChecks: readonly ServerCheck[] = [
+  {
+    id: 'PBS-S01',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    stake: 'copy',
+    what: 'Backup server job failed or warned',
+    why: 'its backups were not all verified, copied, pruned or collected',
+    remark: 'read its log, remove the cause, and run the job again',
+    next: see('list_backup_server_tasks', 'state=failed'),
+    parts: ['jobs', 'datastores'],
+    mustList: 'object',
+    judge: (report, by) => allJobs(report).flatMap((verdict) => failureFindings(verdict, report, by)),
+  },
+  {
+    id: 'PBS-S02',
+    severity: 'warning',
+    stake: 'copy',
+    what: "Backup server job can't start",
+    why: 'it leaves no task and keeps its last result, so it looks fine',
+    remark: 'make its datastore usable again, or remove its schedule',
+    parts: ['jobs', 'datastores'],
+    quotesNothing: true,
+    reads: [],
+    mustList: 'object',
+    judge: (report, by) =>
+      allJobs(report).flatMap((verdict) => (verdict.state === 'cannot-start' ? stuckFindings(verdict.job, report, by) : [])),
+  },
+  {
+    id: 'PBS-S03',
+    severity: 'info',
+    stake: 'redundancy',
+    what: "Sync job's filter skips backups",
+    why: 'the job reports OK, but no sync job gives these groups a second copy',
+    remark: "change the job's group filter, or accept this finding if that is intended",
+    parts: ['jobs', 'backups'],
+    reads: [],
+    judge: filterFindings,
+  },
+  {
+    id: 'PBS-S04',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    stake: 'redundancy',
+    what: 'Copy is behind although its sync job reports no error',
+    why: 'backups that are older than its schedule allows have not arrived',
+    remark:
+      'run the job again and read its log, and give it a schedule if it has none; the user of a remote sees only the groups that it is allowed to',
+    parts: ['jobs', 'backups'],
+    quotesNothing: true,
+    judge: behindFindings,
+  },
+  {
+    id: 'PBS-S05',
+    severity: 'info',
+    stake: 'redundancy',
+    what: 'Prune job keeps a single backup',
+    why: 'if that one is damaged, or was made after the mistake, there is nothing to go back to',
+    remark: "raise the job's retention",
+    parts: ['jobs'],
+    reads: [],
+    judge: ({ jobs }) =>
+      jobs.flatMap(({ job }) =>
+        job.kind === 'prune' && isScheduled(job) && keptBy(job) === 1
+          ? [{ ...onJob(job), evidence: `keeps only one snapshot of each group in ${placeText(job)}` }]
+          : [],
+      ),
+  },
+];
+
+function failureFindings(verdict: JobVerdict, report: ServerReport, by: Limits): readonly ServerFinding[] {
+  const { job, state, reasons } = verdict;
+  if (job.last === undefined || (state !== 'failed' && state !== 'warning')) return [];
+  const { status, end, upid } = job.last;
+  const isPush = job.kind === 'sync' && job.target.remote !== undefined;
+  const bySpace = causedBySpace(job.datastore, isPush ? [] : [status, ...reasons]);
+  const outcome = state === 'failed' ? 'failed' : 'warned';
+  const ended = `${outcome}${end === undefined ? '' : ` ${ageText(end, by)} ago`}`;
+  const reason = reasonText(status, reasons);
+  const byGroup = groupCauseOf(verdict, report);
+  // A sync goes on after a group has failed, and no other check would name the next one.
+  const faults = job.kind === 'sync' && bySpace.length === 0 ? reasons.map((line) => failedGroupIn(line) ?? outcome) : [];
+  return (faults.length === 0 ? [outcome] : [...new Set(faults)]).map((fault, index) => ({
+    ...onJob(job),
+    fault,
+    happened: `${job.kind === 'gc' ? 'Garbage collection' : `${capitalise(job.kind)} job`} ${outcome}`,
+    place: byGroup?.group,
+    evidence: `${ended}: ${index === 0 ? reason : `also ${fault === outcome ? 'for other reasons' : `for ${fault}`}`}`,
+    figures: fault === outcome ? ended : `${ended}: ${fault}`,
+    reason,
+    // The last result of a job that is only started by hand stays for ever.
+    severity: isScheduled(job) || by.now - (end ?? by.now) < UNKNOWN_SCHEDULE ? 'warning' : 'info',
+    causedBy: [...(byGroup === undefined ? [] : [{ check: byGroup.check, on: groupText(byGroup.group) }]), ...bySpace],
+    next: seeTask(upid, report),
+  }));
+}
+
+/** The group whose unfinished or damaged snapshot a job's log complains of. */
+function groupCauseOf({ job, reasons }: JobVerdict, { groups }: ServerReport) {
+  if (job.kind !== 'verify' && job.kind !== 'gc') return undefined;
+  const named = groups.filter(
+    ({ group }) => covers(job, group) && reasons.some((reason) => reason.includes(`${groupName(group)}/`)),
+  );
+  const unfinished = onlyUnfinished(reasons) && named.find(({ state }) => state === 'unfinished');
+  if (unfinished !== undefined) return { check: 'PBS-B01', group: unfinished.group } as const;
+  const damaged = named.find((verdict) => verdict.damaged.length > 0);
+  return damaged && ({ check: 'PBS-V01', group: damaged.group } as const);
+}
+
+function stuckFindings(job: Job, { datastores }: ServerReport, by: Limits): readonly ServerFinding[] {
+  const state = datastores.find(({ datastore }) => datastore === job.datastore)?.state;
+  // A removable datastore is meant to be away at times.
+  if (state === 'unplugged') return [];
+  const blocked = isBlocked(job, state);
+  const { status, end } = job.last ?? {};
+  const due = dueTimeOf(job) ?? by.now;
+  const facts = [
+    ...(blocked ? [`datastore ${job.datastore} ${state === 'error' ? "can't be opened" : `is ${state}`}`] : []),
+    ...(due < by.now ? [`due ${ageText(due, by)} ago`] : []),
+    ...(status === 'OK' && end !== undefined ? [`still shows the OK of ${ageText(end, by)} ago`] : []),
+  ];
+  const finding = { ...onJob(job), evidence: facts.join(', ') };
+  if (!blocked || state === 'error') return [{ ...finding, causedBy: [{ check: 'PBS-D01', on: job.datastore }] }];
+  // Maintenance is the owner's act. It costs something only if a copy isn't made.
+  const severity = job.kind === 'sync' || job.kind === 'tape' ? 'warning' : 'info';
+  return [{ ...finding, severity, causedBy: [{ check: 'PBS-D02', on: job.datastore }] }];
+}
+
+function isLeftBehind({ state, isFiltered, isOverdue, obstacle, route: { job } }: SyncedCopy): boolean {
+  // A filter is a choice. That a group's backups are no longer encrypted, after the job has copied some, is not.
+  if (isFiltered) return obstacle === 'unencrypted' && state === 'behind' && isScheduled(job);
+  // A job that is started by hand promises no first copy, but one that it has made is taken for a backup.
+  if (!isScheduled(job)) return state === 'behind' && (isOverdue || job.last === undefined);
+  return isOverdue && ['ok', 'running'].includes(outcomeOf(job.last?.status));
+}
+
+/** The groups in use that a sync job leaves without a current copy, unless another job makes one. */
+function skippedIn({ groups, survey }: ServerReport, isSkipped: (copy: SyncedCopy) => boolean) {
+  const uncopied = groups.filter(
+    (verdict) => isCurrent(verdict) && !verdict.copies.synced.some(({ state }) => state === 'current' || state === 'unseen'),
+  );
+  return uncopied.flatMap(({ group, copies }) =>
+    copies.synced.filter(isSkipped).map((copy) => {
+      const { job, server } = copy.route;
+      return {
+        group,
+        copy,
+        job,
+        ...onJob(job, server === survey.server ? undefined : server),
+        name: group.namespace === job.source.namespace ? groupName(group) : groupText(group),
+      };
+    }),
+  );
+}
+
+function filterFindings(report: ServerReport): readonly ServerFinding[] {
+  const skipped = skippedIn(report, (copy) => copy.isFiltered && isScheduled(copy.route.job) && !isLeftBehind(copy));
+  return [...groupBy(skipped, ({ on }) => on)].map(([on, members]) => ({
+    on,
+    title: members[0].title,
+    place: members[0].group,
+    evidence: `skips ${shortList(
+      members.map(({ name }) => name),
+      8,
+    )}`,
+    causedBy: related({ check: 'PBS-S02', on: jobName(members[0].job) }),
+    next: see('list_backup_snapshots', 'state=uncopied'),
+  }));
+}
+
+const OBSTACLES = {
+  unverified: 'it copies only verified backups, and nothing verifies the new ones',
+  unencrypted: 'it copies only encrypted backups, and the new ones are not',
+};
+
+function behindFindings(report: ServerReport, by: Limits): readonly ServerFinding[] {
+  return skippedIn(report, isLeftBehind).map(({ group, copy: { newest, obstacle }, job, on, title, name }) => {
+    const facts = [
+      `no current copy: ${name}${newest === undefined ? '' : ` (${ageText(newest, by)} old)`}`,
+      ...(obstacle === undefined ? [] : [OBSTACLES[obstacle]]),
+      ...(isScheduled(job) ? [] : ['the job has no schedule']),
+    ];
+    const ofJob: readonly CheckId[] = ['PBS-S06', 'PBS-S02', 'PBS-S01'];
+    const unverified: readonly ServerCause[] = obstacle === 'unverified' ? [{ check: 'PBS-V03', on: group.datastore }] : [];
+    return {
+      on,
+      title,
+      fault: name,
+      group,
+      evidence: facts.join('; '),
+      causedBy: [...ofJob.map((check) => ({ check, on: jobName(job) })), ...unverified],
+      remark: obstacle && "have the source's backups verified or encrypted again, or let the job copy them as they are",
+      next: see('list_backup_snapshots', 'state=uncopied'),
+    };
+  });
+}

@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { readerOn, serverWithNas } from '../../../test/support/server-with-nas.ts';
+import { readReports } from '../../models/backup-server/read-reports.ts';
+import { groupReadings } from './readings.ts';
+
+test.each([
+  ['stale', true, ['pbs nas1/site vm/100']],
+  ['dormant', true, ['pbs nas1/site vm/100']],
+  ['stale', false, []],
+  ['fresh', true, []],
+] as const)('of a %s copy whose original is seen (%s), %j has no age that could pass', async (state, isSeen, names) => {
+  const { reports } = await readReports([readerOn(serverWithNas().newSession())]);
+  const serverSnapshots = reports.map((report) => ({
+    ...report,
+    groups: report.groups
+      .filter(({ group }) => group.datastore === 'nas1' && group.id === '100')
+      .map((verdict) => ({ ...verdict, state, copies: { origin: { group: isSeen ? verdict.group : undefined } } })),
+  }));
+  expect(serverSnapshots.flatMap(groupReadings).flatMap(({ name, age }) => (age ? [] : name))).toEqual(names);
+});

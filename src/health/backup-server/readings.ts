@@ -1,0 +1,56 @@
+/** The values that the backup server's checks need before they can pass an object. */
+
+import { shareOf } from '../../answer/units.ts';
+import type { ObjectReadings } from '../../findings/readings.ts';
+import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import { groupText } from '../../pbs/snapshots/read-groups.ts';
+import { isCopy } from './backups.ts';
+import { findingName } from './check.ts';
+import { allJobs, jobName } from './jobs.ts';
+
+export function hostReadings({ survey: { server }, host }: ServerReport): readonly ObjectReadings[] {
+  const { status, certificateExpires, zfsPools, services } = host ?? {};
+  return [
+    { name: server, space: shareOf(status?.root.used, status?.root.total), age: certificateExpires },
+    ...(zfsPools ?? []).map(({ name, health }) => ({ name: findingName(server, `pool ${name}`), state: health })),
+    ...(services ?? []).map(({ name, state }) => ({ name: findingName(server, `service ${name}`), state })),
+  ];
+}
+
+export function datastoreReadings({ survey, datastores }: ServerReport): readonly ObjectReadings[] {
+  return datastores.map(({ datastore, state, namespaces, space, collection }) => ({
+    name: findingName(survey.server, datastore),
+    state,
+    health: namespaces !== undefined,
+    space,
+    result: collection?.job,
+  }));
+}
+
+/** The server forgets a job's last result when it starts the next run, and keeps an old one while the job can't start. */
+export function jobReadings(report: ServerReport): readonly ObjectReadings[] {
+  const { server } = report.survey;
+  const unread = report.datastores.filter(({ collection }) => collection === undefined);
+  return [
+    ...unread.map(({ datastore }) => ({ name: findingName(server, jobName({ kind: 'gc', id: datastore })), state: undefined })),
+    ...allJobs(report).map(({ job, state }) => ({
+      name: findingName(server, jobName(job)),
+      state,
+      result: state !== 'running' && state !== 'cannot-start' && job.last,
+    })),
+  ];
+}
+
+export function groupReadings({ survey, groups }: ServerReport): readonly ObjectReadings[] {
+  return groups.map((verdict) => {
+    const { group, state, snapshots, writing } = verdict;
+    // A stale copy is reported only while its original can't be seen. Seeing the original again repairs nothing.
+    const isStaleCopy = (state === 'stale' || state === 'dormant') && isCopy(verdict);
+    return {
+      name: findingName(survey.server, groupText(group)),
+      state: [state, snapshots],
+      result: writing === undefined,
+      age: !isStaleCopy && group.lastFinished,
+    };
+  });
+}

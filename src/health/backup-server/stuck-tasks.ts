@@ -1,0 +1,63 @@
+import { formatDuration } from '../../answer/units.ts';
+import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
+import { type Hang, hangText, LONG_HAUL } from '../../pbs/tasks/hung.ts';
+import { datastoreOf, groupOf, type Task } from '../../pbs/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { ServerCheck, ServerFinding } from './check.ts';
+import { allJobs, onJob, seeTask } from './jobs.ts';
+
+export const stuckTaskCheck: ServerCheck = {
+  id: 'PBS-S06',
+  severity: 'warning',
+  isTransient: true,
+  stake: 'copy',
+  what: 'Job or restore hangs on the backup server',
+  why: 'it never fails, so nobody is notified; a job starts no further run, and a restore keeps its snapshot locked',
+  remark:
+    'see whether data still moves, as a very large disk or a mounted backup logs nothing either; if not, check the disks, tape or remote before you stop the task',
+  next: see('list_backup_server_tasks', 'state=running'),
+  parts: ['jobs', 'datastores'],
+  reads: [],
+  judge: (report) => [...stuckJobs(report), ...stuckTasks(report)],
+};
+
+function stuckJobs(report: ServerReport): readonly ServerFinding[] {
+  return allJobs(report).flatMap(({ job }) => {
+    const hang = hangOfJob(job, report.survey);
+    return hang === undefined
+      ? []
+      : [{ ...findingOf(hang, job.datastore), ...onJob(job), next: seeTask(job.last?.upid, report) }];
+  });
+}
+
+/** The tasks that belong to no job. A backup that hangs is PBS-B01's, which knows its group. */
+function stuckTasks(report: ServerReport): readonly ServerFinding[] {
+  const { survey, datastores } = report;
+  const ofJobs = new Set(allJobs(report).map(({ job }) => job.last?.upid));
+  const unselected = survey.datastores.filter((name) => datastores.every(({ datastore }) => datastore !== name));
+  const findings = survey.troubles.flatMap((task): ServerFinding[] => {
+    const { hang, type, upid } = task;
+    const datastore = datastoreOf(task) ?? '';
+    if (hang === undefined || type === 'backup' || ofJobs.has(upid) || unselected.includes(datastore)) return [];
+    return [{ ...findingOf(hang, datastore), on: taskName(task), next: seeTask(upid, report) }];
+  });
+  // A guest's restore reads each disk in a task of its own.
+  return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);
+}
+
+function taskName(task: Task): string {
+  return task.type === 'reader' ? `restore of ${datastoreOf(task)} ${groupOf(task)}` : `task ${task.type} ${task.id}`.trim();
+}
+
+function findingOf(hang: Hang, datastore: string): Omit<ServerFinding, 'on'> {
+  const { runningFor, silence } = hang;
+  const running = `running for ${formatDuration(runningFor)}`;
+  return {
+    evidence: `${running}; ${hangText(hang)}`,
+    figures: silence === undefined ? running : `${running}, nothing logged for ${formatDuration(silence.duration)}`,
+    severity: silence === undefined && runningFor < LONG_HAUL ? 'info' : 'warning',
+    causedBy: [{ check: 'PBS-D01', on: datastore, fault: 'silent' }],
+  };
+}

@@ -1,0 +1,36 @@
+import { shortList } from '../../answer/units.ts';
+import type { CheckOn } from '../../findings/check.ts';
+import { type Finding, sameFault } from '../../findings/finding.ts';
+import type { UnreadServer } from '../../models/backup-server/read-reports.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
+import { asClause } from '../../util/words/phrase.ts';
+import type { ExpectedBackups, ServerFacts } from './check.ts';
+
+/** The one check about servers that gave no report. */
+export const unreadServerCheck: CheckOn<Pick<ServerFacts, 'unread' | 'awaited'>> = {
+  id: 'PBS-H05',
+  area: 'backups',
+  about: 'cluster',
+  thresholds: [],
+  severity: 'critical',
+  isTransient: true,
+  stake: 'copy',
+  mayPass: true,
+  what: "Backup server can't be read",
+  headline: "Backup server <label> can't be read",
+  why: 'damaged backups and failed jobs on it go unnoticed, and while it is down nothing can be backed up to it or restored',
+  remark: `make sure that the server is up, and test the token with ${clusterCommand('check')}; accept this if it is off on purpose`,
+  judge: ({ unread, awaited }) => unread.map((server) => findingOn(server, awaited?.(server))),
+};
+
+function findingOn({ server, kind, reason }: UnreadServer, awaited: ExpectedBackups = { storages: [], overdue: [] }): Finding {
+  const evidence = asClause(reason).toString();
+  const finding = { on: { name: server, object: '', server }, evidence, figures: kind };
+  if (kind === 'unauthenticated') return { ...finding, severity: 'critical' };
+  if (kind === 'forbidden') return { ...finding, severity: 'warning' };
+  const causedBy = sameFault(...awaited.storages.map((storage) => ({ check: 'PVE-S01' as const, storage })));
+  // Some servers are switched on only for the night's backups.
+  if (awaited.overdue.length === 0) return { ...finding, severity: 'warning', causedBy };
+  const overdue = `backups of ${shortList(awaited.overdue)} to it are overdue`;
+  return { ...finding, evidence: `${evidence}; ${overdue}`, figures: `${kind}; ${overdue}`, severity: 'critical', causedBy };
+}

@@ -1,0 +1,53 @@
+import { overSsh } from '../../findings/advice.ts';
+import type { Change } from '../../findings/finding.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+
+/** What each mode of backup does to a running guest. */
+const INTERRUPTION: Readonly<Record<string, string>> = {
+  snapshot: 'may pause it briefly',
+  suspend: 'pauses it',
+  stop: 'shuts it down and starts it again',
+};
+
+const WITHOUT_SNAPSHOTS = " (if its storage can't take snapshots, it is copied to a temporary directory and paused for longer)";
+
+/**
+ * One backup by hand, like the one that the guest's job makes. Left to itself, `vzdump` would prune by the storage's retention
+ * rather than the job's, and could delete the last good backups.
+ *
+ * @param storage limits the choice of job to those that write there
+ */
+export function backupNow(coverage: GuestCoverage | undefined, storage?: string): Change | undefined {
+  if (coverage === undefined) return undefined;
+  const { guest, targets = [], copies, isNodeOnline } = coverage;
+  const target = targets.find((each) => each.state === 'read' && (storage ?? each.storage) === each.storage);
+  const interruption = INTERRUPTION[target?.job.mode ?? ''];
+  if (target === undefined || interruption === undefined) return undefined;
+  // The backup would be refused, or would miss the hook script that prepares the guest or the storage.
+  const isForeign = copies.some(({ otherOwner }) => otherOwner !== undefined);
+  if (!isNodeOnline || guest.lock !== undefined || isForeign || target.job.hasHook) return undefined;
+  const options = ['--storage', target.storage, ...optionsOf(target.job, guest), '--prune-backups', 'keep-all=1'];
+  const fallback = guest.type === 'lxc' && target.job.mode === 'snapshot' ? WITHOUT_SNAPSHOTS : '';
+  return {
+    steps: [overSsh(guest.node, 'vzdump', String(guest.vmid), ...options)],
+    risk: `Backs the guest up now, which ${interruption}${fallback}; it prunes nothing, so ${target.storage} needs room for one more backup`,
+  };
+}
+
+/** The job's settings that decide how large a backup gets and how much it disturbs. Without them it isn't even compressed. */
+function optionsOf(job: BackupJob, { type }: Guest): readonly string[] {
+  const ofVm = [['--fleecing', job.fleecingStorage && `enabled=1,storage=${job.fleecingStorage}`]] as const;
+  const ofContainer = [
+    ['--tmpdir', job.temporaryDirectory],
+    ...job.excludedPaths.map((path) => ['--exclude-path', path] as const),
+  ] as const;
+  const options = [
+    ['--mode', job.mode],
+    ['--compress', job.compress],
+    ['--bwlimit', job.bandwidthLimit?.toString()],
+    ...(type === 'lxc' ? ofContainer : ofVm),
+  ] as const;
+  return options.flatMap(([name, value]) => (value === undefined ? [] : [name, value]));
+}

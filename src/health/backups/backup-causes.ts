@@ -1,0 +1,50 @@
+/** The findings that can explain trouble with a backup job. */
+
+import type { CheckId } from '../../findings/check-ids.ts';
+import type { Cause, FindingTarget } from '../../findings/finding.ts';
+import { isInStep } from '../../pve/backups/read-failed-runs.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import type { Node } from '../../pve/inventory/read-inventory.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { onJob } from './judged-backups.ts';
+
+export function causedByJob(job: BackupJob, ...checks: readonly CheckId[]): readonly Cause[] {
+  return checks.map((check) => ({ check, name: onJob(job).name }));
+}
+
+export function causedByFull(part: Storage, nodes: readonly Node[]): readonly Cause[] {
+  const { storage, shared } = part;
+  const node = shared ? undefined : part.nodes[0];
+  const causedBy: Cause[] = [
+    { check: 'PVE-S03', storage, node },
+    { check: 'PVE-S08', storage, node },
+  ];
+  if (isOnRoot(part, nodes)) causedBy.push({ check: 'PVE-N02', node });
+  return causedBy;
+}
+
+/**
+ * Whether a backup is running that can save this guest or, without a vmid, the node's guests. A task of several guests names none, nor
+ * its job, so one that began when a job was due is taken for that job's.
+ *
+ * @param helps whether a run of that job would save them
+ */
+export function isBackingUp(
+  {
+    running = [],
+    jobs = [],
+  }: { readonly running?: readonly Task[] | undefined; readonly jobs?: readonly BackupJob[] | undefined },
+  { node, vmid }: Pick<FindingTarget, 'node' | 'vmid'>,
+  helps: (job: BackupJob) => boolean,
+): boolean {
+  const backups = running.filter((task) => does(task, 'backup') && task.node === node);
+  const here = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
+  return backups.some((task) => {
+    if (task.id !== undefined && taskVmid(task) !== vmid) return false;
+    const due = here.filter((job) => job.nextRun !== undefined && isInStep(task, job, job.nextRun));
+    return due.length === 0 || due.some(helps);
+  });
+}

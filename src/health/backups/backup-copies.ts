@@ -1,0 +1,153 @@
+import { formatDuration } from '../../answer/units.ts';
+import { type FindingTarget, onGuest } from '../../findings/finding.ts';
+import { failedNewest } from '../../models/backups/backup-flaws.ts';
+import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { type BackupCopy, isSound } from '../../models/backups/copy.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { type GuestMirror, missedBy, type Safety } from '../../models/backups/safety.ts';
+import type { ServerListing } from '../../models/backups/servers/listing.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { see } from '../../util/words/phrase.ts';
+import { findingName, placeName } from '../backup-server/check.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { backupNow } from './backup-advice.ts';
+import { FOR_JUDGE, judged } from './judged-backups.ts';
+
+const JOINED = { area: 'backups', ...FOR_JUDGE, needs: [...FOR_JUDGE.needs, 'serverBackups'] } as const;
+
+/** The health checks that need both a cluster and its backup server. */
+export const backupCopyChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PBS-J01',
+    ...JOINED,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    gauge: 'backup',
+    what: "Guest's newest backup failed verification",
+    why: "Proxmox VE made it without an error, but it is damaged and can't be restored",
+    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    remark:
+      'back it up again without pruning, then verify the whole datastore without skipping verified snapshots, and check its disks',
+    quotesNothing: true,
+    judge: (facts, by) =>
+      judged(facts, by).flatMap((coverage) => {
+        const { guest, copies, best } = coverage;
+        const rest = best === undefined ? 'no usable one found' : bestCopyText(best, by.now);
+        const failed = [...groupBy(copies, ({ storage }) => storage).values()].flatMap((there) => failedNewest(there) ?? []);
+        return failed.map((copy) => ({
+          on: { ...onGuest(guest), storage: copy.storage, within: placeOfStorage(facts.backups.listing, copy.storage) },
+          fault: copy.storage,
+          evidence: `made ${formatDuration(by.now - (copy.time ?? by.now))} ago on ${copy.storage}; ${rest}`,
+          severity: gradeDamage(copy, coverage),
+          change: backupNow(coverage, copy.storage),
+        }));
+      }),
+  }),
+  defineCheck({
+    id: 'PBS-J02',
+    ...JOINED,
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Sync job leaves out guests',
+    why: 'it ends without an error, but their backups are not copied',
+    remark: "change the job's group filter on the backup server",
+    quotesNothing: true,
+    judge: (facts, by) =>
+      mirrorsOf(judged(facts, by), missedBy).map(({ on, fault, mirror, safety }) => {
+        const finding = { on, fault, evidence: `not copied to ${mirror.label}: ${fault}` };
+        const excuse = whyLeftOut(mirror, safety, by.now);
+        if (excuse !== undefined) return { ...finding, evidence: `${finding.evidence}; ${excuse}`, severity: 'info' };
+        return safety.seesCopyJobs
+          ? finding
+          : { ...finding, evidence: `${finding.evidence}; this token can't see all sync jobs` };
+      }),
+  }),
+  defineCheck({
+    id: 'PBS-J03',
+    ...JOINED,
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Synced copy missing or out of date',
+    why: "if the first datastore is lost, so are the guests' recent backups",
+    remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
+    quotesNothing: true,
+    judge: (facts, by) =>
+      mirrorsOf(judged(facts, by), ({ mirrors }) => mirrors.filter(({ state }) => state === 'behind')).map(
+        ({ on, fault, mirror: { label, server, isScheduled }, safety }) => ({
+          on,
+          fault,
+          // A job that is only run by hand promises nothing, so it matters only if no other copy keeps up.
+          severity: isScheduled || !hasRecentSecond(safety, by.now) ? 'warning' : 'info',
+          remark: isScheduled ? undefined : 'run the job on the backup server, and give it a schedule',
+          causedBy: (['PBS-S06', 'PBS-S01', 'PBS-S02'] as const).map((check) => ({ check, name: findingName(server, on.name) })),
+          evidence: `${label} lacks recent backups: ${fault}${isScheduled ? '' : '; the job has no schedule'}`,
+        }),
+      ),
+  }),
+  defineCheck({
+    id: 'PBS-J04',
+    ...JOINED,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    gauge: 'backup',
+    what: "Guest's backups on the server have another owner",
+    why: "the server refuses new backups from this cluster, and the existing ones may be another cluster's",
+    remark:
+      "give each cluster a namespace of its own or, if the backups are this guest's, change their owner, which lets this cluster prune them",
+    quotesNothing: true,
+    judge: (facts, by) =>
+      judged(facts, by).flatMap(({ guest, copies, targets = [] }) => {
+        const foreign = copies.filter(
+          ({ otherOwner, storage }) => otherOwner !== undefined && targets.some((t) => t.storage === storage),
+        );
+        return [...groupBy(foreign, ({ storage }) => storage)].map(([storage, [{ otherOwner }]]) => ({
+          on: { ...onGuest(guest), within: placeOfStorage(facts.backups.listing, storage) },
+          fault: storage,
+          evidence: `on ${storage}, owned by ${otherOwner}`,
+        }));
+      }),
+  }),
+];
+
+/** A backup that failed verification is critical if it is the newest on its storage, and no sound one is as recent. */
+export function gradeDamage({ storage, time = 0 }: BackupCopy, { good }: GuestCoverage): 'critical' | 'warning' {
+  const hasLater = good.some((copy) => copy.storage === storage && (copy.time ?? 0) > time);
+  return hasLater || good.some((copy) => isSound(copy) && (copy.time ?? 0) >= time) ? 'warning' : 'critical';
+}
+
+/** Returns why it needs no action that a sync job leaves a guest out, or undefined if it may be an oversight. */
+function whyLeftOut({ isExcluded }: GuestMirror, safety: Safety, now: number): string | undefined {
+  if (hasRecentSecond(safety, now)) return `there is a second copy on ${safety.second?.storage}`;
+  return isExcluded ? 'excluded by its filter' : undefined;
+}
+
+function hasRecentSecond({ hasSecond, second }: Safety, now: number): boolean {
+  return hasSecond === 'yes' && now - (second?.time ?? 0) <= UNKNOWN_SCHEDULE;
+}
+
+/** The sync jobs that `pick` finds for each guest in a backup job. A job is the object, and each guest a fault of its own. */
+function mirrorsOf(covered: readonly GuestCoverage[], pick: (safety: Safety) => readonly GuestMirror[]) {
+  return covered.flatMap(({ guest: { vmid }, safety, targets = [] }) => {
+    if (safety === undefined || targets.length === 0) return [];
+    return [...groupBy(pick(safety), ({ job }) => job)].map(([job, [mirror]]) => ({
+      on: {
+        name: `sync job ${job}`,
+        title: `sync job ${mirror.jobTitle}`,
+        vmids: [vmid],
+        within: placeName(mirror.home),
+      } satisfies FindingTarget,
+      fault: String(vmid),
+      mirror,
+      safety,
+    }));
+  });
+}
+
+/** Names the namespace behind a storage, if a backup server has listed it. */
+export function placeOfStorage(listing: ServerListing | undefined, storage: string): string | undefined {
+  const joined = listing?.joined.find((one) => one.storage === storage);
+  return joined && placeName(joined.listed);
+}

@@ -1,0 +1,50 @@
+/** Backups that were made, although their logs hold errors. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
+import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
+import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineCheck } from '../engine/define-check.ts';
+
+const QUOTED_CHARS = 100;
+
+export const backupErrorsCheck = defineCheck({
+  id: 'PVE-T05',
+  area: 'tasks',
+  severity: 'warning',
+  hasSeveralFaults: true,
+  isTransient: true,
+  what: 'Last backup was made, but logged errors',
+  why: 'the task counts as a success, yet the guest may hang or its backup may be inconsistent',
+  remark: "read the errors in the backup's log, make sure that the guest still responds, and back it up again",
+  needs: ['lastRuns', 'guests'],
+  judge: ({ lastRuns, guests }, { now }) => [
+    ...guests.flatMap((guest) => {
+      const run = lastRuns.byGuest.get(guest.vmid)?.find(({ errors }) => errors !== undefined);
+      return run === undefined ? [] : findingsOn(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
+    }),
+    ...[...groupBy(lastRuns.logs, ({ task }) => task.node)].flatMap(([node, [{ task, errors }]]) => {
+      // PVE-T01 reports a run that failed, and PVE-M08 the notifications.
+      const ofRun = errors.filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
+      return hasSucceeded(task) ? findingsOn(onNode(node), task, ofRun, now) : [];
+    }),
+  ],
+});
+
+function findingsOn(on: FindingTarget, task: Task, errors: readonly SurvivedError[], now: number): readonly Finding[] {
+  const when = `backup of ${formatDuration(Math.max(0, now - (task.start ?? now)))} ago`;
+  return [...groupBy(errors, ({ kind }) => kind)].map(([kind, [error]]) => ({
+    on,
+    fault: kind,
+    faultTitle: error.means,
+    evidence: `${when}: ${describeError(error, QUOTED_CHARS)}`,
+    figures: `${when}: ${error.means}`,
+    severity: isHarmful(error) ? 'warning' : 'info',
+    command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
+    next: see('get_task', `upid=${task.upid}`),
+  }));
+}

@@ -1,0 +1,71 @@
+/** Volumes that are left out on purpose, each beside the accident that looks like it. */
+import { expect, test } from 'vitest';
+import { findingsOf } from '../../../test/support/findings-of.ts';
+import { definition, detail, details, GIB, type GivenFacts, guest, job } from '../../../test/support/health-facts.ts';
+
+type Raw = Readonly<Record<string, string>>;
+const SYSTEM = { qemu: { scsi0: 'tank:vm-100-disk-0,size=32G' }, lxc: { rootfs: 'tank:subvol-100-disk-0,size=8G' } };
+const VOLUME = 'tank:subvol-100-disk-1,size=200G';
+const DISK = 'tank:vm-100-disk-1,backup=0';
+
+function excluding(type: 'qemu' | 'lxc', volumes: Raw, more: GivenFacts = {}) {
+  const one = guest(100, { type, name: 'vault' });
+  return findingsOf('B13', {
+    jobs: [job('nightly')],
+    guests: [one, guest(101)],
+    details: details(detail(one, { ...SYSTEM[type], ...volumes })),
+    ...more,
+  });
+}
+
+const served = (server: string) => ({ definitions: [definition('store', { plugin: 'pbs', server })] });
+const reports = (address: string) => ({ ...served('192.0.2.40'), guestAddresses: new Map([[100, [address]]]) });
+const mounts = (mount: string, gib: number) => ({
+  leftOutFileSystems: new Map([[100, [{ mount, type: 'ext4', used: 1, total: gib * GIB, device: undefined }]]]),
+});
+
+test.each<[string, 'qemu' | 'lxc', Raw, string, GivenFacts?]>([
+  ['media, with backup=0', 'lxc', { mp0: `${VOLUME},mp=/media,backup=0` }, 'info'],
+  ['a database, with backup=0', 'lxc', { mp0: `${VOLUME},mp=/var/lib/mysql,backup=0` }, 'critical'],
+  ['a database in a bind mount', 'lxc', { mp0: '/tank/db,mp=/var/lib/mysql' }, 'warning'],
+  ['a cache, with backup=0', 'lxc', { mp0: `${VOLUME},mp=/var/cache/x,backup=0` }, 'info'],
+  ['a volume that is only mounted like a cache', 'lxc', { mp0: `${VOLUME},mp=/var/cache/x` }, 'critical'],
+  ["another guest's volume", 'lxc', { mp0: 'tank:subvol-101-disk-1,size=200G,mp=/srv' }, 'info'],
+  ['the volume of a guest that is gone', 'lxc', { mp0: 'tank:subvol-99-disk-1,size=200G,mp=/srv' }, 'critical'],
+  ['a disk that is only named like scratch space', 'qemu', { scsi1: `${DISK},serial=scratch,size=200G` }, 'critical'],
+  ['a small disk', 'qemu', { scsi1: `${DISK},size=10G` }, 'info', mounts('/scratch', 9.3)],
+  ['a small disk with a database', 'qemu', { scsi1: `${DISK},size=10G` }, 'warning', mounts('/var/lib/mysql', 9.3)],
+  ['a small disk beside a database', 'qemu', { scsi1: `${DISK},size=10G` }, 'info', mounts('/var/lib/mysql', 5)],
+  [
+    'a small disk beside a saved one of its size',
+    'qemu',
+    { scsi1: `${DISK},size=10G`, scsi2: 'tank:vm-100-disk-2,size=10G' },
+    'info',
+    mounts('/var/lib/mysql', 9.3),
+  ],
+  [
+    "the disk of a VM that reports the backup server's address",
+    'qemu',
+    { scsi1: `${DISK},size=1T` },
+    'info',
+    reports('192.0.2.40'),
+  ],
+  ['the disk of a VM that reports another', 'qemu', { scsi1: `${DISK},size=1T` }, 'critical', reports('192.0.2.41')],
+  [
+    'the disk of a VM that is only named like the server',
+    'qemu',
+    { scsi1: `${DISK},size=1T` },
+    'critical',
+    served('vault.example'),
+  ],
+])('backups without %s', (_, type, volumes, severity, more) => {
+  expect(excluding(type, volumes, more).map((found) => found.severity)).toEqual([severity]);
+});
+
+test('each volume is a fault of its own, with its own change', () => {
+  const found = excluding('lxc', { mp0: '/tank/films,mp=/films', mp1: `${VOLUME},mp=/srv`, mp2: '/tank/db,mp=/var/lib/mysql' });
+  expect(found.map(({ fault, severity, change }) => [fault, severity, change?.steps])).toEqual([
+    ['mp1', 'critical', [`ssh n1 pct set 100 --mp1 ${VOLUME},mp=/srv,backup=1`]],
+    ['mp2', 'critical', undefined],
+  ]);
+});

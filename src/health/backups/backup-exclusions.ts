@@ -1,0 +1,115 @@
+/** Volumes that backups leave out. Only those that may have been forgotten raise an alarm. */
+
+import { overSsh } from '../../findings/advice.ts';
+import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
+import { type ExcludingGuest, whyExcluded } from '../../models/backups/exclusion-reasons.ts';
+import { leftOutOf, lossOf, volumesText } from '../../models/backups/left-out.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { targetOf } from '../../pve/backups/read-jobs.ts';
+import { withSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { FileSystem } from '../../pve/guests/read-agent.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { dataPathOn } from '../../pve/storage-map/data-paths.ts';
+import { defineCheck } from '../engine/define-check.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+
+export const excludedVolumesCheck = defineCheck({
+  id: 'PVE-B13',
+  area: 'backups',
+  severity: 'critical',
+  hasSeveralFaults: true,
+  gauge: 'backup',
+  what: 'Disk excluded from backups',
+  why: 'a restored guest comes back without it',
+  remark: 'if that data matters, include the disk in backups or save it by other means',
+  command: 'ssh <node> <qm> config <vmid>',
+  needs: ['jobs', 'details'],
+  uses: ['definitions', 'storages', 'guests', 'guestAddresses', 'leftOutFileSystems', 'nodePatterns'],
+  quotesNothing: true,
+  judge: ({ jobs, details, definitions = [], storages = [], guests = [], guestAddresses, leftOutFileSystems, nodePatterns }) => {
+    const vmids = new Set(guests.map(({ vmid }) => vmid));
+    return [...details.values()].flatMap(({ guest, config, changes = [] }) => {
+      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, guest.node));
+      if (config === undefined || targets.length === 0) return [];
+      const room = largestOf(targets, guest, storages);
+      const asSaved = withSkippedVolumes(config, guest, { jobs, nodePatterns });
+      const excluding = { guest, config: asSaved, definitions, guestAddresses, vmids, room };
+      return findingsFor(excluding, leftOutFileSystems?.get(guest.vmid), changes);
+    });
+  },
+});
+
+const OTHER_MEANS = 'if that data matters, back it up by other means';
+
+function findingsFor(
+  excluding: ExcludingGuest,
+  inside: readonly FileSystem[] | undefined,
+  pending: readonly PendingChange[],
+): readonly Finding[] {
+  const { guest, config, definitions } = excluding;
+  const { volumes, data } = leftOutOf(guest, config, definitions, inside);
+  const pathOn = (disk: GuestDisk): string | undefined => dataPathOn(disk, config, inside);
+  // Tools write `backup=0` by default, so no flag speaks for a volume that holds a database.
+  const isForgotten = (disk: GuestDisk): boolean =>
+    pathOn(disk) !== undefined || (data.includes(disk) && whyExcluded(disk, excluding) === undefined);
+  const forgotten = volumes.filter(isForgotten);
+  if (forgotten.length === 0) return notesOn(volumes, data, excluding);
+
+  const isOff = usageOf(guest, config) === 'off';
+  const severity = lossOf(config, forgotten) === 'some' ? 'warning' : 'critical';
+  const meant = data.filter((disk) => !forgotten.includes(disk));
+  const besides = [meant.length > 0 && `also left out: ${volumesText(meant)}`, isOff && 'switched off'];
+  return forgotten.map((disk) => {
+    const volume = [volumesText([disk]), pathOn(disk)].filter(Boolean).join(' at ');
+    const isPending = pending.some(({ key }) => key === disk.key);
+    const canBeSaved = disk.storage !== undefined;
+    return {
+      on: onGuest(guest),
+      fault: disk.key,
+      evidence: [volume, ...besides].filter(Boolean).join('; '),
+      severity: isOff ? 'info' : severity,
+      change: canBeSaved && !isPending && !disk.isSkipped ? inclusion(excluding, disk) : undefined,
+      remark: canBeSaved ? undefined : OTHER_MEANS,
+    };
+  });
+}
+
+/** For a guest whose volumes all seem to be left out on purpose. Scratch space is only named if nothing else is left out. */
+function notesOn(volumes: readonly GuestDisk[], data: readonly GuestDisk[], excluding: ExcludingGuest): readonly Finding[] {
+  const noteOn = (disk: GuestDisk): Finding => ({
+    on: onGuest(excluding.guest),
+    fault: disk.key,
+    evidence: volumesText([disk]),
+    severity: 'info',
+  });
+  if (data.length === 0) return volumes.filter(({ kind }) => kind !== 'bind').map(noteOn);
+  return data.map((disk) => ({
+    ...noteOn(disk),
+    evidence: `${volumesText([disk])}; ${whyExcluded(disk, excluding)}`,
+    remark: OTHER_MEANS,
+  }));
+}
+
+/** The size in bytes of the largest of a guest's backup storages; undefined unless all sizes are known. */
+function largestOf(targets: readonly (string | undefined)[], { node }: Guest, storages: readonly Storage[]): number | undefined {
+  const sizes = targets.map((target) => storages.find((s) => s.storage === target && s.nodes.includes(node))?.total ?? 0);
+  return sizes.includes(0) ? undefined : Math.max(...sizes);
+}
+
+/** Setting a volume replaces all its options, so each must be repeated exactly. */
+function inclusion({ guest: { node, vmid, type }, config }: ExcludingGuest, disk: GuestDisk): Change | undefined {
+  const options = (config.values.get(disk.key) ?? '').split(',');
+  if (options.some((option) => !PLAIN_OPTION.test(option))) return undefined;
+  const value = [...options.filter((option) => !option.startsWith('backup=')), 'backup=1'].join(',');
+  const when = type === 'lxc' ? ', and a running container takes the change only at its next start' : '';
+  return {
+    steps: [overSsh(node, type === 'lxc' ? 'pct' : 'qm', 'set', String(vmid), `--${disk.key}`, value)],
+    risk: `Backups then take longer and need room for ${volumesText([disk])} on their storage${when}`,
+  };
+}
+
+/** Anything else may have been redacted or cleaned on its way here. */
+const PLAIN_OPTION = /^[\w.:/=;%+-]+$/;

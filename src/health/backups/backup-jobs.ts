@@ -1,0 +1,162 @@
+import { shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { type Finding, onStorage, related } from '../../findings/finding.ts';
+import { jobSelects, knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
+import { backupJobTitle, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { causedByFull, causedByJob } from './backup-causes.ts';
+import { unavailableTargetCheck } from './backup-targets.ts';
+import { failingJobCheck } from './failing-jobs.ts';
+import { coverageByVmid, onJob, TO_JUDGE } from './judged-backups.ts';
+import { lostCopiesInUse } from './left-jobs.ts';
+
+/** The health checks that cover backup jobs. */
+export const backupJobChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-B03',
+    area: 'backups',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Backup job disabled',
+    why: "it is still listed but doesn't back anything up",
+    command: 'pvesh get /cluster/backup/<name>',
+    remark:
+      "if it should run, enable it under Datacenter > Backup; each run then deletes the backups that its retention doesn't keep",
+    needs: ['jobs'],
+    uses: TO_JUDGE,
+    quotesNothing: true,
+    // The logs of its last runs may be gone.
+    unknown: ({ jobs, backups }) => {
+      const unlisted = backups?.places.filter(({ state }) => state === 'logs') ?? [];
+      return jobs
+        .filter((job) => !job.enabled && unlisted.some(({ storage }) => storage === job.storage))
+        .map((job) => onJob(job));
+    },
+    judge: (facts, by) => {
+      const lost = lostCopiesInUse(coverageByVmid(facts, by).values());
+      return facts.jobs
+        .filter((job) => !job.enabled)
+        .map((job) => {
+          const evidence = `it would back up ${selectionText(job)}${job.schedule === undefined ? '' : ` (${job.schedule})`}`;
+          const vmids = lost.filter((copy) => copy.job === job).map(({ guest }) => guest.vmid);
+          // PVE-B01 and PVE-B02 report the guests that have no other job.
+          if (vmids.length === 0) return { on: onJob(job), evidence, severity: 'info' };
+          return {
+            on: { ...onJob(job), vmids },
+            evidence: `${evidence}; the second copy of ${shortList(vmids)} on ${job.storage} has stopped`,
+          };
+        });
+    },
+  }),
+  unavailableTargetCheck,
+  defineCheck({
+    id: 'PVE-B05',
+    area: 'backups',
+    about: 'node',
+    severity: 'info',
+    what: "Backup job lists guests that don't exist",
+    why: 'stale entry; a new guest with that VMID would be backed up unintentionally',
+    command: 'pvesh get /cluster/backup/<name>',
+    // Needs the complete guest list; otherwise a guest that the token can't see would appear to be deleted.
+    needs: ['jobs', 'allGuests'],
+    judge: ({ jobs, allGuests }) => {
+      const vmids = new Set(allGuests.map((g) => g.vmid));
+      return jobs.flatMap((j) => {
+        const gone = j.selection.kind === 'guests' ? j.selection.vmids.filter((v) => !vmids.has(v)) : [];
+        return gone.length === 0 ? [] : [{ on: onJob(j), evidence: `there is no guest ${shortList(gone)}` }];
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-B06',
+    area: 'backups',
+    about: 'cluster',
+    severity: 'info',
+    what: 'Backups without a retention policy',
+    why: 'the storage fills up until backups fail, unless the backup server or /etc/vzdump.conf prunes them',
+    next: see('list_storage_content', 'storage=<storage> content=backup'),
+    remark:
+      "give the job a retention; its next run then deletes all older backups that it doesn't keep, unless they are protected",
+    needs: ['jobs', 'definitions'],
+    uses: ['storages', 'nodes'],
+    judge: ({ jobs, definitions, storages = [], nodes = [] }) =>
+      definitions.flatMap(({ storage, plugin }) => {
+        const writers = jobs.filter(
+          (j) => j.enabled && targetsOf(j).includes(storage) && keepsAll(retentionOf(j, storage, definitions)),
+        );
+        if (writers.length === 0) return [];
+        const finding = { on: onStorage(storage), evidence: `job ${shortList(writers.map(backupJobTitle))} keeps every backup` };
+        // A backup server usually prunes by jobs of its own.
+        const fullest = plugin === 'pbs' ? undefined : fullestOf(storages.filter((s) => s.storage === storage));
+        return [fullest === undefined ? finding : filling(finding, fullest, nodes)];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-B07',
+    area: 'backups',
+    severity: 'warning',
+    isTransient: true,
+    what: "Backup job restricted to a node that isn't online",
+    why: "it doesn't run",
+    remark: 'bring that node back, or choose another node for the job under Datacenter > Backup',
+    command: 'pvesh get /cluster/backup/<name>',
+    needs: ['jobs', 'nodes'],
+    uses: ['guests'],
+    judge: ({ jobs, nodes, guests }) =>
+      jobs.flatMap((job): Finding[] => {
+        const { node, enabled } = job;
+        const status = nodes.find((n) => n.node === node)?.status;
+        if (!enabled || node === undefined || status === 'online') return [];
+        // A node that was renamed or removed has left its guests to others.
+        const meant = status === undefined ? { ...job, node: undefined } : job;
+        const isMissed = (guest: Guest): boolean =>
+          !guest.template &&
+          knownSettingsSelect(meant, guest) !== false &&
+          (status !== undefined || !jobs.some((other) => other.enabled && jobSelects(other, guest)));
+        return [
+          {
+            on: onJob(job, guests),
+            evidence: status === undefined ? `${node} does not exist` : `${node} is ${status}`,
+            severity: guests?.some(isMissed) === false ? 'info' : 'warning',
+            causedBy: [{ check: 'PVE-Q02', node }],
+          },
+        ];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-B08',
+    area: 'backups',
+    about: 'node',
+    // The guests that it should include are found by PVE-B01.
+    severity: 'info',
+    what: 'Backup job includes no guests',
+    why: 'its pool or node is empty, or its guests are gone, so it backs up nothing',
+    command: 'pvesh get /cluster/backup/<name>',
+    needs: ['jobs', 'allGuests'],
+    unknown: ({ jobs }) => jobs.filter(({ enabled, unknown }) => enabled && unknown !== undefined).map((job) => onJob(job)),
+    judge: ({ jobs, allGuests }) =>
+      jobs.flatMap((j) =>
+        j.enabled && allGuests.every((g) => jobSelects(j, g) === false)
+          ? [{ on: onJob(j), evidence: `it selects ${selectionText(j)}`, causedBy: causedByJob(j, 'PVE-B05', 'PVE-B07') }]
+          : [],
+      ),
+  }),
+  failingJobCheck,
+];
+
+/** A local storage counts once for each node. */
+function fullestOf(parts: readonly Storage[]): Storage | undefined {
+  const measured = parts.filter(({ used, total }) => shareOf(used, total) !== undefined);
+  return measured.sort((a, b) => (shareOf(b.used, b.total) ?? 0) - (shareOf(a.used, a.total) ?? 0))[0];
+}
+
+/** Says what the backups fill, and shares the row that says so if there is one. */
+function filling({ on, evidence }: Finding, part: Storage, nodes: readonly Node[]): Finding {
+  const place = isOnRoot(part, nodes) ? `the root file system of ${part.nodes[0]}` : 'it';
+  const share = wholePercent(shareOf(part.used, part.total) ?? 0);
+  return { on, evidence: `${evidence}, and fills ${place}, now at ${share}`, causedBy: related(...causedByFull(part, nodes)) };
+}

@@ -1,0 +1,116 @@
+/** Backup jobs whose storage is missing or away. Being away is normal if its history shows that it is only there for its job. */
+
+import { shortList } from '../../answer/units.ts';
+import type { Finding } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { isOftenAway } from '../../models/metrics/read-absences.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, targetOf, targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Storage, type StorageDefinition, storagesOf } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+import { defineCheck } from '../engine/define-check.ts';
+import { coverageByVmid, FOR_JUDGE, haveRecentBackups, onJob } from './judged-backups.ts';
+
+export const unavailableTargetCheck = defineCheck({
+  id: 'PVE-B04',
+  area: 'backups',
+  severity: 'critical',
+  hasSeveralFaults: true,
+  isTransient: true,
+  what: 'Backup job writes to an unavailable storage',
+  headline: "Backup job <label> can't use its storage",
+  why: 'every run fails while it is unavailable',
+  command: 'pvesh get /cluster/backup/<name>',
+  remark: 'bring the storage back, or choose another under Datacenter > Backup',
+  needs: ['jobs', 'allStorages', 'storages'],
+  uses: [...FOR_JUDGE.needs, 'workingJobs', 'failedRuns', 'absences'],
+  quotesNothing: true,
+  unknown: ({ jobs, storages }) => {
+    const isUnknown = (name: string): boolean => storages.some(({ storage, state }) => storage === name && state === 'unknown');
+    return jobs.filter((job) => job.enabled && targetsOf(job).some(isUnknown)).map((job) => onJob(job));
+  },
+  judge: (facts, by) => {
+    const { jobs, allStorages, storages, guests = [], workingJobs, failedRuns = [], absences } = facts;
+    const coverage = coverageByVmid(facts, by);
+    return jobs
+      .filter((job) => job.enabled)
+      .flatMap((job) =>
+        targetsOf(job).flatMap((name): Finding[] => {
+          const definition = allStorages.find((d) => d.storage === name);
+          const parts = storages.filter(({ storage }) => storage === name);
+          const isAway = parts.length > 0 && parts.every(({ state }) => state === 'inactive');
+          const stranded = guests.filter((guest) => isStranded(guest, job, parts));
+          const fault = faultOf(definition) ?? (isAway || stranded.length > 0 ? 'unreachable' : undefined);
+          if (fault === undefined) return [];
+          const isPartly = fault === 'unreachable' && !isAway;
+          const on = onJob(job, isPartly ? stranded : guests);
+          const where = isPartly ? ` from ${shortList(unique(stranded.map(({ node }) => node)))}` : '';
+          const [severity, because] = gradeOf(job, fault, {
+            isServerAway: definition?.plugin === 'pbs' && isAway,
+            hasWorked: workingJobs?.has(job.id) === true,
+            hasFailed: failedRuns.some((runs) => runs.job.id === job.id),
+            sleeps: isOftenAway(absences, name),
+            hasOtherBackups: haveRecentBackups(on.vmids, coverage, { storage: name, now: by.now }),
+          });
+          const causedBy = fault === 'unreachable' ? OUTAGES.map((check) => ({ check, storage: name })) : undefined;
+          const faultTitle = `${name} ${FAULTS[fault]}`;
+          const command = fault === 'missing' ? undefined : `pvesh get /storage/${shellWord(name)}`;
+          const evidence = faultTitle + where + because;
+          return [{ on, fault: `${name} ${fault}`, faultTitle, severity, evidence, causedBy, command }];
+        }),
+      );
+  },
+});
+
+const OUTAGES = ['PVE-S01', 'PVE-S02'] as const;
+
+const FAULTS = {
+  missing: 'is not defined',
+  content: "doesn't accept backups",
+  disabled: 'is disabled',
+  unreachable: 'is not reachable',
+} as const;
+type Fault = keyof typeof FAULTS;
+
+function faultOf(definition: StorageDefinition | undefined): Fault | undefined {
+  if (definition === undefined) return 'missing';
+  if (!definition.content.includes('backup')) return 'content';
+  return definition.enabled ? undefined : 'disabled';
+}
+
+/** Whether a job should save a guest to a storage that the guest's own node can't reach. */
+function isStranded(guest: Guest, job: BackupJob, parts: readonly Storage[]): boolean {
+  const own = storagesOf(guest.node, parts).find(({ storage }) => storage === targetOf(job, guest.node));
+  return own?.state === 'inactive' && jobSelects(job, guest) === true;
+}
+
+interface TargetFacts {
+  /** Whether it is a backup server that no node can reach. */
+  readonly isServerAway: boolean;
+  /** Whether the job's last run was on time and succeeded. That also holds for a storage that has just died. */
+  readonly hasWorked: boolean;
+  readonly hasFailed: boolean;
+  /** Whether the storage is often away; undefined if its history wasn't read. */
+  readonly sleeps: boolean | undefined;
+  /** Whether all the job's guests have a recent backup elsewhere. */
+  readonly hasOtherBackups: boolean;
+}
+
+/** The severity, with the evidence for it. The first case that applies decides. */
+function gradeOf(
+  { hasHook }: BackupJob,
+  fault: Fault,
+  { isServerAway, hasWorked, hasFailed, sleeps, hasOtherBackups }: TargetFacts,
+): readonly [Severity, string] {
+  const canReturn = fault === 'disabled' || fault === 'unreachable';
+  const mayBeScripted = hasHook && !hasFailed;
+  // Many backup servers are switched on only for the night, and nothing says yet that this one isn't.
+  const mayBeTimed = isServerAway && fault === 'unreachable' && !hasFailed && sleeps !== false;
+  if (canReturn && hasWorked && sleeps === true) return ['info', ", but it is often away, and the job's last run worked"];
+  if (fault === 'disabled' && mayBeScripted && sleeps !== false) return ['info', '; fine if its script enables it for each run'];
+  if (hasOtherBackups) return ['warning', '; its guests have recent backups elsewhere'];
+  if (!canReturn || !(hasWorked || mayBeScripted || mayBeTimed)) return ['critical', ''];
+  return ['warning', sleeps === false ? ", and it isn't usually away this long" : '; fine if it is switched on for each run'];
+}

@@ -1,0 +1,144 @@
+/** Guests that no job backs up. One that is in use raises an alarm, unless it has a recent backup or is left out by choice. */
+
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { CLUSTER, type Finding, onGuest } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
+import { recentDump } from '../../models/backups/former-schedule.ts';
+import { nearMissOf, nearMissText } from '../../models/backups/near-miss.ts';
+import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
+import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+import { coverageByVmid } from './judged-backups.ts';
+
+export const withoutJobChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-B01',
+    area: 'backups',
+    severity: 'warning',
+    gauge: 'backup',
+    what: 'Guest not in any backup job',
+    why: 'nothing backs it up, unless another program does',
+    command: 'pvesh get /cluster/backup --output-format yaml',
+    remark: "under Datacenter > Backup, add it to a job or its pool, or take it off a job's exclusions",
+    needs: ['jobs', 'guests'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns', 'guestAddresses'],
+    quotesNothing: true,
+    undecided: ({ jobs, guests }) =>
+      guests.flatMap((guest) => {
+        const job = guest.template ? undefined : undecidedJob(jobs, guest);
+        return job === undefined ? [] : { on: onGuest(guest), why: unknownJobText(job) };
+      }),
+    judge: (facts, by) => {
+      const { jobs, guests, details, definitions = [] } = facts;
+      if (!jobs.some((job) => job.enabled)) return [];
+      const coverage = coverageByVmid(facts, by);
+      const written = new Set(jobs.filter((job) => job.enabled).flatMap(targetsOf));
+      const targets = definitions.filter(({ storage }) => written.has(storage));
+      return jobCoverage(jobs, guests).uncovered.map((guest) => {
+        const backups = coverage.get(guest.vmid);
+        const runs = facts.unscheduledRuns?.get(guest.vmid) ?? [];
+        const dump = recentDump(runs, by.now);
+        const config = details?.get(guest.vmid)?.config;
+        const isOff = usageOf(guest, config) === 'off';
+        // The jobs could only back such a guest up to itself.
+        const isTarget =
+          config !== undefined &&
+          targets.length > 0 &&
+          targets.every((target) => servesBackups(guest, config, [target], facts.guestAddresses));
+        const miss = nearMissOf(jobs, guest, backups?.good[0]);
+        // An exclusion that has stopped a guest's backups may have been meant for one night, or for an earlier guest.
+        const wasBackedUp = (backups?.copies[0] ?? backups?.others[0] ?? runs.find(({ ok }) => ok)) !== undefined;
+        const isChoice = miss?.why === 'excluded' && !wasBackedUp;
+        const reasons = [
+          isOff && 'switched off',
+          isTarget && "it serves the jobs' storage",
+          miss && nearMissText(miss, guest),
+          dump === undefined
+            ? backups && lastBackupText(backups)
+            : `saved outside the storages ${formatDuration(by.now - dump.time)} ago`,
+          isChoice &&
+            backups?.isAllRead !== true &&
+            !backups?.isByLogs &&
+            'not every storage was read, so it may have had backups',
+        ];
+        return {
+          on: onGuest(guest),
+          evidence: reasons.filter(Boolean).join('; ') || 'not selected by any enabled job',
+          severity: isOff || isTarget || isChoice || backups?.isRecent || dump !== undefined ? 'info' : 'warning',
+          remark: isTarget ? 'a job could only back it up to itself, so give it one that writes to another storage' : undefined,
+        };
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-B02',
+    area: 'backups',
+    about: 'cluster',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    gauge: 'backup',
+    what: 'No backup job',
+    why: 'no guest is backed up automatically, unless a script or another product does it',
+    command: 'pvesh get /cluster/backup --output-format yaml',
+    next: see('check_backup_coverage', 'shows the last backup of each guest'),
+    remark: 'add a job for all guests under Datacenter > Backup, with a storage on other disks than theirs',
+    needs: ['jobs', 'guests'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns'],
+    quotesNothing: true,
+    judge: (facts, by) => {
+      const { jobs, details } = facts;
+      const guests = facts.guests.filter(({ template }) => !template);
+      if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
+      const coverage = coverageByVmid(facts, by);
+      const isSaved = ({ vmid }: Guest): boolean =>
+        coverage.get(vmid)?.isRecent === true || recentDump(facts.unscheduledRuns?.get(vmid) ?? [], by.now) !== undefined;
+      const unsaved = guests.filter((guest) => !isSaved(guest));
+      const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
+      const state = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
+      const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
+      const newest =
+        ages.length === 0 || unsaved.length < guests.length
+          ? ''
+          : `; the newest backup is ${formatDuration(Math.min(...ages))} old`;
+      return withoutAnyJob(state + newest, guests.length, unsaved, inUse).map((finding) => ({ on: CLUSTER, ...finding }));
+    },
+  }),
+];
+
+/**
+ * If something else saves some of the guests, each one that it misses is a fault of its own, graded like one that no job selects.
+ *
+ * @param inUse those of the guests without a recent backup that run or start at boot
+ */
+function withoutAnyJob(
+  state: string,
+  guests: number,
+  unsaved: readonly Guest[],
+  inUse: readonly Guest[],
+): readonly Pick<Finding, 'fault' | 'faultTitle' | 'severity' | 'evidence'>[] {
+  const ofAll = (severity: Severity, evidence: string) => [{ fault: 'all', faultTitle: 'all guests', severity, evidence }];
+  const saved = `${state}, but ${guests - unsaved.length} of ${guests} guests have a recent backup`;
+  if (unsaved.length === 0) return ofAll('info', `${state}, but every guest has a recent backup`);
+  if (unsaved.length === guests && inUse.length > 0) return ofAll('critical', state);
+  if (unsaved.length === guests) return ofAll('warning', `${state}; all guests are switched off`);
+  if (inUse.length === 0)
+    return ofAll('info', `${saved}; switched off without one: ${shortList(unsaved.map(({ vmid }) => vmid))}`);
+  return inUse.map(({ vmid }) => ({
+    fault: String(vmid),
+    severity: 'warning',
+    evidence: `${saved}; in use without one: ${vmid}`,
+  }));
+}
+
+function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByLogs }: GuestCoverage): string {
+  const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
+  if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
+  if (isByLogs) return "its backups can't be listed, and the logs read show none";
+  const none = isAllRead ? 'has no backup' : 'no backup found';
+  return others.length === 0 ? none : `${none}, only an earlier guest's`;
+}

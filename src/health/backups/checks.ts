@@ -1,0 +1,247 @@
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { type Cause, type Finding, onGuest, onStorage, sameFault } from '../../findings/finding.ts';
+import { type Flaw, flawOf, flawsIn } from '../../models/backups/backup-flaws.ts';
+import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { type BackupCopy, copiesByGuest, isSound } from '../../models/backups/copy.ts';
+import type { GuestCoverage, LateJob } from '../../models/backups/coverage.ts';
+import { issuesOf, unloggedText } from '../../models/backups/coverage-issues.ts';
+import { goesByLogs } from '../../models/backups/job-targets.ts';
+import { orphansOf, REUSED } from '../../models/backups/orphans.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { type GuestUsage, usageOf } from '../guests/guest-intent.ts';
+import { sameDisksCheck } from '../storage/storage-same-disks.ts';
+import { hangingBackup } from '../tasks/checks.ts';
+import { backupNow } from './backup-advice.ts';
+import { causedByJob, isBackingUp } from './backup-causes.ts';
+import { backupCopyChecks, gradeDamage, placeOfStorage } from './backup-copies.ts';
+import { excludedVolumesCheck } from './backup-exclusions.ts';
+import { backupJobChecks } from './backup-jobs.ts';
+import { withoutJobChecks } from './backup-without-job.ts';
+import { coverageByVmid, FOR_JUDGE, judged, lacksBackup, onJob, unprovenGuests } from './judged-backups.ts';
+import { leftJobFindings, stillLeft } from './left-jobs.ts';
+
+/** A guest that is in use shouldn't wait longer for its first backup, however rarely its job runs. */
+const MAX_WAIT_FOR_FIRST = UNKNOWN_SCHEDULE;
+
+/** The health checks that cover backup jobs and the backups themselves. */
+export const backupChecks: readonly Check[] = [
+  ...withoutJobChecks,
+  ...backupJobChecks,
+  defineCheck({
+    id: 'PVE-B09',
+    area: 'backups',
+    severity: 'warning',
+    isTransient: true,
+    gauge: 'backup',
+    what: 'Last backup too old',
+    headline: 'The last backup of <label> is too old',
+    why: 'its backup job should have made a newer one',
+    remark: "find out why its job failed or didn't run, then back the guest up now",
+    command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
+    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    needs: FOR_JUDGE.needs,
+    uses: [...FOR_JUDGE.uses, 'running'],
+    also: ['backupDetails'],
+    quotesNothing: true,
+    unknown: unprovenGuests,
+    judge: (facts, by) =>
+      judged(facts, by)
+        .filter(({ state }) => state === 'stale')
+        .map((c) => ({
+          on: onGuest(c.guest),
+          evidence: `${c.judged?.mayBeUnfinished ? 'at least ' : ''}${formatDuration(c.age ?? 0)} old, should be under ${formatDuration(c.allowed ?? 0)}`,
+          causedBy: causesOf(c),
+          isBeingMended: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
+          command: c.isNodeOnline ? undefined : 'pvecm status',
+        })),
+  }),
+  defineCheck({
+    id: 'PVE-B10',
+    area: 'backups',
+    severity: 'critical',
+    isTransient: true,
+    gauge: 'backup',
+    what: 'No usable backup found for a guest in a backup job',
+    why: 'there may be nothing to restore the guest from',
+    remark: 'back the guest up now, and find out why its job has left no usable backup',
+    command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
+    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    needs: FOR_JUDGE.needs,
+    uses: [...FOR_JUDGE.uses, 'details', 'running'],
+    also: ['backupDetails'],
+    // It doesn't read the runs, so no issue of a guest quotes one.
+    quotesNothing: true,
+    unknown: unprovenGuests,
+    judge: (facts, by) =>
+      judged(facts, by)
+        .filter(({ state }) => state === 'no-usable-backup-found')
+        .map((c) => ({
+          ...withoutBackup(c, usageOf(c.guest, facts.details?.get(c.guest.vmid)?.config), by.now),
+          isBeingMended: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
+        })),
+  }),
+  defineCheck({
+    id: 'PVE-B11',
+    area: 'backups',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    gauge: 'backup',
+    what: 'Backup failed verification or is suspiciously small',
+    why: "it can't be restored",
+    remark: 'make a new backup and verify it, and keep the older ones until then',
+    next: see('check_backup_coverage', 'vmid=<vmid>'),
+    needs: ['guests', 'backups', 'backupDetails'],
+    uses: ['jobs', 'nodes', 'definitions', 'allStorages'],
+    quotesNothing: true,
+    judge: (facts, by) => {
+      const { guests, backups } = facts;
+      const copiesOf = copiesByGuest([...backups.backups, ...backups.server.backups], backups.creationTimes);
+      const coverage = coverageByVmid(facts, by);
+      return guests.flatMap((guest): Finding[] => {
+        const { vmid, lock } = guest;
+        const { own } = copiesOf(guest);
+        return flawsIn(own, lock, by.now).map((flaw): Finding => {
+          const { kind, copy, text } = flaw;
+          const on = { ...onGuest(guest), within: placeOfStorage(backups.listing, copy.storage) ?? `storage ${copy.storage}` };
+          const finding: Finding = {
+            on,
+            fault: `${copy.storage} ${kind}`,
+            evidence: text,
+            causedBy: sameFault({ check: 'PBS-J01', vmid }),
+          };
+          if (!stillMatters(flaw, own, by.now)) return { ...finding, severity: 'info' };
+          const covered = coverage.get(vmid);
+          const severity = kind === 'verification' && covered !== undefined ? gradeDamage(copy, covered) : 'warning';
+          return { ...finding, severity, change: backupNow(covered, copy.storage) };
+        });
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-B12',
+    area: 'backups',
+    about: 'node',
+    severity: 'info',
+    what: 'Backups with no matching guest in this cluster',
+    why: 'no job prunes them, so they keep taking up space',
+    next: see('list_storage_content', 'storage=<storage> content=backup'),
+    needs: ['allGuests', 'backups'],
+    also: ['allBackups'],
+    unknown: ({ backups }) => backups.places.filter(({ state }) => state === 'logs').map(({ storage }) => onStorage(storage)),
+    judge: ({ allGuests, backups }) =>
+      orphansOf([...backups.backups, ...backups.server.backups], allGuests, backups.creationTimes)
+        // Another owner's backups are for that owner to prune.
+        .filter(({ newest }) => newest.otherOwner === undefined)
+        .map((o) => ({
+          on: onStorage(o.storage),
+          evidence: `${o.type === 'lxc' ? 'CT' : 'VM'} ${o.vmid ?? '?'}: ${counted(o.count, 'backup')}${o.numberReused ? `, and the ${REUSED}` : ''}`,
+        })),
+  }),
+  excludedVolumesCheck,
+  defineCheck({
+    id: 'PVE-B15',
+    area: 'backups',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'One of several backup jobs makes no new backups',
+    why: 'its guests are left with the backups of their other jobs',
+    remark: 'make sure that the job still selects these guests and can reach its storage, then run it',
+    command: 'pvesh get /cluster/backup --output-format yaml',
+    ...FOR_JUDGE,
+    quotesNothing: true,
+    unknown: (facts, by) =>
+      judged(facts, by).flatMap((coverage) => {
+        const { targets = [] } = coverage;
+        // A guest leaves this check when its other jobs stop too.
+        const stopped = lacksBackup(coverage) && targets.length > 1 ? targets : [];
+        return [...stopped.map(({ storage }) => onStorage(storage)), ...stillLeft(coverage, facts.jobs)];
+      }),
+    judge: (facts, by) => {
+      const coverage = judged(facts, by);
+      const late = coverage.flatMap(({ guest, lateJobs }) => lateJobs.map((job) => ({ vmid: guest.vmid, ...job })));
+      const stopped = [...groupBy(late, ({ job, storage }) => `${job.id} ${storage}`).values()].flatMap((missed) => {
+        const [{ job }] = missed;
+        const { name } = onJob(job);
+        const isSaved = ({ targets = [], good, lateJobs }: GuestCoverage): boolean =>
+          targets.some((target) => target.job === job && good.some(({ storage }) => storage === target.storage)) &&
+          lateJobs.every((other) => other.job !== job);
+        // A job that has stopped is one fault. One that still saves others has a fault for each guest that it misses.
+        if (!coverage.some(isSaved)) return [lateJob(missed, name)];
+        return missed.map((one) => lateJob([one], `${name} ${one.vmid}`));
+      });
+      return [...stopped, ...leftJobFindings(coverage)];
+    },
+  }),
+  sameDisksCheck,
+  ...backupCopyChecks,
+];
+
+type Missed = LateJob & { readonly vmid: number };
+
+function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding {
+  const [{ job, storage, isByLogs }] = missed;
+  const vmids = missed.map(({ vmid }) => vmid);
+  const ages = missed.flatMap(({ age }) => age ?? []);
+  const undated = isByLogs ? ' lately' : '';
+  const since = ages.length === 0 ? undated : ` for ${formatDuration(Math.min(...ages))}`;
+  return {
+    on: { ...onStorage(storage), vmids },
+    fault,
+    faultTitle: `${shortList(vmids)} in job ${backupJobTitle(job)}`,
+    evidence: `job ${backupJobTitle(job)} has made no backup of ${shortList(vmids)}${since}`,
+    // A job that has made no backup at all may have been added since its last scheduled time.
+    severity: ages.length === 0 && !isByLogs ? 'info' : undefined,
+    causedBy: causedByJob(job, 'PVE-B04', 'PVE-B14'),
+  };
+}
+
+function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
+  const { guest, targets = [], best, newFor, isNodeOnline } = coverage;
+  const finding = {
+    on: onGuest(guest),
+    evidence:
+      issuesOf(coverage)[0] ??
+      `none from job ${shortList(
+        targets.map(({ job }) => backupJobTitle(job)),
+        2,
+      )}`,
+    causedBy: causesOf(coverage),
+    // Backups run on the guest's node, so an offline node must be brought back first.
+    command: isNodeOnline ? undefined : 'pvecm status',
+    change: backupNow(coverage),
+  };
+  if (best !== undefined) {
+    const evidence = `none on the cluster's storages; ${bestCopyText(best, now)}`;
+    return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
+  }
+  if (newFor === undefined && targets.some(goesByLogs))
+    return { ...finding, evidence: unloggedText(coverage), severity: 'warning' };
+  if (newFor === undefined) return finding;
+  const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
+  return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };
+}
+
+/** A backup that broke off or came out empty is over once a later one on the same storage is whole. Damage isn't. */
+function stillMatters({ kind, copy }: Flaw, all: readonly BackupCopy[], now: number): boolean {
+  if (kind === 'verification' || kind === 'shrunk') return true;
+  const newestWhole = all.find((other) => other.storage === copy.storage && flawOf(other, now) === undefined);
+  return (newestWhole?.time ?? 0) <= (copy.time ?? 0);
+}
+
+/** What may keep a guest's jobs from backing it up, the likeliest first. Only an overdue job explains a missing backup. */
+function causesOf({ guest: { vmid, node }, targets = [], age = Number.POSITIVE_INFINITY }: GuestCoverage): readonly Cause[] {
+  const overdue = targets.filter(({ job }) => age > allowedAge(job)).map(({ job }) => onJob(job).name);
+  return [
+    ...(['PVE-G01', 'PBS-J01', 'PBS-J04'] as const).map((check) => ({ check, vmid })),
+    ...(['PVE-B04', 'PVE-B07', 'PVE-B14'] as const).flatMap((check) => overdue.map((name) => ({ check, name, vmid }))),
+    ...(overdue.length === 0 ? [] : [hangingBackup(node)]),
+    { check: 'PVE-Q02', node },
+  ];
+}

@@ -1,0 +1,263 @@
+/** Facts about backup jobs and backups. */
+
+import { shortList } from '../../answer/units.ts';
+import {
+  attemptReading,
+  type Gaps,
+  mergeGaps,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
+import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
+import { backupJudge } from '../../models/backups/coverage.ts';
+import { MIN_AGE_WITHOUT_JOB } from '../../models/backups/former-schedule.ts';
+import { goesByLogs } from '../../models/backups/job-targets.ts';
+import {
+  type ClusterBackups,
+  readClusterBackups,
+  readServerBackups,
+  type ServerBackups,
+  withLogs,
+  withSnapshots,
+} from '../../models/backups/read-coverage.ts';
+import { MAX_LOOKUPS, readCreationTimes } from '../../models/backups/read-creation-times.ts';
+import { backupServersOf } from '../../pbs/api/call.ts';
+import { jobCoverage, jobSelects } from '../../pve/backups/job-coverage.ts';
+import type { RunsByGuest } from '../../pve/backups/read-backup-log.ts';
+import { type FailedRuns, readFailedRuns } from '../../pve/backups/read-failed-runs.ts';
+import { type BackupJob, readBackupJobs, targetOf } from '../../pve/backups/read-jobs.ts';
+import { readLastRuns } from '../../pve/backups/read-last-runs.ts';
+import { readWorkingJobs } from '../../pve/backups/read-working-jobs.ts';
+import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../pve/backups/skipped-volumes.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { hiddenDetails } from '../../pve/storage/read-backups.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import {
+  ABSENT,
+  audited,
+  clusterFact,
+  denied,
+  type Fact,
+  type Facts,
+  nodesInScope,
+  omissionsOf,
+  onlineOnly,
+  RECENT_S,
+  type ReadContext,
+} from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+import { configsOf, details } from '../guests/facts.ts';
+import { readOpensGroup, serverOmissions } from './server-facts.ts';
+
+/** Maximum number of logs of failed runs read per node. */
+const MAX_LOGS = 3;
+
+/** Maximum number of logs read to learn whether jobs work although their storage is away. */
+const MAX_RECENT_LOGS = 12;
+
+/** Maximum number of logs read per node to learn which guests a script saves. */
+const MAX_SCRIPT_LOGS = 30;
+
+/** Maximum number of guests to look up individually on backup servers. */
+const MAX_ASKED = 60;
+
+const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), { quotesNothing: true });
+
+const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKUPS, readBackups, {
+  node: 4,
+  disturbs: 'storages',
+  from: [jobs],
+  keep: 2 * MINUTE,
+});
+
+export const backupFacts = {
+  jobs,
+  /** Backup jobs whose last run failed. */
+  failedRuns: onlineOnly({ what: 'failed runs of backup jobs', node: 2, from: [jobs], read: readRuns }),
+  /** The ids of the jobs whose storage is away, but whose last run worked. It costs nothing while no storage is away. */
+  workingJobs: audited(
+    'last runs of backup jobs',
+    0,
+    async ({ call, base, once }) => readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], MAX_RECENT_LOGS),
+    { from: [jobs] },
+  ),
+  /** It costs nothing while no container has a mount point in its backups. */
+  nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, { from: [jobs, details], keep: RECENT_S }),
+  backups,
+  /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
+  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups] }),
+  /** Only set if the token can see the size and verification state of at least some backups. */
+  backupDetails: {
+    what: 'backup sizes and verification',
+    from: [backups],
+    async read(context: ReadContext): Promise<Fact<true>> {
+      const { data, omissions } = await context.once(backups.read);
+      if (data === undefined) return { data, omissions };
+      const all = [...data.backups, ...data.server.backups];
+      const hidden = await hiddenDetails(context.call, all);
+      const missing = omissionsOf(hidden).map((omission) => ({
+        ...omission,
+        why: "backup sizes and verification state can't be read",
+      }));
+      const unseen = [...missing, ...unlistedOmissions(data)];
+      const hasNoData = unseen.length > 0 && all.every(({ source }) => source === 'dry-run' || source === 'log');
+      return { data: hasNoData ? undefined : true, omissions: unseen };
+    },
+  },
+  /** Only set if every storage listed all its backups, those of deleted guests too. */
+  allBackups: {
+    what: 'backups of deleted guests',
+    from: [backups],
+    async read(context: ReadContext): Promise<Fact<true>> {
+      const { data } = await context.once(backups.read);
+      const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
+      const omissions = [...byGuest, ...unlistedOmissions(data)];
+      return { data: omissions.length === 0 || undefined, omissions };
+    },
+  },
+  /** Only set if a configured backup server has listed one of the cluster's storages. */
+  serverBackups: {
+    what: 'backups on backup servers',
+    from: [backups],
+    async read(context: ReadContext): Promise<Fact<true>> {
+      if (backupServersOf(context.call).length === 0) return ABSENT;
+      const { data, omissions } = await context.once(backups.read);
+      if (data === undefined) return { data, omissions };
+      if (data.listing === undefined) return ABSENT;
+      return { data: data.listing.joined.length > 0 || undefined, omissions: serverOmissions(data.listing.gaps) };
+    },
+  },
+} as const satisfies Facts;
+
+/** It names no privilege, because those that list backups can also delete them. */
+function unlistedOmissions(found: ClusterBackups | undefined): readonly Omission[] {
+  const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
+  const why = "this token can't list them, and task logs only show that they were made";
+  return places.length === 0 ? [] : [{ what: 'whether backups still exist', why, places, skipped: 'unable', isByDesign: true }];
+}
+
+interface FoundBackups extends ClusterBackups {
+  readonly server: ServerBackups;
+  readonly creationTimes: CreationTimes;
+}
+
+/** Reads the backups on all storages. Some backup servers can only be queried one guest at a time, which is slow. */
+async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>> {
+  const { call, base, node, vmid } = context;
+  const guest = base.inventory.guests.find((one) => one.vmid === vmid);
+  const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstLook === true };
+  const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
+  const guests = base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
+  const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
+  const asked = wanted.slice(0, MAX_ASKED).sort((a, b) => a.vmid - b.vmid);
+  const [server, opened] = await Promise.all([
+    readServerBackups(call, asked, data.byGuest, MAX_ASKED),
+    readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
+  ]);
+  const listed = await withLogs(call, base.inventory, opened.data, server, guests);
+  const { byGuest } = listed.data;
+  const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));
+  const settled = guests.filter((guest) => !unasked.has(guest));
+  const creationTimes = await readCreationTimes(
+    call,
+    base.inventory,
+    settled,
+    [...listed.data.backups, ...server.backups],
+    listed.data.listing,
+  );
+  const servers = byGuest.map((s) => s.storage).join(', ');
+  const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
+  const found = { ...listed.data, server, creationTimes: creationTimes.data };
+  const unlogged = unloggedGaps(context, guests, found, known.data);
+  const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
+  return {
+    data: found,
+    ...mergeGaps(gaps, opened, listed, server.gaps, creationTimes, doubts, unlogged, truncationGaps(unasked.size > 0, why)),
+  };
+}
+
+/** Names the guests in a job that the logs leave without a verdict. One that is known to be new lacks nothing yet. */
+function unloggedGaps(
+  { call, base }: ReadContext,
+  guests: readonly Guest[],
+  found: FoundBackups,
+  all: readonly BackupJob[] | undefined,
+): Gaps {
+  if (found.history === undefined) return NO_GAPS;
+  const facts = { ...found, everywhere: found, jobs: all, nodes: base.inventory.nodes, definitions: [], allStorages: false };
+  const judged = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
+  const unknown = judged.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
+  const vmids = unknown.filter(({ targets }) => targets?.some(goesByLogs)).map(({ guest }) => guest.vmid);
+  return unreadGaps(vmids.length > 0, `the task logs don't show whether there is a recent backup of ${shortList(vmids)}`);
+}
+
+/** A log that can't be read is no reason for an alarm, but the checks on such a guest's backups haven't passed either. */
+function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]): Gaps {
+  const copiesOf = copiesByGuest(
+    copies.filter(({ unfinished }) => !unfinished),
+    new Map(),
+  );
+  const vmids = guests.filter((guest) => copiesOf(guest).own[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
+  return truncationGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
+}
+
+/** The guests whose verdict a backup server can change, those with the oldest backup elsewhere first. */
+function worthAsking(guests: readonly Guest[], found: ClusterBackups, all: readonly BackupJob[], now: number): readonly Guest[] {
+  const copiesOf = copiesByGuest(found.backups, NO_CREATION_TIMES);
+  return guests
+    .flatMap((guest) => {
+      const own = all.filter((job) => job.enabled && jobSelects(job, guest) === true);
+      const newest = copiesOf(guest).own.find(({ unfinished }) => !unfinished)?.time ?? 0;
+      const isTarget = found.byGuest.some(({ storage }) => own.some((job) => targetOf(job, guest.node) === storage));
+      const allowed = own.length === 0 ? MIN_AGE_WITHOUT_JOB : Math.min(UNKNOWN_SCHEDULE, ...own.map(allowedAge));
+      return isTarget || now - newest > allowed ? [{ guest, newest }] : [];
+    })
+    .sort((a, b) => a.newest - b.newest)
+    .map(({ guest }) => guest);
+}
+
+async function readExcludedPaths(context: ReadContext): Promise<Reading<NodePatterns>> {
+  const [configs, { data: all = [] }] = await Promise.all([configsOf(context), context.once(jobs.read)]);
+  const containers = configs.filter(({ config }) => config.disks.some(isIncludedMount)).map(({ guest }) => guest);
+  return readNodePatterns(context.call, containers, all);
+}
+
+/** Only its tasks show that a script saves a guest to a directory that is not a storage. */
+async function readUnscheduledRuns(context: ReadContext): Promise<Reading<RunsByGuest | undefined>> {
+  const { call, base, vmid } = context;
+  const [{ data: all }, { data: found }] = await Promise.all([context.once(jobs.read), context.once(backups.read)]);
+  if (all === undefined || found === undefined) return withGaps(undefined);
+  const freshSince = call.now() / 1000 - MIN_AGE_WITHOUT_JOB;
+  const fresh = new Set(
+    [...found.backups, ...found.server.backups]
+      .filter(({ time = 0, unfinished }) => !unfinished && time > freshSince)
+      .map((b) => b.vmid),
+  );
+  const unsaved = jobCoverage(all, base.inventory.guests).uncovered.filter(
+    (g) => !fresh.has(g.vmid) && (vmid ?? g.vmid) === g.vmid,
+  );
+  const nodes = nodesInScope(context).filter((node) => unsaved.some((guest) => guest.node === node));
+  const { data, ...gaps } = await readLastRuns(call, base.inventory, {
+    nodes,
+    vmids: unsaved.map((g) => g.vmid),
+    logs: MAX_SCRIPT_LOGS,
+  });
+  return { data: data.byGuest, ...gaps };
+}
+
+/** Finds the backup jobs whose last run failed. */
+async function readRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
+  const { call, base } = context;
+  const { data, omissions } = await context.once(jobs.read);
+  if (data === undefined) return { data: undefined, omissions };
+  const runs = await Promise.all(
+    nodesInScope(context).map((node) =>
+      attemptReading(() => readFailedRuns(call, base.inventory, data, node, MAX_LOGS), { node }),
+    ),
+  );
+  return { data: runs.flatMap((run) => run.data ?? []), omissions: [...omissions, ...omissionsOf(mergeGaps(...runs))] };
+}

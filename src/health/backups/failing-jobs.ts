@@ -1,0 +1,128 @@
+/** Backup jobs whose last run failed. Each guest that a job fails on is a fault of its own, unless the run failed as a whole. */
+
+import { isoTime, shortList } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import type { Cause, Finding } from '../../findings/finding.ts';
+import { saysNoSpace } from '../../logs/error-line.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { isJoined } from '../../models/backups/read-locations.ts';
+import type { ServerListing } from '../../models/backups/servers/listing.ts';
+import { serverSideStep } from '../../models/backups/servers/server-side.ts';
+import type { FailedRuns } from '../../pve/backups/read-failed-runs.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import { targetOf } from '../../pve/backups/read-jobs.ts';
+import { labelled } from '../../pve/inventory/guest-names.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { describeFailedGuests, type GuestOutcome, isVague } from '../../pve/tasks/task-failure.ts';
+import { defineCheck } from '../engine/define-check.ts';
+import { causedByFull, causedByJob, isBackingUp } from './backup-causes.ts';
+import { coverageByVmid, haveRecentBackups, onJob, overdueJobs, TO_JUDGE } from './judged-backups.ts';
+
+/** After this many failed runs in a row, the finding is critical. */
+const CRITICAL_STREAK = 3;
+
+/** The checks that find the cause of a guest's failure, by what its log says. */
+const CAUSES: readonly { readonly says: RegExp; readonly check: CheckId }[] = [
+  { says: /\bis locked\b/, check: 'PVE-G01' },
+  { says: /\bowner check failed\b/, check: 'PBS-J04' },
+  { says: /\bvolume '.*' does not exist/, check: 'PVE-G30' },
+];
+
+interface JobFacts {
+  readonly coverage: ReadonlyMap<number, GuestCoverage>;
+  readonly known: readonly Guest[];
+  readonly storages: readonly Storage[];
+  readonly nodes: readonly Node[];
+  readonly running: readonly Task[] | undefined;
+  readonly jobs: readonly BackupJob[] | undefined;
+  readonly listing: ServerListing | undefined;
+}
+
+export const failingJobCheck = defineCheck({
+  id: 'PVE-B14',
+  area: 'backups',
+  severity: 'critical',
+  hasSeveralFaults: true,
+  isTransient: true,
+  what: 'Backup job failing',
+  headline: 'Backup job <label> is failing',
+  why: 'its guests may get no new backups, and a job that always fails hides new failures',
+  remark: "read why in the log of the job's last run, remove the cause, and run the job again",
+  needs: ['failedRuns'],
+  uses: [...TO_JUDGE, 'storages', 'running'],
+  // A job's failed runs also go when the task list is rotated, and when the job is edited or disabled.
+  unknown: (facts, by) => {
+    const { jobs = [], failedRuns } = facts;
+    const online = [...coverageByVmid(facts, by).values()].filter(({ isNodeOnline }) => isNodeOnline);
+    const overdue = new Set(online.flatMap(overdueJobs));
+    const quiet = jobs.filter(({ id }) => failedRuns.every(({ job }) => job.id !== id));
+    return quiet.filter((job) => !job.enabled || overdue.has(job)).map((job) => onJob(job));
+  },
+  judge: (facts, by) => {
+    const { failedRuns, guests: known = [], storages = [], nodes = [] } = facts;
+    const { running, jobs, backups } = facts;
+    const around = { coverage: coverageByVmid(facts, by), known, storages, nodes, running, jobs, listing: backups?.listing };
+    return failedRuns.flatMap((runs) => faultsOf(runs).map(([fault, guests]) => findingOf({ ...runs, guests }, fault, around)));
+  },
+});
+
+/** Each fault's key, with the guests that it hit. A job runs on several nodes, so the node names the fault of a whole run. */
+function faultsOf({ last, guests, isOneFault }: FailedRuns): readonly (readonly [string, readonly GuestOutcome[]])[] {
+  if (guests.length === 0) return [[last.node, []]];
+  if (isOneFault === true && guests.flatMap(ownCauses).length === 0) return [[last.node, guests]];
+  const ofGuests = guests.map((guest) => [String(guest.vmid), [guest]] as const);
+  // A run that failed only on some of its guests ends with these words.
+  const brokeOff = last.id === undefined && last.state === 'failed' && last.status !== 'job errors';
+  return brokeOff ? [...ofGuests, [last.node, []]] : ofGuests;
+}
+
+function ownCauses({ vmid, why = '' }: GuestOutcome): readonly Cause[] {
+  return CAUSES.filter(({ says }) => says.test(why)).map(({ check }) => ({ check, vmid }));
+}
+
+function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
+  const { job, last, count, since, guests, isWhole } = runs;
+  const { coverage, known } = around;
+  const on = onJob(job, known);
+  // A run also fails on a guest that was deleted, and on pruning after the backup is made.
+  const isGone = (vmid: number): boolean => known.length > 0 && known.every((guest) => guest.vmid !== vmid);
+  const losesNothing = isWhole && guests.length > 0 && guests.every(({ vmid, isSaved }) => isSaved || isGone(vmid));
+  // A run that failed before its first guest, or broke off, puts all of the job's guests at risk.
+  const vmids = guests.length === 0 ? on.vmids : guests.map(({ vmid }) => vmid);
+  const hasOtherBackups = isWhole && haveRecentBackups(vmids, coverage);
+  const atLeast = runs.mayBeMore ? 'at least ' : '';
+  const failures = count === 1 ? 'last run failed' : `${atLeast}${count} failures in a row since ${isoTime(since)?.slice(0, 10)}`;
+  const worded = (what: string | undefined): string =>
+    [`${failures} on ${last.node}`, what].filter(Boolean).join(': ') +
+    (losesNothing ? '; no existing guest missed its backup' : '');
+  return {
+    on: { ...on, node: last.node, vmids },
+    fault,
+    faultTitle: fault === last.node ? `on ${fault}` : `guest ${fault}`,
+    severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
+    at: last.start,
+    isBeingMended: isBackingUp(around, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
+    causedBy: [
+      ...guests.flatMap(ownCauses),
+      ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),
+      ...(guests.length > 0 && guests.every(({ vmid }) => isGone(vmid)) ? causedByJob(job, 'PVE-B05') : []),
+      ...fullTarget(runs, around),
+    ],
+    evidence: worded(describeFailedGuests(guests, isWhole, known) ?? (isVague(last) ? undefined : last.status)),
+    figures: worded(shortList(guests.map(({ vmid }) => labelled(vmid, known)))),
+    command: overSsh(last.node, 'pvenode', 'task', 'log', last.upid),
+    next: isJoined(around.listing, targetOf(job, last.node))
+      ? serverSideStep(last, guests, around.listing?.seesTasks === true)
+      : undefined,
+  };
+}
+
+/** A full storage explains a fault only if all its failures were for lack of space. */
+function fullTarget({ job, last, guests }: FailedRuns, { storages, nodes }: JobFacts): readonly Cause[] {
+  const errors = guests.length === 0 ? [last.status] : guests.map(({ why }) => why);
+  const target = storages.find((s) => s.storage === targetOf(job, last.node) && s.nodes.includes(last.node));
+  return target !== undefined && errors.every(saysNoSpace) ? causedByFull(target, nodes) : [];
+}

@@ -1,0 +1,94 @@
+import type { CheckContext } from '../../findings/check.ts';
+import { type FindingTarget, onGuest } from '../../findings/finding.ts';
+import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { FactData } from '../all-facts.ts';
+
+/** The facts that the judge of backups needs. */
+export const FOR_JUDGE = { needs: ['jobs', 'guests', 'nodes', 'backups', 'definitions'], uses: ['allStorages'] } as const;
+
+/** The same facts, for a check that can do without them. */
+export const TO_JUDGE = [...FOR_JUDGE.needs, ...FOR_JUDGE.uses] as const;
+
+type JudgeFacts = Pick<FactData, (typeof FOR_JUDGE.needs)[number]> & {
+  readonly allStorages: FactData['allStorages'] | undefined;
+};
+
+/** The last verdicts on each reading of the backups. Several checks ask for them, and there can be thousands of guests. */
+const verdicts = new WeakMap<object, { readonly given: readonly unknown[]; readonly covered: readonly GuestCoverage[] }>();
+
+export function judged(facts: JudgeFacts, by: CheckContext): readonly GuestCoverage[] {
+  const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
+  const given = [by.now, jobs, guests, nodes, definitions, allStorages];
+  const known = verdicts.get(backups);
+  if (known?.given.every((value, index) => value === given[index])) return known.covered;
+  const { server, creationTimes } = backups;
+  const covered = guests.map(
+    backupJudge({ ...facts, everywhere: backups, server, creationTimes, allStorages: allStorages !== undefined }, by),
+  );
+  verdicts.set(backups, { given, covered });
+  return covered;
+}
+
+/** Like `judged`, but empty if any of the facts is missing. */
+export function coverageByVmid(
+  facts: { readonly [K in keyof JudgeFacts]: FactData[K] | undefined },
+  by: CheckContext,
+): ReadonlyMap<number, GuestCoverage> {
+  const { backups, jobs, guests, nodes, definitions, allStorages } = facts;
+  if (!backups || !jobs || !guests || !nodes || !definitions) return new Map();
+  return new Map(judged({ backups, jobs, guests, nodes, definitions, allStorages }, by).map((c) => [c.guest.vmid, c]));
+}
+
+/**
+ * Whether there are such guests, and each is known to have a recent backup.
+ *
+ * @param besides a storage whose backups don't count
+ */
+export function haveRecentBackups(
+  vmids: readonly number[] = [],
+  coverage: ReadonlyMap<number, GuestCoverage>,
+  besides?: { readonly storage: string; readonly now: number },
+): boolean {
+  const isElsewhere = ({ good, allowed = 0 }: GuestCoverage): boolean =>
+    besides === undefined || good.some(({ storage, time = 0 }) => storage !== besides.storage && besides.now - time <= allowed);
+  const guests = vmids.map((vmid) => coverage.get(vmid)).filter((c) => c?.state !== 'template');
+  return guests.length > 0 && guests.every((c) => c?.isRecent === true && isElsewhere(c));
+}
+
+/** A job from `vzdump.cron` is called by the digest of that file and its own position in it. */
+const CRON_DIGEST = /^([\da-f]{20})[\da-f]{20}(?=:\d+$)/;
+
+/** The target for a finding about a backup job: the job itself and the guests it selects. */
+export function onJob(job: BackupJob, guests: readonly Guest[] = []): FindingTarget {
+  return {
+    name: job.id.replace(CRON_DIGEST, '$1...'),
+    title: backupJobTitle(job),
+    // Earlier releases cut every long id short, so that several jobs could share a name.
+    formerNames: job.id.length > 24 ? [`${job.id.slice(0, 20)}...`] : undefined,
+    object: job.id,
+    node: job.node,
+    vmids: guests.filter((g) => jobSelects(job, g)).map((g) => g.vmid),
+  };
+}
+
+/** The guests that are neither late nor known to have a recent backup, such as one that was only taken out of its job. */
+export function unprovenGuests(facts: JudgeFacts, by: CheckContext): readonly FindingTarget[] {
+  const open = judged(facts, by).filter((one) => !lacksBackup(one) && one.state !== 'template');
+  // Without a job, a much older backup counts as recent.
+  const isSaved = ({ state, isRecent, age = 0 }: GuestCoverage): boolean => isRecent && (state !== 'no-job' || age < DAY);
+  return open.filter((one) => !isSaved(one)).map(({ guest }) => onGuest(guest));
+}
+
+export function lacksBackup({ state }: GuestCoverage): boolean {
+  return state === 'stale' || state === 'no-usable-backup-found';
+}
+
+/** The jobs that should have made a newer backup of the guest. */
+export function overdueJobs(coverage: GuestCoverage): readonly BackupJob[] {
+  const { targets = [], lateJobs, newFor } = coverage;
+  return (lacksBackup(coverage) && newFor === undefined ? targets : lateJobs).map(({ job }) => job);
+}

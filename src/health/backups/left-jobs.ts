@@ -1,0 +1,39 @@
+/** Guests that have lost one of their backup jobs, and keep another. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { type Finding, type FindingTarget, onObject, onStorage } from '../../findings/finding.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import type { LostCopy } from '../../models/backups/lost-copies.ts';
+import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+import { onJob } from './judged-backups.ts';
+
+export function lostCopiesInUse(coverage: Iterable<GuestCoverage>): readonly (LostCopy & { readonly guest: Guest })[] {
+  return [...coverage]
+    .filter(({ guest }) => usageOf(guest, undefined) !== 'off')
+    .flatMap(({ guest, lostCopies }) => lostCopies.map((copy) => ({ ...copy, guest })));
+}
+
+/** One finding for each guest that an enabled job no longer selects. PVE-B03 reports the disabled jobs. */
+export function leftJobFindings(coverage: Iterable<GuestCoverage>): readonly Finding[] {
+  return lostCopiesInUse(coverage)
+    .filter(({ job }) => job.enabled)
+    .map(({ job, storage, age, guest: { vmid, node } }) => {
+      const why = (job.node ?? node) === node ? 'it no longer selects that guest' : `that guest is now on ${node}`;
+      return {
+        on: { ...onStorage(storage), vmids: [vmid] },
+        fault: `${onJob(job).name} ${vmid}`,
+        faultTitle: `${vmid} in job ${backupJobTitle(job)}`,
+        evidence: `job ${backupJobTitle(job)} has made no backup of ${vmid} for ${formatDuration(age)}: ${why}`,
+      };
+    });
+}
+
+/** The faults that may only have aged out: the job still neither saves the guest nor excludes it. */
+export function stillLeft({ guest: { vmid }, good, targets = [] }: GuestCoverage, jobs: readonly BackupJob[]): FindingTarget[] {
+  return jobs
+    .filter(({ storage }) => good.some((copy) => copy.storage === storage) && targets.every((t) => t.storage !== storage))
+    .filter(({ selection }) => selection.kind !== 'all' || !selection.exclude.includes(vmid))
+    .map((job) => onObject(`${onJob(job).name} ${vmid}`));
+}

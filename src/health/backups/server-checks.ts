@@ -1,0 +1,106 @@
+/** Runs the backup server's own checks, which are in src/health/backup-server/ because `get_backup_server` works without a cluster. */
+
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Cause, sameFault } from '../../findings/finding.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { groupNameFor, isWrittenBy, type ServerListing } from '../../models/backups/servers/listing.ts';
+import type { CoverageState } from '../../models/backups/verdict.ts';
+import { type Identity, serversMatching } from '../../pbs/api/read-identity.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { serverChecks } from '../backup-server/catalog.ts';
+import { type ExpectedBackups, onEveryServer, type ServerFacts, type ServerFinding } from '../backup-server/check.ts';
+import { unreadServerCheck } from '../backup-server/unread-server.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { coverageByVmid, TO_JUDGE } from './judged-backups.ts';
+
+const FACT_OF = { datastores: 'serverDatastores', jobs: 'serverJobs', backups: 'serverSnapshots', host: 'serverHosts' } as const;
+
+/** The checks that report the same trouble from the cluster's side. They know the guest, so their row stands for both. */
+const SAME_TROUBLE: Readonly<Record<string, readonly CheckId[]>> = {
+  'PBS-V01': ['PBS-J01', 'PVE-B11'],
+  'PBS-B01': ['PVE-B14', 'PVE-B11', 'PVE-B10', 'PVE-B09'],
+  'PBS-B02': ['PBS-J04', 'PVE-B09'],
+  'PBS-B03': ['PVE-B09', 'PVE-B12'],
+  'PBS-S03': ['PBS-J02'],
+  'PBS-S04': ['PBS-J03'],
+};
+
+const IS_LATE: ReadonlySet<CoverageState> = new Set(['stale', 'no-usable-backup-found']);
+
+const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
+  const [main, ...others] = serverCheck.parts;
+  const check = onEveryServer(serverCheck);
+  return defineCheck({
+    ...check,
+    needs: [FACT_OF[main]],
+    also: others.map((part) => FACT_OF[part]),
+    uses: [
+      ...(SAME_TROUBLE[check.id] === undefined ? [] : (['backups', 'allGuests'] as const)),
+      ...(main === 'backups' ? (['nextGroupPage'] as const) : []),
+    ],
+    judge(facts, by) {
+      const listing = facts.backups?.listing;
+      const known: ServerFacts = {
+        reports: facts[FACT_OF[main]],
+        unread: [],
+        retired: retiredIn(listing, facts.allGuests),
+        sameInCluster: (finding) => sameFault(...inCluster(check.id, finding, listing)),
+      };
+      return check.judge(known, by) ?? [];
+    },
+  });
+});
+
+const unreadCheck = defineCheck({
+  ...unreadServerCheck,
+  needs: ['unreadServers'],
+  uses: [...TO_JUDGE, 'failedRuns'],
+  judge(facts, by) {
+    const awaited = (server: Identity): ExpectedBackups => {
+      const storages = (facts.definitions ?? [])
+        .filter(({ enabled, backupServer }) => enabled && backupServer && serversMatching(backupServer, [server]).length > 0)
+        .map(({ storage }) => storage);
+      const failed = (facts.failedRuns ?? []).map(({ job }) => job);
+      // While the cluster can't list the storage either, only a failed run shows that a backup is missing.
+      const isOverdue = ({ state, targets = [] }: GuestCoverage): boolean =>
+        targets.some(({ storage, job }) => storages.includes(storage) && (IS_LATE.has(state) || failed.includes(job)));
+      const overdue = [...coverageByVmid(facts, by).values()].filter((one) => !one.isRecent && isOverdue(one));
+      return { storages, overdue: overdue.map(({ guest }) => guest.vmid) };
+    };
+    return unreadServerCheck.judge({ unread: facts.unreadServers, awaited }, by) ?? [];
+  },
+});
+
+export const backupServerChecks: readonly Check[] = [...reportChecks, unreadCheck];
+
+/** Whether a check also runs on the pages that go on with the servers' groups. */
+export function isPerGroupCheck({ needs }: Check): boolean {
+  return needs.includes('serverSnapshots');
+}
+
+export const MORE_GROUPS = "time ran out while reading the backup server's snapshots";
+
+/** @param guests undefined unless the token sees all of them */
+function retiredIn(listing: ServerListing | undefined, guests: readonly Guest[] | undefined): ServerFacts['retired'] {
+  const byName = guests && new Map(guests.map((guest) => [groupNameFor(guest), guest]));
+  return (group) => {
+    if (listing === undefined || byName === undefined || group.type === 'host' || !isWrittenBy(listing, group)) return undefined;
+    const guest = byName.get(groupName(group));
+    return guest === undefined ? 'gone' : guest.template ? 'template' : undefined;
+  };
+}
+
+/** Points to the cluster's findings about the same guest or sync job. A group is a guest's only in one of the cluster's storages. */
+function inCluster(id: string, { on, group }: ServerFinding, listing: ServerListing | undefined): readonly Cause[] {
+  const checks = SAME_TROUBLE[id] ?? [];
+  if (group === undefined) return checks.map((check) => ({ check, name: on }));
+  const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));
+  if (joined === undefined || group.type === 'host') return [];
+  // PBS-J03 is about one guest in one sync job.
+  const name = id === 'PBS-S04' ? on : undefined;
+  return checks.map((check) =>
+    check === 'PVE-B12' ? { check, storage: joined.storage } : { check, name, vmid: Number(group.id) },
+  );
+}

@@ -1,0 +1,157 @@
+/** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
+
+import { within } from '../../api/call.ts';
+import type { Gaps } from '../../api/reading.ts';
+import { requirementText } from '../../api/requirement.ts';
+import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
+import { withLosses } from '../../models/backup-server/lost-backups.ts';
+import {
+  type ReportPart,
+  type Reports,
+  readReportsOn,
+  type ServerReport,
+  unopenedText,
+} from '../../models/backup-server/read-reports.ts';
+import { groupKey, readSurvey, type ServerGroup, type Survey } from '../../models/backup-server/read-survey.ts';
+import { groupNameFor, groupsOf } from '../../models/backups/servers/listing.ts';
+import { readServerListing } from '../../models/backups/servers/read-listing.ts';
+import { backupServersOf, type ServerCall } from '../../pbs/api/call.ts';
+import { asClause } from '../../util/words/phrase.ts';
+import { ABSENT, type Fact, type FactEntry, FULLY_CHECKED, type ReadContext, unknownIfEmpty } from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+
+/** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
+const SHARE = { brief: 1 / 2, whole: 3 / 4 };
+
+function readWholeSurvey({ call, brief }: ReadContext): Promise<Survey> {
+  const ms = call.remaining() * (brief ? SHARE.brief : SHARE.whole);
+  return readSurvey(backupServersOf(call).map((server) => within(server, ms)));
+}
+
+/** The groups whose snapshots the overview reads. The guests of a cluster that is small enough to be checked in full come on top. */
+async function readSample(context: ReadContext): Promise<readonly ServerGroup[]> {
+  const [survey, { data: listing }] = await Promise.all([context.once(readWholeSurvey), readServerListing(context.call)]);
+  const guests = context.budget?.guests ?? [];
+  const originals = guests.flatMap(
+    (guest) => listing?.joined.flatMap(({ listed }) => listed.groups.get(groupNameFor(guest)) ?? []) ?? [],
+  );
+  const urgentFirst = await readUrgentFirst(survey, originals.map(groupKey));
+  const inFull =
+    listing === undefined || guests.length > FULLY_CHECKED ? [] : guests.flatMap((guest) => groupsOf(listing, guest));
+  const chosen = new Set([...sampleOf(urgentFirst), ...inFull].map(groupKey));
+  return urgentFirst.filter((group) => chosen.has(groupKey(group)));
+}
+
+/** Tells whether this health check reads a group's snapshots. Only the overview leaves any out. */
+export async function readOpensGroup(context: ReadContext): Promise<(group: ServerGroup) => boolean> {
+  // A later page about the servers' groups judges no guest.
+  if ((context.after ?? 0) >= GROUP_PAGES) return () => false;
+  if (!context.brief || backupServersOf(context.call).length === 0) return () => true;
+  const chosen = new Set((await context.once(readSample)).map(groupKey));
+  return (group) => chosen.has(groupKey(group));
+}
+
+/** A page that goes on with the servers' groups has their position above this in place of a vmid, which is always lower. */
+export const GROUP_PAGES = 1_000_000_000;
+
+interface ServerReading extends Reports {
+  /** What the overview left out on purpose. */
+  readonly spared: readonly Omission[];
+  /** Where the next page goes on, if time ran out. */
+  readonly stoppedAt: number | undefined;
+}
+
+async function readAll(context: ReadContext): Promise<ServerReading> {
+  const whole = await context.once(readWholeSurvey);
+  if (context.brief) {
+    const opened = await context.once(readSample);
+    const what = `the backup server's ${unopenedText(whole, opened)}`;
+    const omission: Omission = { what, why: 'check_health reads them all', skipped: 'spared' };
+    return {
+      ...withLosses(await readReportsOn(whole, opened)),
+      spared: opened.length < whole.groups.length ? [omission] : [],
+      stoppedAt: undefined,
+    };
+  }
+  return readPage(whole, context.after ?? 0);
+}
+
+/** Reads the groups from a page's position on, until time runs out. */
+async function readPage(whole: Survey, position: number): Promise<ServerReading> {
+  const from = Math.max(0, position - GROUP_PAGES);
+  const survey = { ...whole, groups: whole.groups.slice(from) };
+  const read = withLosses(await readReportsOn(survey, from === 0 ? await readUrgentFirst(survey) : survey.groups));
+  const late = new Set(read.reports.flatMap(lateGroupsOf));
+  // The first group is passed over, so that every page gets further.
+  const firstLate = survey.groups.findIndex((group, index) => index > 0 && late.has(group));
+  return { ...read, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + from + firstLate };
+}
+
+/** Timers can end a read a little before its deadline. */
+const EARLY_MS = 100;
+
+function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] {
+  if (survey.call.remaining() > EARLY_MS) return [];
+  return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
+}
+
+function partFact(what: string, part: ReportPart): FactEntry<readonly ServerReport[]> {
+  return {
+    what,
+    async read(context) {
+      if (backupServersOf(context.call).length === 0) return ABSENT;
+      return partOf(await context.once(readAll), part);
+    },
+  };
+}
+
+function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fact<readonly ServerReport[]> {
+  return unknownIfEmpty({ data: reports, omissions: [...serverOmissions(gaps[part]), ...(part === 'backups' ? spared : [])] });
+}
+
+/** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
+export function serverOmissions({ problems, hidden, why = [], whyAt, isByDesign }: Gaps): readonly Omission[] {
+  return [
+    ...problems.map(({ where, kind, message }) => ({
+      why: `backup server ${where.server}${where.datastore === undefined ? '' : `, datastore ${where.datastore}`}: ${asClause(message)}`,
+      kind,
+      places: [where],
+    })),
+    ...hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)} there` })),
+    ...why.map((clause) => ({ why: clause, places: whyAt, isByDesign })),
+  ];
+}
+
+/** A fact that is never incomplete. */
+function wholeFact<T>(pick: (reading: ServerReading) => T | undefined): FactEntry<T> {
+  return {
+    async read(context) {
+      if (backupServersOf(context.call).length === 0) return ABSENT;
+      return { data: pick(await context.once(readAll)), omissions: [] };
+    },
+  };
+}
+
+export const backupServerFacts = {
+  unreadServers: wholeFact(({ unread }) => unread),
+  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt),
+  serverDatastores: partFact("backup servers' datastores", 'datastores'),
+  serverJobs: partFact("backup servers' jobs", 'jobs'),
+  serverSnapshots: partFact("backup servers' snapshots", 'backups'),
+  serverHosts: partFact("backup servers' hosts", 'host'),
+};
+
+type ServerFacts = { readonly [K in keyof typeof backupServerFacts]: Awaited<ReturnType<(typeof backupServerFacts)[K]['read']>> };
+
+/** Reads the same facts without a cluster. */
+export async function readServerFacts(servers: readonly ServerCall[], position: number): Promise<ServerFacts> {
+  const reading = await readPage(await readSurvey(servers), position);
+  return {
+    unreadServers: { data: reading.unread, omissions: [] },
+    nextGroupPage: { data: reading.stoppedAt, omissions: [] },
+    serverDatastores: partOf(reading, 'datastores'),
+    serverJobs: partOf(reading, 'jobs'),
+    serverSnapshots: partOf(reading, 'backups'),
+    serverHosts: partOf(reading, 'host'),
+  };
+}

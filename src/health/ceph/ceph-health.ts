@@ -1,0 +1,163 @@
+/** Turns Ceph's own health checks into findings: one for each part that a check's details are about. */
+
+import { shortList } from '../../answer/units.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Cause, type Finding, related } from '../../findings/finding.ts';
+import { osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
+import { type CephPart, type CheckedPart, daemonsIn, partsOf, restsOn } from '../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
+import { unique } from '../../util/collections/unique.ts';
+import {
+  affecting,
+  CEPH,
+  type CephInUse,
+  nameOf,
+  naming,
+  onCephPart,
+  osdUsage,
+  shortRule,
+  whatWasLogged,
+  writesStoppedBy,
+} from './ceph-parts.ts';
+
+/** Ceph's own checks that only restate a finding of ours, or follow from it. */
+const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
+  OSD_DOWN: 'PVE-E02',
+  OSD_HOST_DOWN: 'PVE-E02',
+  PG_DEGRADED: 'PVE-E02',
+  MON_DOWN: 'PVE-E05',
+  MGR_DOWN: 'PVE-E06',
+  POOL_NO_REDUNDANCY: 'PVE-E09',
+  MON_CLOCK_SKEW: 'PVE-N11',
+  OSDMAP_FLAGS: 'PVE-E03',
+};
+/** Ceph's own checks for OSDs and pools that are full or nearly so. */
+const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
+/** The name that a detail adds to its fault. Saved reports and accepted findings have it. */
+const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
+const PG_STATE = /(?:current state| is) ([a-z_+]+), (?:last )?acting/;
+
+const OF_FILE_SYSTEMS = /^(?:MDS|FS)_/;
+/** If a check names more OSDs than this, their findings share its summary, so that they fold. */
+const MAX_DESCRIBED = 3;
+
+/** @param heading what the evidence begins with */
+export function findingsOf(map: CephInUse, check: CephCheck, heading: string): readonly Finding[] {
+  const { parts, isCut } = partsOf(check, map.pools);
+  // Of PGs that are cut off, those that Ceph happens to name say nothing about the other pools.
+  const placed = isCut ? parts.filter(({ lines }) => NAMED.test(lines[0] ?? '')) : parts;
+  const hasManyOsds = placed.filter(({ kind }) => kind === 'osd').length > MAX_DESCRIBED;
+  const ofParts = placed.map((part) => {
+    // The finding that it restates has the details.
+    const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
+    const text = isRestated || hasManyOsds ? check.summary : describe(map, check, part);
+    return (isRestated ? affecting : naming)(map, isCut ? [] : [part], {
+      on: onCephPart(map, part),
+      fault: faultOf(check, part.lines[0]),
+      evidence: `${heading}: ${withCode(text, check)}`,
+      causedBy: causesOf(map, check, part),
+    });
+  });
+  const others = check.details.filter((line) => NAMED.test(line) && !placed.some(({ lines }) => lines.includes(line)));
+  const faults = placed.length + others.length === 0 ? [check.check] : unique(others.map((line) => faultOf(check, line)));
+  const named = placed.length === 0 ? [...poolsAmong(map, parts), ...daemonsAmong(check)] : [];
+  const evidence = [`${heading}: ${withCode(check.summary, check)}`, ...named].join('; ');
+  // What only mentions daemons moves between them from one minute to the next, so it stays one finding.
+  const isOfFileSystem = OF_FILE_SYSTEMS.test(check.check);
+  const daemons = isCut ? [] : daemonsIn(check);
+  const mentioned = isOfFileSystem ? [{ kind: 'mds', name: '' }] : daemons;
+  const whole = faults.map((fault) => affecting(map, mentioned, { on: CEPH, fault, evidence, causedBy: causesOf(map, check) }));
+  const next = isOfFileSystem ? whatWasLogged(map, 'mds') : undefined;
+  return [...ofParts, ...whole].map((finding) => ({ ...finding, next, stopsWrites: writesStoppedBy(map, check, finding.on) }));
+}
+
+const ROTATE_KEYS =
+  "this is about Ceph's keys, not its data: rotate them with Proxmox's script pve-cephx-rotate-service-keys as the manual describes, since a wrong order locks clients out";
+
+/** All that Ceph says about its old keys is one problem, with one fix. */
+export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[], heading: string): readonly Finding[] {
+  const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check, heading));
+  const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
+  const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
+  return findings.map((finding) => ({
+    ...finding,
+    severity: 'warning',
+    remark: ROTATE_KEYS,
+    causedBy: finding === lead ? undefined : causedBy,
+  }));
+}
+
+/** Some checks say as little as `2 OSD(s)` or `osd.0 0.83`. */
+function withCode(text: string, { check }: CephCheck): string {
+  return text.split(' ').length > 2 ? text : `${text} (${check})`;
+}
+
+/** The daemons that only a check's details mention. */
+function daemonsAmong(check: CephCheck): readonly string[] {
+  if (daemonsIn({ ...check, details: [] }).length > 0) return [];
+  const names = daemonsIn(check).map(({ kind, name }) => `${kind}.${name}`);
+  return names.length === 0 ? [] : [`Ceph names ${shortList(names)}`];
+}
+
+/** What a list of PGs that is cut off still shows. */
+function poolsAmong(map: CephInUse, parts: readonly CheckedPart[]): readonly string[] {
+  if (parts.length === 0) return [];
+  const rules = unique(parts.flatMap((part) => ruleAtFault(map, part) ?? []));
+  return [`Ceph lists only some, in pool ${shortList(parts.map(({ name }) => name))}, so any pool may be affected`, ...rules];
+}
+
+function ruleAtFault(map: CephInUse, { name, lines }: CheckedPart): string | undefined {
+  const pool = map.pools?.find((one) => one.name === name);
+  return lines.some((line) => /undersized|incomplete|unknown|down/.test(line)) ? shortRule(map, pool) : undefined;
+}
+
+function faultOf({ check }: CephCheck, line = ''): string {
+  const name = EXPLAINED_BY[check] === undefined ? NAMED.exec(line)?.[0] : undefined;
+  return name === undefined ? check : `${check} ${name.replaceAll("'", '')}`;
+}
+
+/** A check's summary counts all parts together. */
+function describe(map: CephInUse, { check, summary, details }: CephCheck, part: CheckedPart): string {
+  const { kind, name, lines } = part;
+  const [first = summary] = lines;
+  if (kind === 'osd' && FULLNESS.test(check)) return [first, osdUsage(map, name)].filter(Boolean).join(', ');
+  if (!first.startsWith('pg ')) return first;
+  const states = unique(lines.flatMap((line) => PG_STATE.exec(line)?.[1] ?? []));
+  const share = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
+  const groups = states.length === 0 ? share : `${share} (${shortList(states, 2)})`;
+  return [groups, ruleAtFault(map, part)].filter(Boolean).join('; ');
+}
+
+/** Two findings are linked only through a part that they share. */
+function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
+  const cause = EXPLAINED_BY[check];
+  if (part === undefined || cause === 'PVE-N11') return cause && [{ check: cause }];
+  if (check === 'PG_DEGRADED') {
+    const pool = map.pools?.find(({ name }) => name === part.name);
+    const down = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
+    const osds = down?.map(({ id }): Cause => ({ check: 'PVE-E02', fault: `osd.${id}` })) ?? [{ check: 'PVE-E02' }];
+    return [...related({ check: 'PVE-E01', name: nameOf(part), fault: 'PG_AVAILABILITY' } as const), ...osds];
+  }
+  if (part.kind === 'fs') return related({ check: 'PVE-E01', name: nameOf(part), fault: 'MDS_ALL_DOWN' } as const);
+  if (cause !== undefined) return [{ check: cause, name: nameOf(part) }];
+  const lacksSpace = part.kind === 'pool' && FULLNESS.test(check) && !isAboutQuota(part);
+  return lacksSpace ? fullnessUnder(map, part.name, 'osd') : undefined;
+}
+
+function isAboutQuota({ lines }: CheckedPart): boolean {
+  return lines.some((line) => /\((?:.*quota|max )/.test(line));
+}
+
+/** What Ceph reports about the space of a pool or of its OSDs. Without a pool, that of all. */
+export function fullnessUnder(map: CephInUse, poolName: string | undefined, kind: CephPart['kind']): readonly Cause[] {
+  const pool = map.pools?.find(({ name }) => name === poolName);
+  const reported = map.status.checks.filter(
+    ({ check, muted }) => !muted && FULLNESS.test(check) && check.startsWith(kind.toUpperCase()),
+  );
+  return reported.flatMap((check): readonly Cause[] => {
+    const { parts } = partsOf(check, map.pools);
+    if (parts.length === 0) return [{ check: 'PVE-E01', fault: check.check }];
+    const shared = parts.filter((part) => !isAboutQuota(part) && (pool === undefined || restsOn(map, pool, part)));
+    return shared.map(({ lines }) => ({ check: 'PVE-E01', fault: faultOf(check, lines[0]) }));
+  });
+}

@@ -1,0 +1,116 @@
+/** Ties Ceph's findings to its parts, and to the storages and guests that rest on those. */
+
+import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
+import { byDomain, type CephMap, holdsData, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
+import { type CephPart, liesOn } from '../../pve/ceph-map/check-parts.ts';
+import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
+import { mayHideUsers, onOwnCeph } from '../../pve/needs/ceph-storages.ts';
+import { describeLoad } from '../../pve/storage-map/map-text.ts';
+import { guestsOnStorages, type Load } from '../../pve/storage-map/storage-map.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import type { CephParts } from './facts.ts';
+
+export const CEPH = onObject('Ceph');
+
+/** Ceph's map, and the cluster on top of it. */
+export interface CephInUse extends CephMap, CephParts {
+  readonly nodes?: FactData['nodes'] | undefined;
+}
+
+export function nameOf({ kind, name }: CephPart): string {
+  if (kind === 'fs') return `Ceph file system ${name}`;
+  return kind === 'pool' ? `Ceph pool ${name}` : `Ceph ${kind}.${name}`;
+}
+
+/** For a finding that earlier releases made about Ceph as a whole. */
+export function onCephPart(map: CephInUse, part: CephPart, host = hostOf(map, part)): FindingTarget {
+  return { name: nameOf(part), runsOn: host, formerNames: [CEPH.name] };
+}
+
+/** Other daemons than OSDs are usually named after their nodes. */
+export function hostOf({ osds, nodes }: CephInUse, { kind, name }: CephPart): string | undefined {
+  if (kind === 'osd') return osds?.find(({ id }) => String(id) === name)?.host;
+  const isNode = nodes?.some(({ node }) => node === name) ?? true;
+  return kind === 'pool' || kind === 'fs' || !isNode ? undefined : name;
+}
+
+/** Limits a finding to the storages on these parts. Where those can't be told, it concerns all of Ceph. */
+export function affecting<F extends Pick<Finding, 'on'>>(map: CephInUse, parts: readonly CephPart[], finding: F): F {
+  const load = loadOn(map, parts);
+  if (load === undefined) return finding;
+  return { ...finding, on: { ...finding.on, storages: load.storages } };
+}
+
+/** The same, and its evidence names them and their guests. */
+export function naming(map: CephInUse, parts: readonly CephPart[], finding: Finding): Finding {
+  const load = loadOn(map, parts);
+  if (load === undefined) return finding;
+  if (load.storages.length === 0 && mayHideUsers(map.definitions ?? [])) return affecting(map, parts, finding);
+  return affecting(map, parts, {
+    ...finding,
+    evidence: `${finding.evidence}; affects ${describeLoad(load) ?? 'no listed storage'}`,
+  });
+}
+
+function loadOn(map: CephInUse, parts: readonly CephPart[]): Load | undefined {
+  const { definitions = [], configs = [], unreadGuests = 0 } = map;
+  if (definitions.length === 0 || parts.length === 0) return undefined;
+  if (parts.some(({ kind }) => kind === 'mon' || kind === 'mgr')) return undefined;
+  const affected = onOwnCeph(definitions).filter(({ ceph }) => parts.some((part) => liesOn(map, ceph, part)));
+  const storages = affected.map(({ storage }) => storage);
+  return { pools: [], storages, guests: guestsOnStorages({ definitions, configs }, storages), unreadGuests };
+}
+
+/** What one of Ceph's checks does to the writes of the storages that its finding affects. */
+export function writesStoppedBy(map: CephInUse, check: CephCheck, { storages }: FindingTarget): Finding['stopsWrites'] {
+  const affected = onOwnCeph(map.definitions ?? []).filter(({ storage }) => storages?.includes(storage) !== false);
+  const stoppages = affected.map(({ ceph }) => stoppagesOf(map, ceph, [check])[0]);
+  if (stoppages.every((one) => one === undefined)) return undefined;
+  return stoppages.every((one) => one?.isCertain === true && one.isPartial !== true) ? 'all' : 'some';
+}
+
+/** What can keep a storage on Ceph from answering. Nothing here explains an external one. */
+export function cephCauses(storage: string, definitions: FactData['definitions'] = []): readonly Cause[] {
+  const definition = definitions.find((one) => one.storage === storage);
+  if (definition?.ceph === undefined) return [];
+  const faults =
+    definition.ceph.kind === 'cephfs' ? ['PG_AVAILABILITY', 'MDS_ALL_DOWN', 'MDS_LAGGY', 'FS_DEGRADED'] : ['PG_AVAILABILITY'];
+  const stopping = faults.flatMap((fault): readonly Cause[] => [
+    { check: 'PVE-E01', fault, storage },
+    { check: 'PVE-E01', fault, name: CEPH.name },
+  ]);
+  return [{ check: 'PVE-E12' }, { check: 'PVE-E03', fault: 'pause' }, ...stopping];
+}
+
+/** Says so if a pool's rule has too few places for its copies. */
+export function shortRule(map: CephMap, pool: CephPool | undefined): string | undefined {
+  const domain = pool && ruleOf(map, pool)?.domain;
+  const osds = pool && osdsUnder(map, pool)?.filter(holdsData);
+  if (pool === undefined || osds === undefined || domain === undefined) return undefined;
+  const places = byDomain(map, pool, osds).length;
+  if (places >= (pool.size ?? 0)) return undefined;
+  const names = osds.length === 0 ? '' : ` (${shortList(osds.map(({ id }) => `osd.${id}`))})`;
+  const found = counted(places, `working ${domain === 'osd' ? 'OSD' : domain}`);
+  return `rule ${pool.rule} has ${found}${names} for size ${pool.size}, min_size ${pool.minSize}`;
+}
+
+/** How full an OSD is, and which of its neighbours are out, whose data it may have taken over. */
+export function osdUsage({ osds = [] }: CephMap, name: string): string | undefined {
+  const osd = osds.find(({ id }) => String(id) === name);
+  if (osd?.usedShare === undefined) return undefined;
+  const out = osds.filter((other) => other !== osd && other.host === osd.host && other.in === false).map(({ id }) => `osd.${id}`);
+  return `${formatPercent(osd.usedShare)} used${out.length === 0 ? '' : `, with ${shortList(out)} of the same node out`}`;
+}
+
+/** Ceph says that a daemon is down, and only the journal of its node says why. Without a name, all of its kind are meant. */
+export function whatWasLogged({ nodes }: Pick<CephInUse, 'nodes'>, kind: string, name?: string, host?: string): Words {
+  if (name === undefined || host === undefined)
+    return withJournal(undefined, see('get_incident_timeline', `service=ceph-${kind} since=24h shows what they logged.`));
+  if (nodes === undefined || isOnline(nodes, host)) return serviceStep(host, `ceph-${kind}@${name}`);
+  return withJournal(undefined, see('get_incident_timeline', 'since=24h shows what Ceph logged'));
+}

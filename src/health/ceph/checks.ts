@@ -1,0 +1,372 @@
+import { counted, shareOf, shortList } from '../../answer/units.ts';
+import type { CheckInfo } from '../../findings/check.ts';
+import { type Cause, type Finding, type FindingTarget, onObject, related } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, isAboutOldKeys, isGrave } from '../../pve/ceph-map/parse-ceph.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
+import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
+import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
+import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
+import type { CephFacts } from './facts.ts';
+
+/** Flags that stop the I/O of guests. */
+const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
+/** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
+const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
+const USAGE = { command: 'ceph df; ceph osd df', remark: 'free space or add OSDs, and rebalance if one is much fuller' };
+const POOLS = {
+  command: 'ceph osd pool ls detail',
+  remark:
+    'if the pool is replicated, set size 3 and min_size 2 once there is room for that; if it is erasure-coded, leave min_size alone and move its data to a pool with more parity',
+};
+
+export const cephChecks: readonly Check[] = [
+  cephCheck({
+    id: 'PVE-E01',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: 'Ceph not healthy',
+    why: "Ceph's own health check reports problems",
+    remark: "deal with what Ceph's health report names, and restart no node or OSD needlessly until it is healthy",
+    command: 'ceph health detail',
+    reads: [],
+    hasParts: true,
+    judge: (ceph) => {
+      const { status, flags = [] } = ceph;
+      const { health, checks } = status;
+      const open = checks.filter(({ muted }) => !muted);
+      if (open.length === 0 && health === 'HEALTH_OK') return [];
+      if (open.length === 0) return [{ on: CEPH, severity: health === 'HEALTH_ERR' ? 'critical' : 'warning', evidence: health }];
+      const others = open
+        .filter((check) => !isAboutOldKeys(check))
+        .flatMap((check) =>
+          findingsOf(ceph, check, health).map((finding) => ({
+            ...finding,
+            severity: checkSeverity(check, flags),
+            ...(check.check === 'OSDMAP_FLAGS' && { causedBy: gravestOf(flags) }),
+          })),
+        );
+      return [...oldKeyFindings(ceph, open, health), ...others];
+    },
+  }),
+  cephCheck({
+    id: 'PVE-E02',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: 'OSDs down',
+    why: 'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
+    remark: "check the OSD's node and disk, then start the OSD again, or replace the disk if it has failed",
+    command: 'ceph osd tree down',
+    hasParts: true,
+    lacksNames: (ceph) => ceph.status.osdsUp !== ceph.status.osds && downOsds(ceph).length === 0,
+    judge: (ceph) => {
+      const { osds, osdsUp } = ceph.status;
+      if (osds === undefined || osdsUp === undefined || osdsUp >= osds) return [];
+      const share = `${osds - osdsUp} of ${osds} down`;
+      // Without their names, only their number tells one OSD that is down from two.
+      const number = `${osds - osdsUp} down`;
+      const down = downOsds(ceph);
+      if (down.length === 0) return [{ on: CEPH, fault: number, evidence: share }];
+      // A row shows only some of the OSDs, so no host must be hidden behind the many of another.
+      const hosts = unique(down.flatMap(({ host }) => host ?? []));
+      return down.map(({ name, host, isOut }) => {
+        const part = { kind: 'osd', name };
+        const where = down.length > hosts.length ? hosts.join(', ') : host;
+        return naming(ceph, [part], {
+          on: onCephPart(ceph, part, host),
+          fault: `osd.${name}`,
+          formerFault: down.every((osd) => osd.isOut) ? number : undefined,
+          evidence: `${share}${where ? `, on ${where}` : ''}${isOut ? ', marked out' : ''}`,
+          causedBy: ifOffline(host),
+          next: whatWasLogged(ceph, 'osd', name, host),
+        });
+      });
+    },
+  }),
+  cephCheck({
+    id: 'PVE-E03',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Ceph flags set',
+    why: 'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
+    remark: 'unset the flag once the work that it was set for is done and all OSDs are up; if Ceph is full, add space',
+    command: 'ceph status',
+    reads: [],
+    judge: ({ status, flags = [] }) =>
+      flags.map((flag) => ({
+        on: CEPH,
+        fault: flag,
+        severity: flagSeverity([flag]),
+        evidence: `flag set: ${flag}${flag === 'pause' ? ', which stops all reads and writes' : ''}`,
+        ...unsetting(flag, flags, status),
+      })),
+  }),
+  cephCheck({
+    id: 'PVE-E04',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Ceph daemons running different versions',
+    why: 'mixed versions are only supported during an upgrade',
+    remark: 'finish the upgrade by restarting the older daemons one at a time: monitors, then managers, then OSDs',
+    command: 'ceph versions',
+    judge: ({ versions }) => {
+      const running = new Map<string, string[]>();
+      for (const v of versions ?? [])
+        if (v.kind !== 'node') running.set(v.version, [...(running.get(v.version) ?? []), ...v.who]);
+      if (running.size < 2) return [];
+      const parts = [...running].map(
+        ([version, who]) => `${version}: ${who.length > 2 ? counted(who.length, 'daemon') : who.join(', ')}`,
+      );
+      // An update doesn't restart the daemons, so their point releases often differ.
+      const majors = new Set([...running.keys()].map((version) => version.split('.')[0]));
+      return [{ on: CEPH, severity: majors.size > 1 ? 'warning' : 'info', evidence: parts.join(', ') }];
+    },
+  }),
+  cephCheck({
+    id: 'PVE-E05',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: 'Ceph monitors out of quorum',
+    why: 'without a majority of monitors, all of Ceph stops',
+    remark: "read the monitor's last error in its node's journal, and take no other monitor down meanwhile",
+    command: 'ceph mon stat',
+    stake: 'redundancy',
+    hasParts: true,
+    judge: (ceph) => {
+      const { status } = ceph;
+      const out = status.monitors.filter((m) => !status.inQuorum.includes(m));
+      if (out.length === 0) return [];
+      const left = status.monitors.length - out.length;
+      const severity = (left - 1) * 2 <= status.monitors.length ? 'critical' : 'warning';
+      return out.map((name) => {
+        const host = hostOf(ceph, { kind: 'mon', name });
+        return {
+          on: onCephPart(ceph, { kind: 'mon', name }),
+          fault: name,
+          severity,
+          evidence: `not in quorum: ${name}`,
+          causedBy: ifOffline(name),
+          next: whatWasLogged(ceph, 'mon', name, host),
+        };
+      });
+    },
+  }),
+  cephCheck({
+    id: 'PVE-E06',
+    severity: 'critical',
+    isTransient: true,
+    what: 'Ceph manager or standby missing',
+    why: 'without an active manager, statistics and balancing stop',
+    remark: 'start the manager again, and have a second one on another node as a standby',
+    command: 'ceph status',
+    judge: ({ status }) => {
+      if (status.managerAvailable === false)
+        return [
+          { on: CEPH, severity: 'critical', evidence: `no active manager; ${WITHOUT_MANAGER}`, next: whatWasLogged({}, 'mgr') },
+        ];
+      return status.standbyManagers === 0 && status.monitors.length > 1
+        ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
+        : [];
+    },
+  }),
+  limitCheck({
+    id: 'PVE-E07',
+    area: 'ceph',
+    severity: 'critical',
+    what: 'Ceph filling up',
+    why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
+    ...USAGE,
+    needs: ['ceph'],
+    uses: ['storageOutlooks', 'cephPools', 'nodes', 'cephParts'],
+    limits: ['ceph-warning', 'ceph-critical'],
+    measure: ({ ceph, cephPools, cephParts, nodes, storageOutlooks = [] }) => {
+      if (ceph === 'absent') return [];
+      const map = { ...ceph, ...cephParts, pools: cephPools };
+      const common = { of: 'its space', ...onCephNode(USAGE, cephNodeOf(ceph, nodes)) };
+      const whole = related(...fullnessUnder(map, undefined, 'osd'), ...fullnessUnder(map, undefined, 'pool'));
+      // A pool is full when its fullest OSD is, which can be long before the whole cluster.
+      const pools = (cephPools ?? []).map(({ name, usedShare }) => {
+        const alike = related<Cause>(...fullnessUnder(map, name, 'pool'), { check: 'PVE-E07', name: CEPH.name });
+        return affecting(map, [{ kind: 'pool', name }], {
+          on: onPool(name),
+          share: usedShare,
+          outlooks: storageOutlooks.filter(({ storage }) => storage.plugin === 'rbd' && storage.place === name),
+          causedBy: [...fullnessUnder(map, name, 'osd'), ...alike],
+          ...common,
+        });
+      });
+      return [{ on: CEPH, share: shareOf(ceph.status.used, ceph.status.total), causedBy: whole, ...common }, ...pools];
+    },
+  }),
+  cephCheck({
+    id: 'PVE-E08',
+    severity: 'info',
+    what: 'OSDs out',
+    why: 'their space is not used',
+    command: 'ceph osd tree out',
+    hasParts: true,
+    judge: (ceph) => {
+      const { osds, osdsIn } = ceph.status;
+      if (osds === undefined || osdsIn === undefined || osdsIn >= osds) return [];
+      const out = (ceph.osds ?? []).filter((osd) => osd.in === false).map(({ id }) => ({ kind: 'osd', name: String(id) }));
+      const names = out.length === 0 ? '' : `: ${shortList(out.map(({ name }) => `osd.${name}`))}`;
+      return [affecting(ceph, out, { on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}` })];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-E09',
+    area: 'ceph',
+    severity: 'critical',
+    stake: 'redundancy',
+    what: 'Ceph pool with too few copies',
+    why: 'one failure loses data or stops the pool; size 3 with min_size 2 avoids both',
+    ...POOLS,
+    needs: ['cephPools'],
+    uses: ['ceph', 'nodes', 'cephParts'],
+    judge: ({ cephPools: pools, ceph, nodes, cephParts }) =>
+      poolRisks(pools).map(({ pool, isGrave, text }) => {
+        const severity = isGrave ? 'critical' : 'warning';
+        const finding: Finding = { on: onPool(pool), severity, evidence: text, ...onCephNode(POOLS, cephNodeOf(ceph, nodes)) };
+        if (ceph === undefined || ceph === 'absent') return finding;
+        return naming({ ...ceph, ...cephParts, pools }, [{ kind: 'pool', name: pool }], finding);
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-E10',
+    area: 'ceph',
+    severity: 'warning',
+    stake: 'redundancy',
+    what: 'Fewer than three Ceph monitors',
+    why: 'all of Ceph stops if one of them is down',
+    remark: 'add monitors under Ceph > Monitor until three nodes have one',
+    needs: ['ceph', 'nodes'],
+    judge: ({ ceph, nodes }) =>
+      ceph !== 'absent' && hasTooFewMonitors(ceph.status, nodes.length)
+        ? [{ on: CEPH, evidence: `only ${shortList(ceph.status.monitors)}` }]
+        : [],
+  }),
+  cephCheck({
+    id: 'PVE-E11',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Ceph health checks muted',
+    why: "the problems remain, but don't count towards Ceph's health",
+    remark: 'fix what the muted check reports, then unmute it',
+    command: 'ceph health detail',
+    hasParts: true,
+    judge: (ceph) =>
+      ceph.status.checks
+        .filter(({ muted }) => muted)
+        .flatMap((check) =>
+          findingsOf(ceph, check, check.check).map((finding) => ({
+            ...finding,
+            severity: isGrave(check) ? 'warning' : 'info',
+            causedBy: undefined,
+          })),
+        ),
+  }),
+  defineCheck({
+    id: 'PVE-E12',
+    area: 'ceph',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: "Ceph doesn't answer",
+    why: 'without a majority of its monitors, guests on Ceph hang and none can start',
+    remark:
+      "bring a majority of the monitors back: read their journals, and check their nodes and Ceph's network; don't restart guests or OSDs",
+    needs: ['silentMonitors'],
+    judge: ({ silentMonitors }) => {
+      if (silentMonitors.length === 0) return [];
+      const hosts = silentMonitors.map(({ name, host = name }) => host);
+      return [
+        {
+          on: CEPH,
+          evidence: `two attempts timed out, so its monitors (${shortList(silentMonitors.map(({ name }) => name))}) have probably lost their quorum`,
+          causedBy: hosts.flatMap((host) => ifOffline(host) ?? []),
+          stopsWrites: 'all',
+          next: whatWasLogged({}, 'mon'),
+        },
+      ];
+    },
+  }),
+];
+
+function checkSeverity(check: CephCheck, flags: readonly string[]): Severity {
+  if (isGrave(check)) return 'critical';
+  const isHarmless = check.check === 'OSDMAP_FLAGS' && flags.length > 0 && flagSeverity(flags) === 'info';
+  return isHarmless ? 'info' : 'warning';
+}
+
+function gravestOf(flags: readonly string[]): readonly Cause[] {
+  return flags.filter((flag) => flagSeverity([flag]) === flagSeverity(flags)).map((fault) => ({ check: 'PVE-E03', fault }));
+}
+
+function flagSeverity(flags: readonly string[]): Severity {
+  if (flags.some((flag) => HALTING_FLAGS.has(flag))) return 'critical';
+  return flags.some((flag) => DATA_FLAGS.has(flag)) ? 'warning' : 'info';
+}
+
+function onPool(pool: string): FindingTarget {
+  return onObject(`Ceph pool ${pool}`);
+}
+
+/** Ceph's health has lines such as `osd.3 (root=default,host=pve2) is down`, but only until the OSD is marked out. */
+function downOsds({ status, osds = [] }: CephInUse) {
+  const check = status.checks.find(({ check }) => check === 'OSD_DOWN');
+  const reported = (check === undefined ? [] : partsOf(check).parts).map(({ name, lines }) => ({
+    name,
+    host: /\bhost=([^,)]+)/.exec(lines.join())?.[1],
+    isOut: false,
+  }));
+  const others = osds.filter(({ id, up }) => up === false && reported.every(({ name }) => name !== String(id)));
+  return [...reported, ...others.map((osd) => ({ name: String(osd.id), host: osd.host, isOut: osd.in === false }))];
+}
+
+function ifOffline(node: string | undefined): readonly Cause[] | undefined {
+  return node === undefined ? undefined : [{ check: 'PVE-Q02', node }];
+}
+
+interface CephCheckDefinition
+  extends Omit<CheckInfo, 'area' | 'stake' | 'about' | 'thresholds'>,
+    Partial<Pick<CheckInfo, 'stake'>> {
+  readonly command: string;
+  /** True if its findings are about pools or daemons, which takes Ceph's map. */
+  readonly hasParts?: true;
+  /** Whether parts are at fault that it can't name. None of them passes then. */
+  lacksNames?(ceph: CephInUse): boolean;
+  judge(ceph: CephFacts & CephInUse): readonly Finding[];
+}
+
+function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckDefinition): Check {
+  return defineCheck({
+    ...info,
+    area: 'ceph',
+    command,
+    needs: ['ceph'],
+    uses: hasParts ? ['nodes', 'cephPools', 'cephParts'] : ['nodes'],
+    judge: ({ ceph, nodes, cephPools, cephParts }) => {
+      if (ceph === 'absent') return [];
+      const node = cephNodeOf(ceph, nodes);
+      const findings = judge({ ...ceph, ...cephParts, pools: cephPools, nodes });
+      return findings.map((finding) => ({ ...finding, ...onCephNode({ command, remark: info.remark, ...finding }, node) }));
+    },
+    unknown: ({ ceph, cephPools = [], cephParts }) => {
+      if (ceph === 'absent') return [];
+      if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
+      // A pool's finding may only have gone into the one about all of Ceph.
+      const isCut = ceph.status.checks.some((check) => partsOf(check, cephPools).isCut);
+      return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
+    },
+  });
+}

@@ -1,0 +1,136 @@
+/** Facts about Ceph. */
+
+import { attempt, complete, mergeGaps, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { poolRisks } from '../../models/placement/ceph-risks.ts';
+import {
+  CephSilent,
+  likelyNodes,
+  readCephFlags,
+  readCephPools,
+  readCephStatus,
+  readCephVersions,
+} from '../../pve/ceph/read-ceph.ts';
+import { isAmiss, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import type { CephDaemon, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../pve/needs/ceph-storages.ts';
+import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { audited, type Facts, nodesInScope, type ReadContext, withSources } from '../engine/define-fact.ts';
+import { configsOf, guestFacts } from '../guests/facts.ts';
+import { nodeFacts } from '../nodes/facts.ts';
+import { storageFacts } from '../storage/facts.ts';
+
+/** Maximum number of nodes to try if the node serving the API doesn't run Ceph. */
+const MAX_CEPH_NODES = 2;
+
+export interface CephFacts {
+  readonly status: CephStatus;
+  readonly flags: readonly string[] | undefined;
+  readonly versions: readonly CephVersion[] | undefined;
+}
+
+const ceph = audited('Ceph', 3, readCeph, { quotesNothing: true });
+
+/** What lies under Ceph's pools, and what rests on them. */
+export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
+  readonly definitions?: readonly StorageDefinition[] | undefined;
+  /** Undefined if no guest was asked. */
+  readonly configs?: ConfigScan['configs'] | undefined;
+  readonly unreadGuests?: number;
+}
+
+const cephPools = audited('Ceph pools', 1, readPools, { from: [ceph], quotesNothing: true });
+
+export const cephFacts = {
+  ceph,
+  /** Empty without Ceph. */
+  cephPools,
+  /** It has OSDs, rules and guests only while Ceph has a problem that they could place. */
+  cephParts: audited('Ceph OSDs', 2, readParts, { from: [ceph, cephPools, storageFacts.definitions], quotesNothing: true }),
+  /** All monitors if Ceph doesn't answer, or else none. */
+  silentMonitors: audited('Ceph', 1, readSilentMonitors, { from: [ceph], quotesNothing: true }),
+} as const satisfies Facts;
+
+async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
+  const { call, base, once } = context;
+  const { data } = await once(ceph.read);
+  if (data === undefined || data === 'absent') return complete({});
+  const [pools, { data: definitions }] = await Promise.all([once(cephPools.read), once(storageFacts.definitions.read)]);
+  if (!isAmiss(data.status) && poolRisks(pools.data ?? []).length === 0) return complete({ definitions });
+  const [map, configs] = await Promise.all([readCephMap(call, base.inventory, data.status, true), readGuests(context)]);
+  const { osds, rules } = map.data;
+  const unreadGuests = configs === undefined ? 0 : base.inventory.guests.length - configs.length;
+  return withGaps({ osds, rules, definitions, configs, unreadGuests }, map);
+}
+
+/** An answer about one thing names no other guests. A finding counts those that couldn't be read. */
+async function readGuests(context: ReadContext): Promise<ConfigScan['configs'] | undefined> {
+  const { call, base, subject, wanted } = context;
+  if (subject !== undefined) return undefined;
+  if (wanted.flatMap(withSources).includes(guestFacts.details)) return configsOf(context);
+  return (await readGuestsForCeph(call, base.inventory)).data;
+}
+
+/** What is left of a Ceph that no storage uses any more raises no alarm. */
+async function readSilentMonitors(context: ReadContext): Promise<Reading<readonly CephDaemon[]>> {
+  const { call, once } = context;
+  if ((await once(ceph.read)).data !== undefined) return complete([]);
+  const status = await readCephStatus(call, cephNodes(context)).catch(keepSilence);
+  if (!(status instanceof CephSilent)) return complete([]);
+  const { data, ...gaps } = await readStorageDefinitions(call);
+  return onOwnCeph(data).length > 0 ? complete(status.monitors) : { data: [], ...gaps };
+}
+
+/** The node that the call is about comes first. */
+function cephNodes(context: ReadContext): readonly string[] {
+  return unique([...nodesInScope(context), ...onlineNodes(context.base.inventory)]).slice(0, MAX_CEPH_NODES);
+}
+
+async function readPools({ call, base, once }: ReadContext): Promise<Reading<readonly CephPool[] | undefined>> {
+  const { data } = await once(ceph.read);
+  if (data === 'absent') return complete([]);
+  const unread = (why: string) => ({ data: undefined, ...unreadGaps(true, why) });
+  if (data === undefined) return unread("Ceph's state couldn't be read");
+  const pools = await readCephPools(call, likelyNodes(data.status.monitors, base.inventory));
+  return pools.state === 'present' ? complete(pools.data) : unread('none of the nodes checked has Ceph');
+}
+
+/** Detects whether Ceph is in use and, if so, reads its state, flags and versions. */
+async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'absent' | undefined>> {
+  const { call } = context;
+  const { inventory, storages } = context.base;
+  const nodes = nodesInScope(context);
+  // Try other nodes only if Ceph might be in use, that is, if there is a Ceph storage or some storages may be hidden from the
+  // token.
+  const hidden = storages.coverage !== 'complete';
+  const used = hidden || inventory.storages.some((s) => s.plugin === 'rbd' || s.plugin === 'cephfs');
+  if (!used && (await isUninstalled(context))) return complete('absent');
+  const status = await attempt({}, () => readCephStatus(call, used ? cephNodes(context) : []));
+  if (status.data === undefined) return { ...status, data: undefined };
+  if (status.data.state === 'absent') {
+    const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
+    return { data: 'absent', ...unreadGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
+  }
+  const [flags, versions] = await Promise.all([optional(() => readCephFlags(call)), optional(() => readCephVersions(call))]);
+  return {
+    data: { status: status.data.data, flags: flags.data, versions: versions.data },
+    ...mergeGaps(status, flags, versions),
+  };
+}
+
+/**
+ * Whether the nodes' lists of packages name Ceph's client, which every node has, but not Ceph itself. Asking for Ceph's state
+ * would then only fail. The lists cost more than that, so they count only if another check reads them anyway.
+ */
+async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boolean> {
+  if (node !== undefined || !wanted.includes(nodeFacts.versions)) return false;
+  const { data, omissions } = await once(nodeFacts.versions.read);
+  if (data === undefined || omissions.length > 0) return false;
+  return [...data.values()].every(({ packages }) => {
+    const installed = packages.filter((one) => one.installed !== undefined).map(({ name }) => name);
+    return installed.includes('ceph-fuse') && !installed.includes('ceph');
+  });
+}

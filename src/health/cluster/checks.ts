@@ -1,0 +1,314 @@
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import { type Cause, CLUSTER, type Finding, onNode, related } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import type { Connection } from '../../pve/ha/link-states.ts';
+import { type HaStatus, heartbeatAge } from '../../pve/ha/read-ha.ts';
+import { labelOf } from '../../pve/inventory/guest-names.ts';
+import { stateText } from '../../pve/inventory/node-state.ts';
+import {
+  type ClusterStatus,
+  type CorosyncNode,
+  isConnected,
+  isolatedNode,
+  type Quorum,
+  type Votes,
+} from '../../pve/inventory/read-cluster-status.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+/** Quorum, votes and links. */
+export const clusterChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-Q01',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'critical',
+    mayPass: true,
+    what: 'No quorum',
+    why: "the configuration is read-only, and HA can't start anything",
+    remark: 'bring the missing nodes or the cluster network back; never force quorum while the others may still run',
+    command: 'pvecm status',
+    needs: ['membership'],
+    reads: [],
+    judge: ({ membership }) => (membership.quorate === false ? [{ on: CLUSTER, ...lostQuorum(membership) }] : []),
+  }),
+  defineCheck({
+    id: 'PVE-Q02',
+    area: 'cluster',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: 'Node offline',
+    headline: 'Node <label> is offline',
+    why: "its guests are down or can't be checked, and its vote may be missing",
+    remark: "check the node's power, console and network, and start its guests elsewhere only once it is surely off",
+    command: 'pvecm status; journalctl -u corosync -n 50 --no-pager',
+    needs: ['nodes'],
+    uses: ['guests', 'allGuests', 'ha', 'membership', 'quorum'],
+    judge: ({ nodes, guests = [], allGuests, ha, membership, quorum }, by) =>
+      nodes
+        .filter((n) => n.status === 'offline')
+        .map((state): Finding => {
+          const { node, responds } = state;
+          const here = guests.filter((g) => g.node === node && !g.template).map(labelOf);
+          const isEmpty = allGuests !== undefined && here.length === 0;
+          const isCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
+          const lasted = ha && sinceHeartbeat(node, ha.status, by);
+          const parts = [
+            responds === true && stateText(state),
+            lasted !== undefined && `HA last heard from it ${formatDuration(lasted)} ago`,
+            here.length > 0 && `${counted(here.length, 'guest')} on it: ${shortList(here)}`,
+            isEmpty && 'no guests on it',
+          ];
+          return {
+            on: onNode(node),
+            evidence: parts.filter(Boolean).join(', ') || 'offline',
+            lasted,
+            command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,
+            severity: isEmpty ? severityOfVote(node, quorum) : 'critical',
+            causedBy: isCutOff ? related({ check: 'PVE-Q01' }) : stoppedCorosync(node),
+          };
+        }),
+  }),
+  defineCheck({
+    id: 'PVE-Q03',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'critical',
+    isTransient: true,
+    stake: 'redundancy',
+    what: 'One vote away from losing quorum',
+    why: 'if one more node (or the QDevice) fails, the cluster loses quorum',
+    remark: 'bring the missing node or QDevice back, and reboot no node until then',
+    command: 'pvecm status',
+    needs: ['membership', 'quorum'],
+    reads: ['counts'],
+    judge: ({ membership: { quorate, members }, quorum }) => {
+      const { votes, nodes } = quorum;
+      if (votes === undefined || quorate === false || !isLastVote(votes) || decidingNode(quorum) !== undefined) return [];
+      const absent = nodes.filter(({ node, votes }) => votes > 0 && !members.some((m) => m.node === node && m.online));
+      const causedBy: readonly Cause[] = [...absent.map(({ node }): Cause => ({ check: 'PVE-Q02', node })), { check: 'PVE-Q04' }];
+      return [{ on: CLUSTER, evidence: votesText(votes), causedBy }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q04',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: 'QDevice not connected',
+    why: 'its vote is missing, so losing one node may break quorum',
+    remark: "check the QDevice's host, its corosync-qnetd service and port 5403, and reboot no node until it is back",
+    command: 'pvecm status; systemctl status corosync-qdevice',
+    needs: ['quorum'],
+    // A QDevice whose service has stopped looks like one that was removed.
+    unknown: ({ quorum }) => (quorum.qdevice === undefined ? [CLUSTER] : []),
+    judge: ({ quorum: { qdevice, votes } }) => {
+      if (qdevice === undefined || isConnected(qdevice)) return [];
+      const state = `${qdevice.host ?? 'QDevice'}: ${qdevice.state ?? 'state unknown'}`;
+      return votes !== undefined && isLastVote(votes)
+        ? [{ on: CLUSTER, evidence: `${state}; ${votesText(votes)}` }]
+        : [{ on: CLUSTER, evidence: state, severity: 'warning', stake: 'redundancy' }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q05',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'warning',
+    stake: 'redundancy',
+    what: 'Even number of votes without a QDevice',
+    why: 'if the cluster splits evenly, neither half has quorum; with two nodes, losing either one breaks quorum',
+    command: 'pvecm status',
+    remark: 'add a node, or a QDevice on a host outside the cluster',
+    needs: ['quorum'],
+    judge: ({ quorum: { nodes, qdevice, qdeviceUnread } }) => {
+      const votes = nodes.reduce((sum, n) => sum + n.votes, 0);
+      if (nodes.length < 2 || votes % 2 === 1 || qdevice !== undefined || qdeviceUnread === true) return [];
+      const evidence = `${counted(nodes.length, 'node')}, ${votes} votes; none is set up, or corosync-qdevice is stopped`;
+      // From four votes on, the cluster survives the loss of a node.
+      return [{ on: CLUSTER, evidence, severity: votes === 2 ? 'warning' : 'info' }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q06',
+    area: 'cluster',
+    severity: 'info',
+    what: 'Node with an unusual number of votes',
+    why: 'it counts more (or less) towards quorum than the other nodes',
+    needs: ['quorum'],
+    reads: [],
+    judge: ({ quorum: { nodes } }) =>
+      nodes.filter((n) => n.votes !== 1).map((n) => ({ on: onNode(n.node), evidence: `${n.votes} votes` })),
+  }),
+  defineCheck({
+    id: 'PVE-Q07',
+    area: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    stake: 'redundancy',
+    what: 'Node missing a cluster link',
+    why: 'if its remaining link fails, this node drops out of the cluster',
+    remark: "add the node's address for that link to corosync.conf, with great care if HA is active",
+    command: 'cat /etc/pve/corosync.conf',
+    needs: ['quorum'],
+    reads: [],
+    judge: ({ quorum: { nodes } }) => {
+      const all = [...new Set(nodes.flatMap((n) => [...n.links.keys()]))].sort((a, b) => a - b);
+      return nodes.flatMap((n) => {
+        const lacking = all.filter((link) => !n.links.has(link));
+        return lacking.map((link) => ({ on: onNode(n.node), fault: `link${link}`, evidence: `no address for link ${link}` }));
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q08',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'info',
+    what: 'Cluster has only one corosync link',
+    why: 'if that network fails, every node is isolated, and with HA they all fence themselves',
+    command: 'cat /etc/pve/corosync.conf',
+    needs: ['quorum'],
+    reads: [],
+    judge: ({ quorum: { nodes } }) =>
+      nodes.length >= 2 && nodes.every((n) => n.links.size === 1)
+        ? [{ on: CLUSTER, evidence: 'all nodes have only link 0' }]
+        : [],
+  }),
+  defineCheck({
+    id: 'PVE-Q09',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "Cluster members don't match the configured nodes",
+    why: 'a node was only partly added or removed',
+    remark: 'finish adding or removing the node, as the Cluster Manager chapter of the Proxmox manual describes',
+    command: 'pvecm nodes; ls /etc/pve/nodes',
+    needs: ['membership', 'quorum'],
+    reads: [],
+    judge: ({ membership, quorum: { nodes } }) => {
+      if (nodes.length === 0 || membership.lacksCorosync) return [];
+      const configured = new Set(nodes.map((n) => n.node));
+      const members = new Set(membership.members.map((m) => m.node));
+      const odd = [...[...configured].filter((n) => !members.has(n)), ...[...members].filter((n) => !configured.has(n))];
+      return odd.map((node) => ({
+        on: CLUSTER,
+        fault: node,
+        evidence: configured.has(node) ? `${node} is configured, but not a member` : `${node} is a member, but not configured`,
+      }));
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q10',
+    area: 'cluster',
+    about: 'cluster',
+    severity: 'critical',
+    stake: 'data',
+    what: 'Quorate without a majority of the votes',
+    why: 'if the missing nodes are still running, both sides can start the same guest or change the configuration',
+    remark: 'make sure that the missing nodes are really off, then bring them back or remove them from the cluster',
+    command: 'pvecm status',
+    needs: ['quorum'],
+    judge: ({ quorum: { tooFewVotes: votes } }) =>
+      votes === undefined
+        ? []
+        : [
+            {
+              on: CLUSTER,
+              evidence: `${votes.present} of ${votes.expected} votes: expected votes were lowered, two_node is set, or an offline node still votes`,
+            },
+          ],
+  }),
+  defineCheck({
+    id: 'PVE-Q13',
+    area: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    stake: 'redundancy',
+    what: 'Corosync link down',
+    headline: 'A corosync link of <label> is down',
+    why: 'if its remaining link fails too, the node drops out of the cluster, and with HA it is fenced',
+    remark: "check that link's cable, switch port and interface, and leave the remaining link alone until it is back",
+    command: 'ssh <node> corosync-cfgtool -n',
+    next: see('get_incident_timeline', 'node=<node> service=corosync since=7d'),
+    needs: ['links'],
+    judge: ({ links }, { now }) => [...groupBy(links, ({ link }) => link).values()].flatMap((same) => downLinks(same, now)),
+  }),
+];
+
+/**
+ * Of a connection's two ends, the one that has lost more peers on that link is reported. If neither has, both are.
+ *
+ * @param connections all of one link
+ */
+function downLinks(connections: readonly Connection[], now: number): readonly Finding[] {
+  const down = connections.filter(({ state }) => state === 'down');
+  const peersLostBy = (node: CorosyncNode): number => down.filter(({ ends }) => ends.includes(node)).length;
+  const blamed = down.flatMap((one) => {
+    const most = Math.max(...one.ends.map(peersLostBy));
+    return one.ends.filter((end) => peersLostBy(end) === most).map((end) => ({ ...one, end }));
+  });
+  return [...groupBy(blamed, ({ end }) => end)].map(([end, own]) => {
+    const [{ link }] = own;
+    const peers = own.flatMap(({ ends }) => ends.filter((other) => other !== end)).map(({ node }) => node);
+    const lasted = Math.max(0, ...own.map(({ since = now }) => now - since));
+    const evidence = `link ${link} (${end.links.get(link)}) to ${shortList(peers)} has been down for at least ${formatDuration(lasted)}`;
+    const causedBy = related({ check: 'PVE-Q11', node: end.node });
+    return { on: onNode(end.node), fault: `link ${link}`, evidence, lasted, causedBy };
+  });
+}
+
+function lostQuorum(status: ClusterStatus): Pick<Finding, 'evidence' | 'causedBy'> {
+  const { members, lacksCorosync } = status;
+  const online = `${members.filter((m) => m.online).length} of ${members.length} nodes online`;
+  const node = isolatedNode(status);
+  if (node === undefined) return { evidence: online, causedBy: [{ check: 'PVE-Q02' }] };
+  if (!lacksCorosync) return { evidence: `${online}; ${node} sees no other node, so it may be the one that is cut off` };
+  return {
+    evidence: `corosync isn't running on ${node}; the other nodes may be fine`,
+    causedBy: stoppedCorosync(node),
+  };
+}
+
+function stoppedCorosync(node: string): readonly Cause[] {
+  return [
+    { check: 'PVE-N08', node, fault: 'corosync' },
+    { check: 'PVE-N09', node, fault: 'corosync' },
+  ];
+}
+
+/** All that the cluster loses with a node that has no guests is its vote. If that never counts, the node is meant to be off. */
+function severityOfVote(node: string, quorum: Quorum | undefined): Severity {
+  if (quorum === undefined) return 'critical';
+  const isOutvoted = (decidingNode(quorum) ?? node) !== node;
+  if (isOutvoted || quorum.nodes.find((n) => n.node === node)?.votes === 0) return 'info';
+  return quorum.votes === undefined || isLastVote(quorum.votes) ? 'critical' : 'warning';
+}
+
+/** The node that was given a majority by itself, so that the others can be switched off. */
+function decidingNode({ nodes, votes }: Quorum): string | undefined {
+  return votes && nodes.find((n) => n.votes >= votes.needed)?.node;
+}
+
+/** Whether votes are missing and none is left to spare. PVE-Q05 reports a cluster that never had one to spare. */
+function isLastVote({ present, expected, needed }: Votes): boolean {
+  return present < expected && present <= needed;
+}
+
+function votesText({ present, expected, needed }: Votes): string {
+  return `${present} of ${expected} votes present, ${needed} needed`;
+}
+
+/** Reports when HA last heard from a node. Each node's LRM checks in every few seconds, even if it has no guests to manage. */
+function sinceHeartbeat(node: string, status: HaStatus, by: CheckContext): number | undefined {
+  const manager = status.managers.find((m) => m.role === 'lrm' && m.node === node);
+  return manager && heartbeatAge(manager, status, by.now * 1000);
+}

@@ -1,0 +1,47 @@
+/** Facts about nodes, membership and votes. */
+
+import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
+import { type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
+import { audited, baseFact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+
+export const membership = audited(
+  'cluster membership',
+  2,
+  async ({ call }) => {
+    const status = await readClusterStatus(call);
+    return withGaps(status, status.unconfirmed ?? NO_GAPS);
+  },
+  { quotesNothing: true },
+);
+
+export const clusterFacts = {
+  nodes: {
+    ...baseFact(({ inventory }) => ({ data: inventory.nodes, omissions: [] })),
+    what: "nodes, guests, storages, pools; the token's privileges",
+    cluster: 6,
+  },
+  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }), quotesNothing: true },
+  /** A precondition for checks that compare nodes. Only set if the call covers all nodes. */
+  everyNode: baseFact<true>(({ inventory }, { node }) =>
+    node === undefined || inventory.nodes.length === 1
+      ? { data: true, omissions: [] }
+      : {
+          data: undefined,
+          omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
+        },
+  ),
+  membership,
+  quorum: audited(
+    'votes and links',
+    2,
+    async (context) => {
+      const { data, omissions } = await context.once(membership.read);
+      if (data === undefined)
+        return { data: undefined, ...NO_GAPS, coverage: 'partial', why: omissions.slice(0, 1).map(({ why }) => String(why)) };
+      // A standalone node has no votes to count, so return a complete but empty result.
+      if (!data.clustered) return complete<Quorum>({ nodes: [], qdevice: undefined, votes: undefined });
+      return readQuorum(context.call, data);
+    },
+    { from: [membership], quotesNothing: true },
+  ),
+} as const satisfies Facts;

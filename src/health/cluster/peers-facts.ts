@@ -1,0 +1,51 @@
+/** The guests that the checks for duplicates compare with. */
+
+import { attemptReading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Fact, type Facts, offlineOmissions, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { guestsToScan, readFullScan } from '../engine/read-guests.ts';
+import { details } from '../guests/facts.ts';
+import { neighbours } from '../guests/neighbours-facts.ts';
+
+/** A question about one guest reads the configurations of at most this many others. */
+const MAX_PEERS = 100;
+
+export const peerFacts = {
+  /** The configurations that `details` lacks because the call is about one guest. Only set if the guests can be compared. */
+  peers: { what: 'configurations of other guests', from: [details], keep: RECENT_S, quotesNothing: true, read: readPeers },
+  neighbours,
+} as const satisfies Facts;
+
+async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs']>> {
+  const { call, base, node, vmid } = context;
+  const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
+  if (own === undefined) {
+    const { data, omissions } = await readFullScan(context, details);
+    const isOneOfMany = node !== undefined && base.inventory.nodes.length > 1;
+    const elsewhere = { why: 'guests of other nodes were not compared; omit node=', skipped: 'asked' } as const;
+    return { data: data && [], omissions: isOneOfMany ? [...omissions, elsewhere] : omissions };
+  }
+  const others = guestsToScan({ base, node: undefined }).filter((guest) => guest !== own);
+  const asked = others
+    .toSorted((a, b) => likeness(b, own) - likeness(a, own))
+    .slice(0, MAX_PEERS)
+    .sort((a, b) => a.vmid - b.vmid);
+  const { data, ...gaps } = await attemptReading(async () => {
+    const scan = await scanGuestConfigs(call, asked, { current: true });
+    const why = `compared with the ${asked.length} likeliest of ${others.length} guests; omit vmid= to compare all`;
+    const cut = truncationGaps(asked.length < others.length, why);
+    return withGaps(scan.configs, scan.gaps, unreadGuestGaps(scan.stoppedAfter, asked), cut);
+  });
+  return { data, omissions: [...omissionsOf(gaps), ...offlineOmissions({ ...context, node: undefined })] };
+}
+
+/** A restored or copied guest keeps its name and size. */
+function likeness(other: Guest, own: Guest): number {
+  const isSameSize = other.maxDisk === own.maxDisk && other.maxMem === own.maxMem;
+  return (
+    8 * Number(other.name === own.name) + 4 * Number(isActive(other)) + 2 * Number(isSameSize) + Number(other.node === own.node)
+  );
+}

@@ -1,0 +1,198 @@
+import { counted, shortList } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import { type Finding, type FindingTarget, onDisk, onNode, onPart, related, type StateAdvice } from '../../findings/finding.ts';
+import { blamesCable, type DiskVerdict, judgeDisk } from '../../pve/nodes/disk-health.ts';
+import { undecidedWearText, weighWear } from '../../pve/nodes/disk-wear.ts';
+import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
+import { missingDevices } from '../../pve/nodes/read-lvm.ts';
+import { faultText, judgePool } from '../../pve/nodes/zfs-health.ts';
+import { loadOnDisk, loadOnPool } from '../../pve/storage-map/storage-map.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
+import { withLoad } from '../storage/storage-users.ts';
+
+const WEAR_UNKNOWN: StateAdvice = {
+  why: "its wear attributes contradict each other or don't count, so it could wear out unnoticed here",
+  remark: "compare the data written with the maker's rating, or ask the maker's own tool",
+  command: 'ssh <node> smartctl -a <name>',
+};
+
+export const diskChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-D01',
+    area: 'disks',
+    severity: 'critical',
+    what: 'Disk failing',
+    headline: 'Disk <name> on <node> is failing',
+    why: 'its own SMART check reports failure: replace it soon',
+    remark: 'make sure that what it holds is backed up, then replace the disk',
+    command: 'ssh <node> smartctl -a <name>',
+    needs: ['disks'],
+    uses: ['smart', 'zfsPools', 'storageMap'],
+    reads: ['health'],
+    judge: ({ disks, smart, zfsPools, storageMap }) =>
+      judged(disks, smart)
+        .filter(({ failing }) => failing)
+        .map((one) => {
+          const { health, use } = one.disk;
+          const inPools = poolFaults(one, zfsPools);
+          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
+          const isPlaced = inPools.length > 0 || (load?.storages.length ?? 0) > 0;
+          const role = isPlaced || use === undefined ? inPools : [`used for ${use}`];
+          const evidence = [
+            `SMART says ${health}`,
+            ...one.signs.slice(0, 2).map(({ text }) => text),
+            modelOf(one.disk),
+            ...role,
+          ].join(', ');
+          return withLoad({ on: one.on, evidence }, load);
+        }),
+  }),
+  limitCheck({
+    id: 'PVE-D02',
+    area: 'disks',
+    severity: 'critical',
+    what: 'Disk worn out',
+    why: 'it has used up most or all of its rated write endurance',
+    remark: 'order a replacement, and swap the disk before it fails',
+    command: 'ssh <node> smartctl -a <name>',
+    needs: ['disks'],
+    uses: ['smart', 'storageMap'],
+    limits: ['wear-warning', 'wear-critical'],
+    measure: ({ disks, smart, storageMap }) =>
+      judged(disks, smart).map(({ on, node, disk, lifeLeft }) => ({
+        on,
+        causedBy: related({ check: 'PVE-D01', name: on.name }),
+        share: lifeLeft === undefined ? undefined : 1 - lifeLeft,
+        of: withLoad({ on, evidence: `its rated life used, ${modelOf(disk)}` }, storageMap && loadOnDisk(storageMap, node, disk))
+          .evidence,
+      })),
+  }),
+  defineCheck({
+    id: 'PVE-D06',
+    area: 'disks',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'Disk has errors, although it passes its SMART check',
+    headline: 'Disk <name> on <node> has errors',
+    why: 'most disks still say PASSED shortly before they fail',
+    remark: 'make sure that what it holds is backed up, and replace the disk if the counts rise',
+    command: 'ssh <node> smartctl -a <name>',
+    needs: ['smart'],
+    uses: ['zfsPools', 'storageMap'],
+    reads: [],
+    judge: ({ smart, zfsPools, storageMap }) =>
+      judged(smart)
+        .filter(({ failing, signs }) => !failing && signs.length > 0)
+        .flatMap((one): readonly Finding[] => {
+          const { on, signs } = one;
+          const inPools = poolFaults(one, zfsPools);
+          const remark = blamesCable(one)
+            ? 'the counter is never reset; if it rises, check the cable, the backplane and the controller'
+            : undefined;
+          // Even a low count matters if ZFS has trouble with the same disk.
+          const alarms = signs.filter(({ severity }) => severity !== 'info');
+          const faults = alarms.length === 0 && inPools.length > 0 ? signs : alarms;
+          const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
+          if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
+          const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
+          const advice = {
+            remark: severity === 'critical' ? 'make sure that what it holds is backed up, then replace the disk' : remark,
+          };
+          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
+          return faults.map(({ what, text }) =>
+            withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, ...advice }, load),
+          );
+        }),
+  }),
+  defineCheck({
+    id: 'PVE-D07',
+    area: 'disks',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Disk too hot',
+    why: 'it reports a temperature outside its limits, at which it slows down and ages faster',
+    remark: 'check the fans and the airflow around the disk',
+    command: 'ssh <node> smartctl -a <name>',
+    needs: ['smart'],
+    judge: ({ smart }) =>
+      judged(smart).flatMap(({ on, disk, heat }) =>
+        heat === undefined ? [] : [{ on, evidence: `temperature ${heat}, ${modelOf(disk)}` }],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-D08',
+    area: 'disks',
+    severity: 'info',
+    what: 'Disk health unknown',
+    why: 'a RAID controller or USB enclosure hides the disk, or SMART is off, so a failure would go unnoticed here',
+    needs: ['disks'],
+    uses: ['smart'],
+    judge: ({ disks, smart }) => [
+      ...[...disks].flatMap(([node, list]) => {
+        const mute = list.filter(({ health, use, smartSkipped }) => health === undefined && use !== undefined && !smartSkipped);
+        const [first] = mute;
+        if (first === undefined) return [];
+        const names = mute.map((d) => `${d.path} (${modelOf(d)})`);
+        const evidence = `no SMART status for ${shortList(names, 3)}`;
+        return [{ on: onNode(node), evidence, command: overSsh(node, 'smartctl', '-a', first.path) }];
+      }),
+      ...judged(disks, smart).flatMap(({ on, disk }) => {
+        const evidence = undecidedWearText(weighWear(disk));
+        return evidence === undefined ? [] : [{ on, evidence: `${evidence}, ${modelOf(disk)}`, ...WEAR_UNKNOWN }];
+      }),
+    ],
+  }),
+  defineCheck({
+    id: 'PVE-D13',
+    area: 'disks',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'Volume group has lost a disk',
+    why: "volumes that lie on the missing disk can't be read, and mirrored ones have no redundancy",
+    remark: 'reconnect the missing disk or, if it is dead, replace it and rebuild or restore the volumes that were on it',
+    command: 'ssh <node> lvs -a -o +devices <name>',
+    needs: ['volumeGroups'],
+    uses: ['storageMap'],
+    judge: ({ volumeGroups, storageMap }) =>
+      [...volumeGroups].flatMap(([node, groups]) =>
+        groups
+          .filter((group) => missingDevices(group) > 0)
+          .flatMap((group) => {
+            const evidence = `${missingDevices(group)} of ${counted(group.devices.length, 'device')} missing`;
+            const load = storageMap && loadOnPool(storageMap, node, { kind: 'volume group', name: group.name });
+            // LVM no longer knows the names of the missing devices.
+            const faults = Array.from({ length: missingDevices(group) }, (_, index) => `device ${index + 1}`);
+            return faults.map((fault) =>
+              withLoad({ on: onPart(node, group.name), fault, evidence, stopsWrites: 'some' } as const, load),
+            );
+          }),
+      ),
+  }),
+];
+
+interface JudgedDisk extends DiskVerdict {
+  readonly node: string;
+  readonly on: FindingTarget;
+  readonly disk: Disk;
+}
+
+/** Judges every disk, with its SMART values if they were read. */
+function judged(disks: FactData['disks'], smart?: FactData['smart']): readonly JudgedDisk[] {
+  return [...disks].flatMap(([node, list]) =>
+    (smart?.get(node) ?? list).map((disk) => ({ node, on: onDisk(node, disk), disk, ...judgeDisk(disk) })),
+  );
+}
+
+function modelOf({ model }: Disk): string {
+  return model ?? 'model unknown';
+}
+
+/** What ZFS says about a disk, e.g. `9 read errors in ZFS pool tank`. */
+function poolFaults({ node, disk }: JudgedDisk, pools: FactData['zfsPools'] | undefined): readonly string[] {
+  return (pools?.get(node) ?? []).flatMap((pool) =>
+    judgePool(pool)
+      .faults.filter(({ name }) => diskNamed(name, [disk]) !== undefined)
+      .map((fault) => `${faultText(fault)} in ZFS pool ${pool.name}`),
+  );
+}

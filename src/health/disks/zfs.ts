@@ -1,0 +1,213 @@
+import { formatDuration } from '../../answer/units.ts';
+import { type Finding, onPart, type StateAdvice } from '../../findings/finding.ts';
+import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
+import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from '../../pve/nodes/zfs-health.ts';
+import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { loadOnPool } from '../../pve/storage-map/storage-map.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { FactData } from '../all-facts.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
+import { withLoad } from '../storage/storage-users.ts';
+import { deviceAdvice, fullPoolAdvice, unhealthyPoolAdvice } from './zfs-states.ts';
+
+export const zfsChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-D03',
+    area: 'disks',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'ZFS pool not healthy',
+    why: 'it has lost redundancy or has stopped, so its data is at risk',
+    remark: "make sure that your backups are current, and read in the pool's status which disk is affected and what ZFS advises",
+    command: 'ssh <node> zpool status <name>',
+    needs: ['zfsPools'],
+    uses: ['disks', 'storageMap'],
+    reads: [],
+    judge: (facts) =>
+      eachPool(facts, ({ node, pool, badState, resilvering, faults, disks }) => {
+        if (badState === undefined) return [];
+        const state = resilvering ? `${badState}, resilvering` : badState;
+        const advice: StateAdvice = {
+          headline: `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`,
+          ...unhealthyPoolAdvice(pool),
+        };
+        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
+        if (devices.length === 0) return [{ fault: badState, evidence: state, ...advice }];
+        // A pool that has stopped is a new fault, also if the same devices are to blame.
+        return badState === 'DEGRADED' ? devices : devices.map((found) => ({ ...found, fault: `${badState} ${found.fault}` }));
+      }),
+  }),
+  limitCheck({
+    id: 'PVE-D04',
+    area: 'disks',
+    severity: 'critical',
+    what: 'ZFS pool filling up',
+    headline: 'ZFS pool <name> is filling up',
+    why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
+    remark:
+      'delete snapshots and disks that you no longer need, or enlarge the pool with larger disks or a whole mirror or RAIDZ group; a single added disk has no redundancy',
+    command: 'ssh <node> zfs list -o space -r <name>',
+    needs: ['zfsPools'],
+    uses: ['storageOutlooks'],
+    limits: ['zfs-warning', 'zfs-critical'],
+    measure: ({ zfsPools, storageOutlooks }) =>
+      [...zfsPools].flatMap(([node, pools]) =>
+        pools.map((pool) => ({
+          ...bytesUsed(onPart(node, pool.name), pool.used, pool.size),
+          ...fullPoolAdvice(pool),
+          outlooks: storageOutlooks?.filter(({ storage }) => storage.nodes[0] === node && zfsPoolOf(storage) === pool.name),
+        })),
+      ),
+  }),
+  limitCheck({
+    id: 'PVE-D05',
+    area: 'disks',
+    severity: 'info',
+    what: 'ZFS pool fragmented',
+    why: 'writes get slower as free space breaks into small pieces',
+    command: 'ssh <node> zpool list <name>',
+    needs: ['zfsPools'],
+    limits: ['zfs-fragmentation'],
+    measure: ({ zfsPools }) =>
+      [...zfsPools].flatMap(([node, pools]) =>
+        pools.map((p) => ({ on: onPart(node, p.name), share: p.fragmentation, of: 'its free space' })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-D09',
+    area: 'disks',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: "ZFS pool has data that it can't repair",
+    why: 'the affected files or guest disks are damaged and must be restored from a backup',
+    remark: 'restore the damaged files or disks from a backup, check the disks and memory, and scrub the pool',
+    command: 'ssh <node> zpool status -v <name>',
+    needs: ['zfsPools'],
+    uses: ['disks', 'storageMap'],
+    reads: ['errors'],
+    judge: (facts) =>
+      eachPool(facts, ({ node, dataErrors, faults, disks }) => {
+        if (dataErrors === undefined) return [];
+        // A new disk doesn't bring the data back, so no finding about a disk explains these.
+        const devices = faults.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
+        return [{ fault: 'data', evidence: dataErrors }, ...devices];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-D10',
+    area: 'disks',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'ZFS pool is ONLINE, but a device has faults',
+    why: 'ZFS has made up for it so far; the disk, its cable or its controller may be failing',
+    remark: "check the disk's SMART values and its cable, and replace it if the errors grow after a scrub",
+    command: 'ssh <node> zpool status <name>',
+    needs: ['zfsPools'],
+    uses: ['disks', 'storageMap'],
+    reads: ['counts'],
+    judge: (facts) =>
+      eachPool(facts, ({ node, pool, badState, dataErrors, faults, disks }) => {
+        if (badState !== undefined || dataErrors !== undefined) return [];
+        return faults.map((device) => ({ ...deviceFault(node, device, disks), ...deviceAdvice(pool, device) }));
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-D11',
+    area: 'disks',
+    severity: 'info',
+    what: 'ZFS pool not scrubbed for a long time',
+    why: 'damage to rarely read data stays unnoticed; the monthly scrub is skipped if the node is off at that time',
+    command: 'ssh <node> zpool status <name>',
+    change: {
+      steps: ['ssh <node> zpool scrub <name>'],
+      risk: 'This reads all the data in the pool, which can slow its guests down for hours',
+    },
+    needs: ['zfsPools'],
+    thresholds: ['scrub-days'],
+    unknown: ({ zfsPools }) =>
+      [...zfsPools].flatMap(([node, pools]) =>
+        pools.filter((pool) => !hasFinishedScrub(pool)).map(({ name }) => onPart(node, name)),
+      ),
+    judge: (facts, by) =>
+      eachPool(facts, ({ pool, badState }) => {
+        const last = lastScan(pool);
+        if (badState !== undefined || last === undefined) return [];
+        if (last === 'never') return [{ evidence: 'no scrub is recorded, which is normal for a new pool' }];
+        const age = by.now - last.time;
+        if (age < by.threshold('scrub-days') * DAY) return [];
+        const since = `no scrub for ${formatDuration(age)}`;
+        return [{ evidence: hasFinishedScrub(pool) ? since : `${since} or more: a ${last.kind} was ${last.outcome} then` }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-D12',
+    area: 'disks',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'Single disk in a redundant ZFS pool',
+    why: 'if this one disk fails, the whole pool is lost; zpool add was probably used instead of zpool attach',
+    remark: 'attach a second disk to that one to make it a mirror, and keep backups current until then',
+    command: 'ssh <node> zpool status <name>',
+    stake: 'redundancy',
+    needs: ['zfsPools'],
+    uses: ['disks', 'storageMap'],
+    reads: ['counts'],
+    judge: (facts) =>
+      eachPool(facts, ({ unprotected, disks }) =>
+        unprotected.map((device) => ({ fault: nameInPool(device), evidence: `no mirror for ${deviceName(device, disks)}` })),
+      ),
+  }),
+];
+
+function hasFinishedScrub(pool: ZfsPool): boolean {
+  const last = lastScan(pool);
+  return typeof last === 'object' && last.kind === 'scrub' && last.outcome === 'finished';
+}
+
+interface JudgedPool extends ZfsVerdict {
+  readonly node: string;
+  readonly pool: ZfsPool;
+  /** The node's disks; empty if they weren't read. */
+  readonly disks: readonly Disk[];
+}
+
+interface PoolFacts {
+  readonly zfsPools: FactData['zfsPools'];
+  readonly disks?: FactData['disks'] | undefined;
+  readonly storageMap?: FactData['storageMap'] | undefined;
+}
+
+type PoolFinding = Omit<Finding, 'on'>;
+
+/** Creates the findings that the callback describes for each pool. */
+function eachPool(
+  { zfsPools, disks, storageMap }: PoolFacts,
+  describe: (pool: JudgedPool) => readonly PoolFinding[],
+): readonly Finding[] {
+  return [...zfsPools].flatMap(([node, pools]) =>
+    pools.flatMap((pool) => {
+      const found = describe({ node, pool, disks: disks?.get(node) ?? [], ...judgePool(pool) });
+      if (found.length === 0) return [];
+      const load = storageMap && loadOnPool(storageMap, node, { kind: 'ZFS pool', name: pool.name });
+      return found.map((each) => withLoad({ on: onPart(node, pool.name), ...each }, load));
+    }),
+  );
+}
+
+function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], beginning = ''): PoolFinding {
+  const disk = diskNamed(device.name, disks);
+  return {
+    fault: nameInPool(device),
+    evidence: `${beginning}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
+    causedBy:
+      disk && (['PVE-D01', 'PVE-D06', 'PVE-N18'] as const).map((check) => ({ check, name: onPart(node, disk.path).name })),
+  };
+}
+
+/** Unlike the disk's name, this is the same whether or not the node's disks were read. */
+function nameInPool(device: ZfsDevice): string {
+  // After a reboot, a device that is gone is listed by its GUID.
+  const name = /^was (\/dev\/disk\/\S+)$/.exec(device.message ?? '')?.[1] ?? device.name;
+  return deviceName({ ...device, name }, []);
+}

@@ -1,0 +1,80 @@
+/**
+ * Decides what a health check reads unless it is deep. Up to `FULLY_CHECKED` guests that is everything. Above that, the requests go
+ * where the most could be lost.
+ */
+
+import { bySeverity } from '../../findings/priority.ts';
+import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { healthChecks } from '../all-checks.ts';
+import { entryOf } from '../all-facts.ts';
+import type { Check } from './define-check.ts';
+import { type Budget, type FactEntry, FULLY_CHECKED, withSources } from './define-fact.ts';
+
+/** In a cluster with more guests than that and more nodes than this, nodes are asked only for what critical checks need. */
+const MANY_NODES = 16;
+/** If the budget doesn't cover everything, one kind of data takes at most this share of what is left. */
+const LARGEST_SHARE = 2 / 3;
+
+export { FULLY_CHECKED };
+export const NO_BUDGET: Budget = { guests: [], limits: new Map(), leftOut: new Set() };
+
+/** Returns the facts of these checks that cost requests for each guest, with their sources. */
+function guestFactsOf(checks: readonly Check[]): readonly FactEntry<unknown>[] {
+  return entriesOf(checks).filter(({ guest = 0 }) => guest > 0);
+}
+
+function entriesOf(checks: readonly Check[]): readonly FactEntry<unknown>[] {
+  const entries = checks.flatMap(({ needs, also, uses }) => [...needs, ...also, ...uses]).map(entryOf);
+  return [...new Set(entries.flatMap(withSources))];
+}
+
+/** Returns the facts that cost requests on each node, but that no critical check needs. */
+function nonCriticalNodeFacts(): readonly FactEntry<unknown>[] {
+  // A node's status also shows whether its figures in the inventory are current.
+  const vital = new Set([entryOf('nodeStatus'), ...entriesOf(healthChecks.filter(({ severity }) => severity === 'critical'))]);
+  return entriesOf(healthChecks).filter((entry) => entry.node !== undefined && !vital.has(entry));
+}
+
+function costOf(facts: readonly FactEntry<unknown>[]): number {
+  return facts.reduce((sum, { guest = 0 }) => sum + guest, 0);
+}
+
+/** Maximum number of requests per guest for these checks. */
+export function requestsPerGuest(checks: readonly Check[]): number {
+  return costOf(guestFactsOf(checks));
+}
+
+/** Shares the budget among the kinds of data, starting with those that the most severe checks need. */
+export function budgetFor(checks: readonly Check[], guests: readonly Guest[], nodes: number): Budget {
+  const unbudgeted = new Set(guestFactsOf([...checks].sort(bySeverity)));
+  const limits = new Map<FactEntry<unknown>, number>();
+  let left = FULLY_CHECKED * requestsPerGuest(healthChecks);
+  for (const fact of unbudgeted) {
+    // Data that only leads to other data, such as whether an agent answers, is useless alone, so both are paid for together.
+    const together = [...unbudgeted].filter((other) => other === fact || (fact.disturbs && withSources(other).includes(fact)));
+    const isLast = together.length === unbudgeted.size;
+    const share = isLast || costOf([...unbudgeted]) * guests.length <= left ? left : left * LARGEST_SHARE;
+    const ofSources = together.flatMap(withSources).flatMap((source) => limits.get(source) ?? []);
+    const limit = Math.min(guests.length, Math.floor(share / costOf(together)), ...ofSources);
+    left -= limit * costOf(together);
+    for (const funded of together) {
+      limits.set(funded, limit);
+      unbudgeted.delete(funded);
+    }
+  }
+  const isLarge = guests.length > FULLY_CHECKED && nodes > MANY_NODES && checks.length === healthChecks.length;
+  return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge ? nonCriticalNodeFacts() : []) };
+}
+
+/** VMs that pvestatd got no answer from come first, then guests in use, then those that HA protects, then the largest. */
+export function byRisk(a: Guest, b: Guest): number {
+  return (
+    Number(b.isGuessed ?? false) - Number(a.isGuessed ?? false) ||
+    Number(isActive(b)) - Number(isActive(a)) ||
+    Number(isManaged(b.haState)) - Number(isManaged(a.haState)) ||
+    (b.maxDisk ?? 0) - (a.maxDisk ?? 0) ||
+    (b.maxMem ?? 0) - (a.maxMem ?? 0) ||
+    a.vmid - b.vmid
+  );
+}

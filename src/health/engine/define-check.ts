@@ -1,0 +1,150 @@
+import { formatBytes, fullText, shareOf, wholePercent } from '../../answer/units.ts';
+import type { ThresholdName } from '../../config/health-thresholds.ts';
+import type { Area, CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
+import type { Finding, FindingTarget } from '../../findings/finding.ts';
+import type { Severity, Stake } from '../../findings/severity.ts';
+import { type Outlook, reliablyFullIn, type StorageForecast, soonest } from '../../models/metrics/forecast.ts';
+import { noRoomText } from '../../pve/storage/read-space.ts';
+import { entryOf, type FactData, type FactName, type HealthFacts } from '../all-facts.ts';
+
+const USUAL_ABOUT: Partial<Record<Area, Check['about']>> = {
+  access: 'cluster',
+  notifications: 'cluster',
+  ceph: 'cluster',
+  guests: 'guest',
+  backups: 'guest',
+  ha: 'guest',
+  replication: 'guest',
+  firewall: 'guest',
+  tasks: 'guest',
+};
+
+const USUAL_STAKE: Partial<Record<Area, Stake>> = {
+  disks: 'data',
+  backups: 'copy',
+  replication: 'copy',
+  cluster: 'service',
+  storage: 'service',
+  ceph: 'service',
+  ha: 'service',
+  nodes: 'service',
+  guests: 'service',
+  network: 'service',
+};
+
+type RequiredFacts<N extends FactName> = { readonly [K in N]: FactData[K] };
+type OptionalFacts<U extends FactName> = { readonly [K in U]: FactData[K] | undefined };
+
+/** An object whose result depends on a rule of Proxmox VE that we can't evaluate. */
+export interface Undecided {
+  readonly on: FindingTarget;
+  /** Names the rule and its unknown settings. */
+  readonly why: string;
+}
+
+interface CheckDefinition<N extends FactName, A extends FactName, U extends FactName>
+  extends Omit<CheckInfo, 'stake' | 'about' | 'thresholds'> {
+  /** Defaults to the usual stake of the area. */
+  readonly stake?: Stake;
+  /** Defaults to what is usual for the area. */
+  readonly about?: Check['about'];
+  /** The data that the check can't run without. The first fact lists the objects of its findings. */
+  readonly needs: readonly N[];
+  /** Additional data that the check examines. If any of it is missing, the check is reported as incomplete. */
+  readonly also?: readonly A[];
+  /** Optional data that describes, names or grades a finding. */
+  readonly uses?: readonly U[];
+  readonly thresholds?: readonly ThresholdName[];
+  judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
+  /** The objects that it can't judge, besides those that lack a reading in run/fact-readings.ts. They don't pass. */
+  unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly FindingTarget[];
+  /** These don't pass either, and the answer says why. */
+  undecided?(facts: RequiredFacts<N> & OptionalFacts<A | U>): readonly Undecided[];
+}
+
+/** A check of a cluster, which names the facts that must be read for it. */
+export interface Check extends CheckOn<HealthFacts> {
+  readonly needs: readonly FactName[];
+  readonly also: readonly FactName[];
+  readonly uses: readonly FactName[];
+  undecided(facts: HealthFacts): readonly Undecided[];
+  unknown(facts: HealthFacts, by: CheckContext): readonly FindingTarget[];
+}
+
+/** Declares a check: a pure function of the cluster data, plus the messages that describe its findings. */
+export function defineCheck<const N extends FactName, const A extends FactName = never, const U extends FactName = never>(
+  definition: CheckDefinition<N, A, U>,
+): Check {
+  const { needs, also = [], uses = [] } = definition;
+  const canRun = (facts: HealthFacts): boolean => needs.every((name) => facts[name].data !== undefined);
+  function dataIn(facts: HealthFacts): RequiredFacts<N> & OptionalFacts<A | U> {
+    const given = Object.fromEntries([...needs, ...also, ...uses].map((name) => [name, facts[name].data]));
+    // The cast is safe: `given` has exactly the facts that the definition lists, and `canRun` checks the required ones.
+    return given as unknown as RequiredFacts<N> & OptionalFacts<A | U>;
+  }
+  return {
+    ...definition,
+    stake: definition.stake ?? USUAL_STAKE[definition.area] ?? 'other',
+    about: definition.about ?? USUAL_ABOUT[definition.area] ?? 'node',
+    also,
+    uses,
+    thresholds: definition.thresholds ?? [],
+    quotesNothing: definition.quotesNothing ?? [...needs, ...also, ...uses].every((name) => entryOf(name).quotesNothing),
+    judge: (facts, by) => (canRun(facts) ? definition.judge(dataIn(facts), by) : undefined),
+    undecided: (facts) => (canRun(facts) ? (definition.undecided?.(dataIn(facts)) ?? []) : []),
+    unknown: (facts, by) => (canRun(facts) ? (definition.unknown?.(dataIn(facts), by) ?? []) : []),
+  };
+}
+
+/** A resource's usage. */
+export interface Usage extends Omit<Finding, 'evidence' | 'severity'> {
+  /** The fraction in use, from 0 to 1; undefined if unknown. */
+  readonly share: number | undefined;
+  /** The total capacity, formatted for display in a finding, e.g. `64 GiB`. */
+  readonly of?: string | undefined;
+  /** The forecasts of the storages that take their space from it. */
+  readonly outlooks?: readonly StorageForecast[] | undefined;
+  /** Overrides the check's default severity. Ignored if the check has a critical threshold. */
+  readonly severity?: Severity | undefined;
+}
+
+export function bytesUsed(on: FindingTarget, used: number | undefined, total: number | undefined): Usage {
+  return { on, share: shareOf(used, total), of: formatBytes(total ?? 0) };
+}
+
+export function whenFull(outlook: Outlook | undefined, { now }: CheckContext): readonly string[] {
+  const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
+  if (seconds === undefined) return [];
+  return [seconds === 0 ? noRoomText(outlook?.storage) : fullText(seconds, now)];
+}
+
+interface LimitDefinition<N extends FactName, U extends FactName>
+  extends Omit<CheckDefinition<N, never, U>, 'thresholds' | 'judge' | 'reads' | 'unknown'> {
+  /** Percentage thresholds: either a single one, or `[warning, critical]`. */
+  readonly limits: readonly [ThresholdName, ThresholdName?];
+  measure(facts: RequiredFacts<N> & OptionalFacts<U>): readonly Usage[];
+}
+
+/** Declares a simple threshold check: any usage that reaches a limit is a finding. */
+export function limitCheck<const N extends FactName, const U extends FactName = never>({
+  limits,
+  measure,
+  ...definition
+}: LimitDefinition<N, U>): Check {
+  const [warning, critical] = limits;
+  return defineCheck({
+    ...definition,
+    thresholds: critical === undefined ? [warning] : [warning, critical],
+    reads: [],
+    unknown: (facts) => measure(facts).flatMap(({ on, share }) => (share === undefined ? [on] : [])),
+    judge: (facts, by) =>
+      measure(facts).flatMap(({ share, of, outlooks = [], severity, ...finding }) => {
+        const isOver = (limit: ThresholdName) => share !== undefined && share * 100 >= by.threshold(limit);
+        const isCritical = critical !== undefined && isOver(critical);
+        if (share === undefined || !(isCritical || isOver(warning))) return [];
+        const grade = critical === undefined ? severity : isCritical ? ('critical' as const) : ('warning' as const);
+        const usage = `${wholePercent(share)}${of === undefined ? '' : ` of ${of}`}`;
+        return [{ ...finding, severity: grade, evidence: [usage, ...whenFull(soonest(outlooks), by)].join(', ') }];
+      }),
+  });
+}

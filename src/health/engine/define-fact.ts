@@ -1,0 +1,281 @@
+/**
+ * A fact is a piece of cluster data that health checks use. This file defines how a fact is read, how many requests that takes, and
+ * why all or part of it may be missing. The facts themselves are in facts/.
+ */
+
+import { fanOut } from '../../api/fan-out.ts';
+import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../api/reading.ts';
+import { type Requirement, requirementText } from '../../api/requirement.ts';
+import type { Area } from '../../findings/check.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
+import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { asClause, phrase } from '../../util/words/phrase.ts';
+import type { Omission } from './missing-data.ts';
+
+export interface Fact<T> {
+  /** Undefined if the data was skipped or couldn't be read at all. */
+  readonly data: T | undefined;
+  /** Empty if the data is complete. */
+  readonly omissions: readonly Omission[];
+}
+
+/** The fact of a product that isn't configured. A check that needs it counts neither as a check nor as not looked at. */
+export const ABSENT: Fact<never> = { data: undefined, omissions: [{ why: 'not configured', skipped: 'absent' }] };
+
+export type PerNode<T> = ReadonlyMap<string, T>;
+
+/** Data that is read first, because everything else depends on it. */
+export interface HealthBase {
+  readonly inventory: Inventory;
+  /** Describes what is missing from the guest list. */
+  readonly guests: Gaps;
+  /** Describes what is missing from the storage list. */
+  readonly storages: Gaps;
+  /** Whether the token has Sys.Audit on /, which most cluster-wide reads need. Assumed true if it can't be determined. */
+  readonly seesCluster: boolean;
+}
+
+/** How long data about guests is reused unless its fact says otherwise, and the most that a deep check accepts, in seconds. */
+export const RECENT_S = 60;
+
+/** The budget is enough to run every check on this many guests. */
+export const FULLY_CHECKED = 60;
+
+export interface Budget {
+  /** The guests in scope, those with the most to lose first. */
+  readonly guests: readonly Guest[];
+  /** For how many of these guests each fact is read. */
+  readonly limits: ReadonlyMap<FactEntry<unknown>, number>;
+  /** Facts about nodes that aren't read at all. */
+  readonly leftOut: ReadonlySet<FactEntry<unknown>>;
+}
+
+/** What the call covers, and how much data to read for it. */
+export interface HealthScope {
+  readonly base: HealthBase;
+  /** Set if the call is limited to this node. */
+  readonly node: string | undefined;
+  /** Whether to wait for slow storages and agents, and to accept only recent responses. */
+  readonly deep: boolean;
+  /** True for the overview. It begins most chats, so it spares disks and servers, and says what it left. */
+  readonly brief?: boolean | undefined;
+  /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
+  readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstLook: boolean } | undefined;
+  /** The areas of the checks that were asked for. */
+  readonly areas?: ReadonlySet<Area> | undefined;
+  /** Without a budget, guests are read in vmid order until time runs out. */
+  readonly budget?: Budget | undefined;
+  /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */
+  readonly vmid?: number | undefined;
+  /** Only guests with a vmid above this one. */
+  readonly after?: number | undefined;
+  /** Only guests with a vmid up to and including this one. */
+  readonly upTo?: number | undefined;
+  /** Advice to show if a check needs data from every guest, but time runs out before all of them are read. */
+  readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
+}
+
+/** The context passed to a fact's `read` function. */
+export interface ReadContext extends HealthScope {
+  readonly call: Call;
+  /** All the data sources that this health check will read. */
+  readonly wanted: readonly FactEntry<unknown>[];
+  /** Runs a read function only once, however many checks need its result. */
+  once<T>(read: (context: ReadContext) => Promise<T>): Promise<T>;
+  /** Returns `base`, corrected by all that this health check reads live. It waits for those reads. */
+  currentBase(): Promise<HealthBase>;
+  /** Returns the call with which to read another fact. */
+  callFor(fact: FactEntry<unknown>): Call;
+}
+
+export interface FactEntry<T> {
+  /** Human-readable description of the data, used in messages. */
+  readonly what?: string | undefined;
+  /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
+  readonly cluster?: number | undefined;
+  readonly node?: number | undefined;
+  readonly guest?: number | undefined;
+  /** The facts that this one depends on. They are also read. */
+  readonly from?: readonly FactEntry<unknown>[] | undefined;
+  /** Set if the read queries disks, lists a storage (both can wake sleeping disks) or enters guests. A setting switches such reads off. */
+  readonly disturbs?: 'disks' | 'storages' | 'guests' | undefined;
+  /** How long responses from nodes are reused, in seconds. For data that is costly to read and slow to change. */
+  readonly keep?: number | undefined;
+  /** True if it is read after all others, in the time that they leave, so that no other check loses anything to it. */
+  readonly isLast?: boolean | undefined;
+  /** True if it holds no text from a log, a task's status or a server's error, so that evidence made from it can go into the mail. */
+  readonly quotesNothing?: boolean | undefined;
+  /** Says why this call can never have the data, if so. The fact is then absent: see `ABSENT`. */
+  whyAbsent?(call: Call): Promise<string | undefined>;
+  read(context: ReadContext): Promise<Fact<T>>;
+}
+
+export type Facts = Readonly<Record<string, FactEntry<unknown>>>;
+
+/** Returns a `FactEntry` and all its transitive dependencies. */
+export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unknown>[] {
+  return [...(entry.from ?? []).flatMap(withSources), entry];
+}
+
+type FactOptions = Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'quotesNothing'>;
+
+/** Defines a `Fact` that is read once for the whole cluster. */
+export function clusterFact<T>(
+  what: string,
+  requests: number,
+  read: (context: ReadContext) => Promise<Reading<T | undefined>>,
+  rest: FactOptions = {},
+): FactEntry<T> {
+  return {
+    what,
+    cluster: requests,
+    ...rest,
+    read: async (context) => {
+      const { data, ...gaps } = await attemptReading(() => read(context));
+      return { data, omissions: omissionsOf(gaps) };
+    },
+  };
+}
+
+/** Data that is missing because the token lacks a privilege. */
+export function denied(needs: Requirement, nodes?: readonly string[]): Omission {
+  return { why: `needs ${requirementText(needs)}`, needs, nodes };
+}
+
+export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): FactEntry<T> {
+  const entry = clusterFact(...definition);
+  const refused = { data: undefined, omissions: [denied({ privilege: 'Sys.Audit', path: '/' })] };
+  return { ...entry, read: async (context) => (context.base.seesCluster ? entry.read(context) : refused) };
+}
+
+/** Defines a `Fact` that is read from each online node. */
+export function nodeFact<T>(
+  what: string,
+  read: (call: Call, node: string) => Promise<T>,
+  rest: FactOptions = {},
+): FactEntry<PerNode<T>> {
+  return {
+    what,
+    node: 1,
+    ...rest,
+    read: (context) => askNodes(context, nodesInScope(context), (node) => read(context.call, node)),
+  };
+}
+
+/** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. It sees what other facts have read live. */
+export function baseFact<T>(compute: (base: HealthScope['base'], scope: HealthScope) => Fact<T>): FactEntry<T> {
+  return {
+    quotesNothing: true,
+    async read(context) {
+      const base = await context.currentBase();
+      return unknownIfEmpty(compute(base, { ...context, base }));
+    },
+  };
+}
+
+/** Marks the data as missing for offline nodes. */
+export function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
+  return {
+    ...entry,
+    async read(context) {
+      const offline = offlineOmissions(context);
+      if (nodesInScope(context).length === 0) return { data: undefined, omissions: offline };
+      const { data, omissions } = await entry.read(context);
+      return { data, omissions: [...omissions, ...offline] };
+    },
+  };
+}
+
+export function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
+  return {
+    from: [source],
+    quotesNothing: source.quotesNothing,
+    async read(context) {
+      const { data, omissions } = await context.once(source.read);
+      return { data: data === undefined ? undefined : make(data), omissions };
+    },
+  };
+}
+
+/** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
+export function detailOnly<T>(source: FactEntry<T>): FactEntry<T> {
+  const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), omissions: [] });
+  return { from: [source], quotesNothing: source.quotesNothing, read };
+}
+
+/** The same data as `source`, but only set if none of it is missing. */
+export function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
+  return {
+    from: [source],
+    quotesNothing: source.quotesNothing,
+    async read(context) {
+      const { data, omissions } = await context.once(source.read);
+      return { data: omissions.length === 0 ? data : undefined, omissions };
+    },
+  };
+}
+
+/** Online nodes within the call's scope. */
+export function nodesInScope({ base, node }: Pick<HealthScope, 'base' | 'node'>): readonly string[] {
+  return onlineNodes(base.inventory).filter((n) => node === undefined || n === node);
+}
+
+export async function askNodes<T>(
+  context: ReadContext,
+  nodes: readonly string[],
+  read: (node: string) => Promise<T>,
+): Promise<Fact<PerNode<T>>> {
+  const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
+  return unknownIfEmpty({
+    data: new Map(out.results.map((r) => [r.item, r.data])),
+    omissions: [
+      ...offlineOmissions(context),
+      ...out.gaps.problems.map(omissionOf),
+      ...(out.left.length === 0 ? [] : [{ why: 'not read in time', nodes: out.left, isLate: true }]),
+    ],
+  });
+}
+
+/** Reports any requested node that isn't online as not checked. */
+export function offlineOmissions({ base, node }: HealthScope, among?: ReadonlySet<string>): readonly Omission[] {
+  return base.inventory.nodes
+    .filter((n) => !isReachable(n) && (node === undefined || n.node === node) && among?.has(n.node) !== false)
+    .map((n) => ({ why: `${n.node} is ${stateText(n)}`, nodes: [n.node] }));
+}
+
+/** Reports those of these nodes whose part of the inventory is too old to conclude anything from. */
+export function staleOmissions(nodes: readonly Node[]): readonly Omission[] {
+  return nodes
+    .filter(({ reportedAgo }) => reportedAgo !== undefined)
+    .map(({ node }) => ({ why: `${node} reports no current data`, nodes: [node] }));
+}
+
+/** Treats an empty result as unknown if the read was incomplete: there may be items in the part that wasn't read. */
+export function unknownIfEmpty<T>({ data, omissions }: Fact<T>): Fact<T> {
+  const isEmpty = data instanceof Map ? data.size === 0 : Array.isArray(data) && data.length === 0;
+  return { data: isEmpty && omissions.length > 0 ? undefined : data, omissions };
+}
+
+/** Converts the `Gaps` from a read into the format that health checks use for missing data. */
+export function omissionsOf(gaps: Gaps): readonly Omission[] {
+  const omissions: Omission[] = [
+    ...gaps.problems.map(omissionOf),
+    ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
+  ];
+  if (gaps.coverage === 'complete') return omissions;
+  return omissions.length > 0 && gaps.why === undefined
+    ? omissions
+    : [...omissions, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign: gaps.isByDesign }];
+}
+
+function omissionOf(problem: Problem): Omission {
+  const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
+  const { storage } = problem.where;
+  if (problem.needs !== undefined) return denied(problem.needs, nodes);
+  // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
+  if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
+  const words = asClause(problem.message);
+  const omission = { why: words, nodes, places: [problem.where], kind: problem.kind, broken: problem.broken };
+  return storage === undefined ? omission : { ...omission, why: phrase`${storage}: ${words}`, problem };
+}

@@ -1,0 +1,21 @@
+import type { LevelRules } from '../../pve/firewall/read-rules.ts';
+import type { FileSystem } from '../../pve/guests/read-agent.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
+import type { SnapshotTree } from '../../pve/guests/read-snapshots.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+
+/** The data collected for one guest. A field is absent if it wasn't requested or couldn't be read. */
+export interface GuestDetail {
+  /** Corrected by `live` and `config`. */
+  readonly guest: Guest;
+  readonly live?: GuestStatus | undefined;
+  readonly config?: GuestConfig | undefined;
+  readonly changes?: readonly PendingChange[] | undefined;
+  readonly snapshots?: SnapshotTree | undefined;
+  readonly firewall?: LevelRules | undefined;
+  /** Undefined if the guest isn't running, or its agent is disabled or wasn't queried. */
+  readonly agent?: 'answers' | 'silent' | undefined;
+  readonly fileSystems?: readonly FileSystem[] | undefined;
+}

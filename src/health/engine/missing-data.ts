@@ -1,0 +1,69 @@
+/**
+ * The forms that missing data takes on its way through a health check:
+ *
+ * 1. A reader returns `Gaps` (src/api/reading.ts), as it does for any tool.
+ * 2. A fact holds an `Omission` for each gap, and for what wasn't asked for.
+ * 3. Each omission is `Unchecked` for every check that uses the fact.
+ * 4. unchecked.ts turns those back into the `Gaps` of the answer.
+ */
+
+import { type ErrorKind, isFailure } from '../../api/errors.ts';
+import type { Outage } from '../../api/outage.ts';
+import type { Problem, Where } from '../../api/reading.ts';
+import type { Requirement } from '../../api/requirement.ts';
+import type { CheckInfo } from '../../findings/check.ts';
+import type { Words } from '../../util/words/phrase.ts';
+
+/** Explains why some or all of the data for a check is missing. */
+export interface Omission {
+  /** The reason as a single clause, e.g. `pve3 is offline` or `needs Sys.Audit on /`. */
+  readonly why: Words;
+  /** Names the missing data, if the fact's own name would say too much. */
+  readonly what?: string | undefined;
+  /** The nodes whose data is missing; undefined means all nodes. */
+  readonly nodes?: readonly string[] | undefined;
+  /** The storages, guests, servers or datastores that it concerns. Runs are compared by these, since `why` is only words. */
+  readonly places?: readonly Where[] | undefined;
+  /** The failed read of a storage, which the answer reports as the storage's and not as its node's. */
+  readonly problem?: Problem | undefined;
+  /** The missing privilege, if any. */
+  readonly needs?: Requirement | undefined;
+  /** The kind of error, if the read failed for a reason other than a missing privilege. */
+  readonly kind?: ErrorKind | undefined;
+  readonly broken?: Outage | undefined;
+  /** True if the cause is a node that is down. */
+  readonly isDown?: boolean | undefined;
+  /** True if a limit of this program left it out, as on any day. */
+  readonly isByDesign?: true | undefined;
+  /** True if time ran out before the nodes were asked. */
+  readonly isLate?: boolean | undefined;
+  /**
+   * Set if the data wasn't asked for:
+   * - `budget`: the request budget didn't reach it
+   * - `off`: the settings forbid the read
+   * - `spared`: the overview leaves it to the full health check
+   * - `unable`: it is out of reach on an ordinary day, like the data of a guest without an agent, or the start of a long journal
+   * - `asked`: it doesn't apply to this call, release or cluster
+   * - `absent`: see `ABSENT`
+   */
+  readonly skipped?: 'budget' | 'off' | 'spared' | 'unable' | 'asked' | 'absent' | undefined;
+  /** Number of guests that the budget didn't reach. */
+  readonly guests?: number | undefined;
+}
+
+/** Whether the data was asked for, and an error or nothing came back. */
+export function hasFailed({ kind, isLate, skipped }: Omission): boolean {
+  if (skipped !== undefined) return false;
+  return isLate === true || isFailure(kind);
+}
+
+/** One piece of data that a check had to do without. */
+export interface Unchecked extends Omission {
+  readonly check: CheckInfo;
+  /** True if the check couldn't run at all. */
+  readonly whole: boolean;
+  /** Names the data, e.g. `certificates`. */
+  readonly what: string | undefined;
+  /** True if none of that data was read. */
+  readonly isUnread: boolean;
+}

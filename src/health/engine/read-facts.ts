@@ -1,0 +1,157 @@
+/** Reads the cluster data ("facts") that the health checks need. */
+
+import { attempt } from '../../api/reading.ts';
+import { HEALTH_SKIPS } from '../../config/settings.ts';
+import { type Call, type RememberingCall, remembering } from '../../pve/api/call.ts';
+import { withLiveGuests } from '../../pve/guests/live-guests.ts';
+import { discountStaleMembers } from '../../pve/inventory/out-of-cluster.ts';
+import { guestCoverage, readInventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import { readAgedInventory } from '../nodes/facts.ts';
+import { noticeRestarts } from '../nodes/hangs-facts.ts';
+import { type FactEntry, type HealthBase, type HealthScope, RECENT_S, type ReadContext, withSources } from './define-fact.ts';
+import type { Omission } from './missing-data.ts';
+import { paced } from './pacing.ts';
+import { type GuestScan, scanGuests } from './read-guests.ts';
+
+/**
+ * Reads the inventory and checks whether anything is hidden from the token. Throws if the inventory is unavailable, because no
+ * checks can run without it.
+ */
+export async function readHealthBase(call: Call): Promise<HealthBase> {
+  const [guests, storages, seesCluster] = await Promise.all([
+    guestCoverage(call),
+    storageCoverage(call),
+    attempt({}, () => call.rights.has('Sys.Audit', '/')),
+    readInventory(call),
+    // The checks of the quorum report what this can't read.
+    discountStaleMembers(call),
+  ]);
+  const inventory = await readInventory(call);
+  await noticeRestarts(call, inventory);
+  // If the privileges can't be read, the requests themselves will show whether access is denied.
+  return { inventory, guests, storages, seesCluster: seesCluster.data ?? true };
+}
+
+/** Whether this data needs a separate request for each guest. */
+export function isPerGuestFact(name: FactName): boolean {
+  return isPerGuest(entryOf(name));
+}
+
+function isPerGuest(entry: FactEntry<unknown>): boolean {
+  return withSources(entry).some(({ guest }) => guest !== undefined);
+}
+
+/** Data that an earlier call has read. */
+export interface ReusedData {
+  readonly what: string;
+  /** In seconds. */
+  readonly age: number;
+}
+
+interface FactReading {
+  /** Corrected by what was read live. */
+  readonly base: HealthBase;
+  readonly facts: HealthFacts;
+  readonly scan: GuestScan | undefined;
+  readonly remembered: readonly ReusedData[];
+}
+
+/**
+ * Reads the needed facts. The first ones get the first requests, in case time runs out. One failed read doesn't abort the others.
+ *
+ * @param given facts that aren't read, also not for the facts that depend on them
+ */
+export async function readHealthFacts(
+  call: Call,
+  needed: ReadonlySet<FactName>,
+  scope: HealthScope,
+  given: Partial<HealthFacts> = {},
+): Promise<FactReading> {
+  const started = call.now();
+  const absent = await absencesAmong(call, needed);
+  const whyUnread = (name: FactName) => absent.get(name) ?? whySkipped(call, scope, name);
+  const wanted = [...needed].filter((name) => given[name] === undefined && whyUnread(name) === undefined);
+  const { once, memories } = createReader(call, wanted.map(entryOf), scope, given);
+  const readAll = (names: readonly FactName[]) =>
+    Promise.all(names.map(async (name) => [name, await once(entryOf(name).read)] as const));
+  const last = wanted.filter((name) => entryOf(name).isLast);
+  const first = await readAll(wanted.filter((name) => !last.includes(name)));
+  const read = new Map([...first, ...(await readAll(last))]);
+  const facts = FACT_NAMES.map((name) => [
+    name,
+    given[name] ?? read.get(name) ?? { data: undefined, omissions: whyUnread(name) ?? [] },
+  ]);
+  return {
+    base: await once(readCurrentBase),
+    // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
+    facts: Object.fromEntries(facts) as HealthFacts,
+    scan: wanted.some(isPerGuestFact) ? await once(scanGuests) : undefined,
+    remembered: [...memories]
+      .sort(([a], [b]) => Number('guest' in b) - Number('guest' in a))
+      .flatMap(([{ what }, memory]) => {
+        const age = (started - (memory.oldestResponseAt() ?? started)) / 1000;
+        return what === undefined || age < 1 ? [] : [{ what, age }];
+      }),
+  };
+}
+
+async function readCurrentBase({ base, wanted, once }: ReadContext): Promise<HealthBase> {
+  const inventory = await once(readAgedInventory);
+  if (!wanted.some(isPerGuest)) return { ...base, inventory };
+  const { details } = await once(scanGuests);
+  const statuses = [...details].flatMap(([vmid, { live }]) => (live === undefined ? [] : [[vmid, live] as const]));
+  // The nodes' own uptimes are the better measure of the copy's age.
+  const { nodes } = wanted.includes(entryOf('nodeStatus')) ? inventory : withLiveGuests(inventory, new Map(statuses));
+  const guests = inventory.guests.map((guest) => details.get(guest.vmid)?.guest ?? guest);
+  return { ...base, inventory: { ...inventory, nodes, guests } };
+}
+
+/** The facts that this call can never have, and why. */
+export async function absencesAmong(
+  call: Call,
+  needed: ReadonlySet<FactName>,
+): Promise<ReadonlyMap<FactName, readonly Omission[]>> {
+  const absent = new Map<FactName, readonly Omission[]>();
+  for (const name of needed) {
+    const why = await entryOf(name).whyAbsent?.(call);
+    if (why !== undefined) absent.set(name, [{ why, skipped: 'absent' }]);
+  }
+  return absent;
+}
+
+/** Returns the reason if the settings or the budget rule out a read that this fact needs. */
+function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName): readonly Omission[] | undefined {
+  const sources = withSources(entryOf(name));
+  const setting = session.health.skip?.find((skip) => sources.some(({ disturbs }) => disturbs === HEALTH_SKIPS[skip]));
+  if (setting !== undefined) return [{ why: `switched off in the settings (${setting})`, skipped: 'off' }];
+  const isLeftOut = sources.some((source) => budget?.leftOut.has(source));
+  return isLeftOut ? [{ why: 'left out to spare a large cluster', skipped: 'budget' }] : undefined;
+}
+
+/** Runs each read once, with a call that remembers responses for as long as its fact allows. */
+function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope, given: Partial<HealthFacts>) {
+  const pacedCall = paced(call, scope.deep || call.session.isUnhurried);
+  const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
+  const memories = new Map<FactEntry<unknown>, RememberingCall>();
+  const reads = new Map<unknown, Promise<unknown>>();
+  const shared = { ...scope, wanted, once, callFor, currentBase: () => once(readCurrentBase) };
+  for (const name of FACT_NAMES) if (given[name] !== undefined) reads.set(entryOf(name).read, Promise.resolve(given[name]));
+
+  function callFor(entry: FactEntry<unknown> | undefined): Call {
+    // By then the queues are empty, and a dead mount may have used up the patience.
+    if (entry?.isLast === true) return call;
+    if (entry?.keep === undefined) return pacedCall;
+    const memory = remembering(pacedCall, 1000 * (scope.deep ? Math.min(entry.keep, RECENT_S) : entry.keep));
+    memories.set(entry, memory);
+    return memory;
+  }
+
+  function once<T>(read: (context: ReadContext) => Promise<T>): Promise<T> {
+    const found = reads.get(read) ?? read({ ...shared, call: callFor(entries.get(read)) });
+    reads.set(read, found);
+    // The cast is safe because results are keyed by the reader that produced them.
+    return found as Promise<T>;
+  }
+  return { once, memories };
+}

@@ -1,0 +1,333 @@
+/** Reads the health check data that needs requests for each guest. */
+
+import { shortList } from '../../answer/units.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
+import { requirementText } from '../../api/requirement.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readableGuests } from '../../pve/guests/config-scan.ts';
+import { withLiveStatus } from '../../pve/guests/live-guests.ts';
+import type { agentPrivilege } from '../../pve/guests/read-agent.ts';
+import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { asClause, withBlanks } from '../../util/words/phrase.ts';
+import {
+  type Fact,
+  type FactEntry,
+  type HealthScope,
+  offlineOmissions,
+  omissionsOf,
+  RECENT_S,
+  type ReadContext,
+  staleOmissions,
+  unknownIfEmpty,
+  withSources,
+} from './define-fact.ts';
+import type { GuestDetail } from './guest-detail.ts';
+import type { Omission } from './missing-data.ts';
+
+/** Keyed by vmid, in ascending order. Excludes templates and guests on offline nodes. */
+type Details = ReadonlyMap<number, GuestDetail>;
+
+/** One kind of per-guest data, such as snapshots. */
+interface GuestFact extends FactEntry<Details> {
+  readonly from: readonly FactEntry<unknown>[];
+  /** Facts that it waits for if they are read anyway. */
+  readonly after?: readonly FactEntry<unknown>[];
+  /** The guests that have such data, if not all do. Coverage counts only these. */
+  readonly isOf?: (guest: Guest) => boolean;
+  /** Checks for the privilege needed to read this data. If the token lacks it, no guests are queried. */
+  readonly right: typeof agentPrivilege | undefined;
+  /** @param known the guest, plus the data already read for the facts in `from` */
+  readPart(call: Call, known: GuestDetail, context: ReadContext): Promise<Partial<GuestDetail>>;
+}
+
+export function guestFact(
+  what: string,
+  requests: number,
+  readPart: GuestFact['readPart'],
+  {
+    from = [],
+    right,
+    ...rest
+  }: Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>> = {},
+): GuestFact {
+  const fact: GuestFact = {
+    what,
+    guest: requests,
+    keep: RECENT_S,
+    ...rest,
+    from,
+    right,
+    readPart,
+    async read(context) {
+      const scan = await context.once(scanGuests);
+      const denial = scan.denied.get(fact);
+      if (denial !== undefined) return { data: undefined, omissions: [denial] };
+      const { details, problems, unread } = scan.resultOf(fact);
+      const failed = new Set(problems.map(({ where }) => where.vmid));
+      return unknownIfEmpty({
+        // If every guest failed to load, report the data as missing rather than incomplete.
+        data: [...details.keys()].every((vmid) => failed.has(vmid)) ? new Map() : details,
+        omissions: [
+          ...unread,
+          ...problemOmissions(problems),
+          ...offlineGuestOmissions(context),
+          ...omissionsOf(context.base.guests),
+        ],
+      });
+    },
+  };
+  return fact;
+}
+
+function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
+  return 'readPart' in fact;
+}
+
+export interface GuestScan {
+  /** Number of guests of which anything was read. */
+  readonly read: number;
+  /** All that was read. */
+  readonly details: Details;
+  /** The last vmid that was read, if a deep check ran out of time. */
+  readonly stoppedAfter: number | undefined;
+  /** Data that the token lacks the privilege to read. */
+  readonly denied: ReadonlyMap<GuestFact, Omission>;
+  resultOf(fact: GuestFact): {
+    readonly details: Details;
+    readonly problems: readonly Problem[];
+    /** Set if the budget or the time didn't reach every guest. The later pages of a deep check don't count. */
+    readonly unread: readonly Omission[];
+  };
+}
+
+/** Number of guests that a deep check reads before checking the remaining time again. */
+const CHUNK = 24;
+
+/** Returns the guests that can be read one by one: all non-template guests on online nodes, sorted by vmid. */
+export function guestsToScan(scope: Pick<HealthScope, 'base' | 'node' | 'vmid'>): readonly Guest[] {
+  return readableGuests(scope.base.inventory).filter((g) => !g.template && isAbout(g, scope));
+}
+
+function isAbout(guest: Guest, { node, vmid }: Pick<HealthScope, 'node' | 'vmid'>): boolean {
+  return (node === undefined || guest.node === node) && (vmid === undefined || guest.vmid === vmid);
+}
+
+/** Reads the wanted data for each guest, within the budget or else in vmid order until time runs out. */
+export async function scanGuests(context: ReadContext): Promise<GuestScan> {
+  const { call, budget, after = 0, upTo = Number.POSITIVE_INFINITY } = context;
+  const { allowed, denied } = await splitByPrivilege(context);
+  const reader = createGuestReader(context, allowed);
+  const asked = guestsToScan(context).filter((g) => g.vmid > after && g.vmid <= upTo);
+  const { lost, stoppedAfter } =
+    budget === undefined ? await readInOrder(call, asked, reader) : await readWithinBudget(call, budget, reader);
+  const onPage = asked.filter(({ vmid }) => vmid <= (stoppedAfter ?? upTo));
+  return {
+    read: onPage.filter(({ vmid }) => reader.details.has(vmid)).length,
+    details: new Map(reader.details),
+    stoppedAfter,
+    denied,
+    resultOf(fact) {
+      const isRead = ({ vmid }: Guest): boolean => reader.done.get(fact)?.has(vmid) === true;
+      const failures = withSources(fact).flatMap((part) => reader.problems.get(part) ?? []);
+      // A guest that couldn't be read at all lacks all of its data.
+      const problems = [...failures, ...lost].filter(({ where }) => (where.vmid ?? 0) <= (stoppedAfter ?? upTo));
+      const failed = new Set(problems.map(({ where }) => where.vmid));
+      const read = onPage.filter(isRead);
+      const due = onPage.filter((guest) => fact.isOf?.(reader.details.get(guest.vmid)?.guest ?? guest) ?? true);
+      const sound = due.filter(({ vmid }) => !failed.has(vmid));
+      const guests = sound.filter((guest) => !isRead(guest)).length;
+      const why = `${fact.what} were read for ${sound.length - guests} of ${due.length} guests`;
+      const details = read.map((guest) => reader.details.get(guest.vmid) ?? { guest }).filter(({ guest }) => !guest.template);
+      return {
+        details: new Map(details.map((detail) => [detail.guest.vmid, detail])),
+        problems,
+        unread: guests === 0 ? [] : [{ why, skipped: 'budget', guests }],
+      };
+    },
+  };
+}
+
+/** Sorts the wanted facts into those that the token can read and those that it can't. */
+async function splitByPrivilege({ call, wanted }: ReadContext) {
+  const denied = new Map<GuestFact, Omission>();
+  const allowed = new Set<GuestFact>();
+  for (const sources of wanted.map((fact) => withSources(fact).filter(isGuestFact))) {
+    for (const fact of sources) {
+      const right = await fact.right?.(call);
+      const needs = right?.held === false ? { privilege: right.privilege, path: '/vms' } : undefined;
+      if (needs !== undefined) denied.set(fact, { why: `checking ${fact.what} needs ${requirementText(needs)}`, needs });
+    }
+    if (!sources.some((fact) => denied.has(fact))) for (const fact of sources) allowed.add(fact);
+  }
+  return { allowed: [...allowed], denied };
+}
+
+type GuestReader = ReturnType<typeof createGuestReader>;
+
+/** Collects the data of guests as it arrives. A failed read affects only that part of that guest. */
+function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
+  const details = new Map<number, GuestDetail>();
+  const done = new Map(facts.map((fact) => [fact, new Set<number>()]));
+  const problems = new Map<FactEntry<unknown>, Problem[]>(facts.map((fact) => [fact, []]));
+  const readers = new Map(
+    facts.map((fact) => [fact, { call: context.callFor(fact), started: new Map<number, Promise<void>>() }]),
+  );
+
+  async function readPart(call: Call, guest: Guest, fact: GuestFact): Promise<void> {
+    const { node, vmid } = guest;
+    await read(guest, [...fact.from, ...(fact.after ?? [])]);
+    // A source that failed has been reported, and what it lacks mustn't be taken for an answer.
+    const lacksSource = fact.from.some((source) => problems.get(source)?.some(({ where }) => where.vmid === vmid));
+    try {
+      const part = lacksSource ? {} : await fact.readPart(call, details.get(vmid) ?? { guest }, context);
+      const known = { ...details.get(vmid), ...part };
+      details.set(vmid, { ...known, guest: corrected(guest, known) });
+    } catch (thrown) {
+      problems.get(fact)?.push(...gapFrom(thrown, { node, vmid }).problems);
+    }
+    done.get(fact)?.add(vmid);
+  }
+
+  async function read(guest: Guest, wanted: readonly FactEntry<unknown>[]): Promise<void> {
+    const reads = [...readers].flatMap(([fact, { call, started }]) => {
+      if (!wanted.includes(fact)) return [];
+      const reading = started.get(guest.vmid) ?? readPart(call, guest, fact);
+      started.set(guest.vmid, reading);
+      return [reading];
+    });
+    await Promise.all(reads);
+  }
+  return { facts, details, done, problems, read };
+}
+
+/** While a node isn't reporting, the inventory doesn't even say which guests are templates. */
+function corrected(guest: Guest, { live, config }: Partial<GuestDetail>): Guest {
+  if (live !== undefined) return withLiveStatus(guest, live);
+  return config?.values.get('template') === '1' ? { ...guest, template: true } : guest;
+}
+
+async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader) {
+  const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), { chunk: CHUNK });
+  return { lost: gaps.problems, stoppedAfter };
+}
+
+async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
+  const entersGuests = (fact: GuestFact): boolean => withSources(fact).some(({ disturbs }) => disturbs === 'guests');
+  const lost: Problem[] = [];
+  // Agents come last, so that the silent ones hold up nothing else.
+  for (const facts of [reader.facts.filter((fact) => !entersGuests(fact)), reader.facts.filter(entersGuests)]) {
+    const work = guests
+      .slice(0, Math.max(0, ...facts.map((fact) => limits.get(fact) ?? 0)))
+      .map((guest, rank) => ({ guest, facts: facts.filter((fact) => rank < (limits.get(fact) ?? 0)) }));
+    const { gaps } = await fanOut(
+      call,
+      work,
+      ({ guest: { node, vmid } }) => ({ node, vmid }),
+      ({ guest, facts }) => reader.read(guest, facts),
+    );
+    lost.push(...gaps.problems);
+  }
+  return { lost, stoppedAfter: undefined };
+}
+
+/** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */
+async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: string): Promise<Omission | undefined> {
+  const { stoppedAfter, read, resultOf } = await context.once(scanGuests);
+  const [unread] = resultOf(fact).unread;
+  if (unread !== undefined) return unread;
+  const all = guestsToScan(context);
+  const { after = 0, upTo = Number.POSITIVE_INFINITY } = context;
+  const isWhole = stoppedAfter === undefined && all.every(({ vmid }) => vmid > after && vmid <= upTo);
+  return isWhole ? undefined : { why: `only ${read} of ${all.length} guests could be read in one call: ${advice}` };
+}
+
+/**
+ * Confirms that the configuration of every readable guest in the cluster, or on the requested node, was read. Checks that compare
+ * guests require this.
+ */
+export async function readFullScan(context: ReadContext, configurations: GuestFact): Promise<Fact<true>> {
+  if (context.vmid !== undefined)
+    return missingFact({ why: 'only one guest was checked; omit vmid= to compare guests', skipped: 'asked' });
+  const shortfall = await whyNotAllRead(context, configurations, context.advice.fullScan);
+  return shortfall === undefined ? { data: true, omissions: [] } : missingFact(shortfall);
+}
+
+/**
+ * Confirms that every guest's firewall rules were read. Only then can a check conclude that no guest has a given rule. Guests on
+ * offline nodes are returned as `unreachable`.
+ *
+ * @param rules the fact that contains the guests' rules
+ */
+export async function readEveryFirewall(
+  context: ReadContext,
+  rules: GuestFact,
+): Promise<Fact<{ readonly unreachable: readonly number[] }>> {
+  const { node, vmid, base, advice } = context;
+  if (node !== undefined || vmid !== undefined)
+    return missingFact({ why: "needs every guest's firewall rules; leave out node= and vmid=", skipped: 'asked' });
+  const shortfall = await whyNotAllRead(context, rules, advice.everyFirewall);
+  if (shortfall !== undefined) return missingFact(shortfall);
+  const { problems } = (await context.once(scanGuests)).resultOf(rules);
+  // Omit `kind` to avoid reporting the error twice. It was already reported when the guests' firewall rules were read.
+  const unread = problemOmissions(problems).map(({ why, needs }) => ({
+    why: `needs every guest's firewall rules; ${why}`,
+    needs,
+  }));
+  const omissions = [...omissionsOf(base.guests), ...unread];
+  if (omissions.length > 0) return missingFact(...omissions);
+  const readable = new Set(readableGuests(base.inventory));
+  return {
+    data: { unreachable: base.inventory.guests.filter((g) => !g.template && !readable.has(g)).map((g) => g.vmid) },
+    omissions,
+  };
+}
+
+function missingFact(...omissions: readonly Omission[]): Fact<never> {
+  return { data: undefined, omissions };
+}
+
+/** Reports missing data for each offline node that has guests in scope. */
+function offlineGuestOmissions(scope: HealthScope): readonly Omission[] {
+  const homes = new Set(scope.base.inventory.guests.filter((g) => isAbout(g, scope)).map((g) => g.node));
+  return offlineOmissions(scope, homes);
+}
+
+/** Returns the guests whose current state is known. For the rest, the cluster only has the last reported state. */
+export function guestsWithKnownState(scope: HealthScope): Fact<readonly Guest[]> {
+  const { inventory, guests } = scope.base;
+  const stale = new Set(inventory.nodes.filter(({ reportedAgo }) => reportedAgo !== undefined).map(({ node }) => node));
+  const isKnown = ({ node, template, vitals }: Guest): boolean => vitals !== undefined || template || !stale.has(node);
+  const asked = readableGuests(inventory).filter((g) => isAbout(g, scope));
+  const unknownOn = inventory.nodes.filter(({ node }) => asked.some((g) => g.node === node && !isKnown(g)));
+  return {
+    data: asked.map((guest) => (stale.has(guest.node) ? withoutStaleFigures(guest) : guest)),
+    omissions: [...offlineGuestOmissions(scope), ...staleOmissions(unknownOn), ...omissionsOf(guests)],
+  };
+}
+
+/** A lock doesn't come from pvestatd, and a disk's usage outlasts a few minutes. A live status has no CPU usage. */
+function withoutStaleFigures(guest: Guest): Guest {
+  if (guest.vitals !== undefined) return { ...guest, cpu: undefined };
+  return { ...guest, status: 'unknown', cpu: undefined, mem: undefined };
+}
+
+/** Groups guests that couldn't be read for the same reason into one entry. */
+function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
+  const reasonOf = ({ kind, needs, message }: Problem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
+  return [...groupBy(problems, reasonOf).values()].map((same): Omission => {
+    const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
+    const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
+    const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
+    const { needs, kind, message, broken } = problem;
+    if (needs !== undefined) return { why: `${who}needs ${requirementText(needs)}`, needs };
+    const nodes = unique(same.flatMap(({ where }) => where.node ?? []));
+    // Each kind of data concerns other guests, and would get a line of its own.
+    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken };
+    const why = `${who}${asClause(message)}`;
+    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken };
+  });
+}

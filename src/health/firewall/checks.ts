@@ -1,0 +1,278 @@
+import { counted, shortList } from '../../answer/units.ts';
+import { boolOf, byText } from '../../api/lenient.ts';
+import { CLUSTER, type Finding, type FindingTarget, onNode, onObject } from '../../findings/finding.ts';
+import { passwordOnlyAdministrators } from '../../models/access/access-findings.ts';
+import { ruleText } from '../../models/firewall/chain.ts';
+import { openLogins } from '../../models/firewall/open-logins.ts';
+import { publicUplinks } from '../../models/firewall/reach.ts';
+import { type FirewallRule, levelEnabled } from '../../pve/firewall/read-rules.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT, STARTS_FILTERING, SWITCH_ON, switchToNftables } from './firewall-advice.ts';
+import { exposureChecks } from './firewall-exposure.ts';
+import { policyChecks } from './firewall-policy.ts';
+import { eachGuest, guestOn, isOff } from './firewall-state.ts';
+
+const ON_PUBLIC_NETWORK = ', on a public network';
+
+/** Checks for disabled firewalls, ineffective rules and groups, and overly permissive rules. */
+export const firewallChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-F01',
+    area: 'firewall',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'Datacenter firewall off, but rules are defined',
+    why: 'no rule applies at any level, so nothing is filtered',
+    remark: 'make sure that the rules let you in, then switch the firewall on under Datacenter > Firewall > Options',
+    command: 'pve-firewall status',
+    change: SWITCH_ON,
+    needs: ['clusterFirewall'],
+    also: ['nodeFirewalls', 'guestFirewalls', 'everyFirewall'],
+    judge: ({ clusterFirewall, nodeFirewalls, guestFirewalls }) => {
+      if (levelEnabled('cluster', clusterFirewall.options)) return [];
+      const own = active(clusterFirewall.rules).length;
+      const nodes = [...(nodeFirewalls ?? [])].filter(([, f]) => active(f.rules).length > 0).map(([node]) => node);
+      const guests = [...(guestFirewalls?.values() ?? [])]
+        .filter((d) => guestOn(d) && active(d.firewall?.rules ?? []).length > 0)
+        .map((d) => d.guest);
+      const parts = [
+        ...(own === 0 ? [] : [`${counted(own, 'datacenter rule')}`]),
+        ...(nodes.length === 0 ? [] : [`rules on ${shortList(nodes)}`]),
+        ...(guests.length === 0
+          ? []
+          : [`rules on ${counted(guests.length, 'guest')}: ${shortList(guests.map(({ vmid }) => vmid))}`]),
+      ];
+      const isMissed = own > 0 || nodes.length > 0 || !guests.every(isOff);
+      return parts.length === 0 ? [] : [{ on: CLUSTER, evidence: parts.join(', '), severity: isMissed ? 'warning' : 'info' }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F02',
+    area: 'firewall',
+    about: 'node',
+    severity: 'warning',
+    what: 'Node firewall off, but rules are defined',
+    why: "the rules don't apply, so anyone who can reach the node can reach all its services",
+    remark: "make sure that the rules let you in, then switch the firewall on under the node's Firewall > Options",
+    command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
+    change: { steps: ['pvesh set /nodes/<node>/firewall/options --enable 1'], risk: LOCKS_OUT },
+    needs: ['nodeFirewalls'],
+    also: ['clusterFirewall'],
+    uses: ['networks'],
+    judge: ({ nodeFirewalls, clusterFirewall, networks }) =>
+      [...nodeFirewalls].flatMap(([node, f]): Finding[] => {
+        if (levelEnabled('node', f.options)) return [];
+        const own = active(f.rules).length;
+        const datacenterOn = clusterFirewall && levelEnabled('cluster', clusterFirewall.options);
+        const rules = [
+          ...(own === 0 ? [] : [counted(own, 'node rule')]),
+          // Report the node even if it has no rules, because disabling its firewall also bypasses the datacenter's default policy.
+          ...(datacenterOn === true ? ["the datacenter's rules and policy"] : []),
+        ];
+        if (rules.length === 0) return [];
+        // Without any rule for nodes, the firewall is there for the guests alone.
+        const hasRules = own + active(clusterFirewall?.rules ?? []).length > 0;
+        const [uplink] = publicUplinks(networks?.get(node));
+        const isMissed = datacenterOn !== false && (hasRules || uplink !== undefined);
+        const evidence = `not applied: ${rules.join(', plus ')}${uplink === undefined ? '' : `; public address ${uplink.address}`}`;
+        return [{ on: onNode(node), evidence, severity: isMissed ? 'warning' : 'info' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-F03',
+    area: 'firewall',
+    severity: 'warning',
+    what: 'Guest firewall off, but rules are defined',
+    why: "the rules don't apply",
+    remark: 'make sure that the rules allow all that the guest serves, then switch its firewall on',
+    next: GUEST_RULES,
+    change: { steps: [`pvesh set ${GUEST_OPTIONS} --enable 1`], risk: STARTS_FILTERING },
+    needs: ['guestFirewalls'],
+    uses: ['clusterFirewall', 'networks', 'details'],
+    judge: ({ guestFirewalls, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (d, reach) => {
+        const rules = active(d.firewall?.rules ?? []).length;
+        if (guestOn(d) || rules === 0) return [];
+        // Off is the default, so the option shows that somebody switched it off: for good, or for a test.
+        const isSwitchedOff = d.firewall?.options['enable'] !== undefined;
+        const state = isSwitchedOff ? 'switched off' : 'never switched on';
+        const evidence = `${counted(rules, 'rule')}, ${state}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
+        return [{ evidence, isChoice: isSwitchedOff && reach !== 'public' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-F04',
+    area: 'firewall',
+    severity: 'warning',
+    what: 'Guest firewall on, but disabled on every NIC',
+    why: 'the rules look active but filter nothing',
+    next: GUEST_RULES,
+    remark:
+      "tick Firewall on its network device once its rules allow all that it serves; that can cut off nested guests, macvlan, CARP and a guest behind the node's NAT",
+    needs: ['details', 'guestFirewalls'],
+    uses: ['clusterFirewall', 'networks'],
+    judge: (facts) =>
+      eachGuest(facts.details, facts, (d, reach) => {
+        const nics = d.config?.nics ?? [];
+        if (!guestOn(d) || nics.length === 0 || nics.some((n) => n.firewall)) return [];
+        const evidence = `firewall=0 on ${shortList(nics.map((n) => n.key))}${reach === 'public' ? ON_PUBLIC_NETWORK : ''}`;
+        return [{ evidence, isChoice: active(d.firewall?.rules ?? []).length === 0 && reach !== 'public' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-F05',
+    area: 'firewall',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'VNet rules not enforced',
+    why: 'they need the nftables firewall, which is off',
+    remark: "move the rules to the guests' own firewalls, or try the nftables firewall on one node first",
+    needs: ['vnetFirewalls', 'nodeFirewalls', 'everyNode'],
+    uses: ['details'],
+    judge: ({ vnetFirewalls, nodeFirewalls, details }) => {
+      const without = [...nodeFirewalls].filter(([, f]) => boolOf(f.options['nftables']) !== true).map(([node]) => node);
+      // Once some nodes have switched, the others matter where they have a guest on the VNet.
+      const mayUse = (node: string, vnet: string): boolean =>
+        details === undefined ||
+        [...details.values()].some(
+          ({ guest, config }) => guest.node === node && (config?.nics.some(({ bridge }) => bridge === vnet) ?? true),
+        );
+      return [...vnetFirewalls].flatMap(([vnet, f]) => {
+        const rules = active(f.rules).length;
+        if (rules === 0) return [];
+        return without.map(
+          (node): Finding => ({
+            on: onObject(`VNet ${vnet}`),
+            fault: node,
+            evidence: `nftables is off on: ${node}; the VNet has ${counted(rules, 'rule')}`,
+            severity: without.length === nodeFirewalls.size || mayUse(node, vnet) ? 'warning' : 'info',
+            next: see('get_firewall_rules', `vnet=${vnet} shows them`),
+            change: switchToNftables(node),
+          }),
+        );
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F09',
+    area: 'firewall',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "Firewall rule refers to something that doesn't exist",
+    why: 'the firewall skips the rule, so it neither allows nor blocks anything',
+    command: 'pve-firewall compile',
+    remark: 'correct or remove the rule, or create the alias, IP set or group that it names',
+    needs: ['clusterFirewall'],
+    also: ['nodeFirewalls', 'securityGroups'],
+    judge: ({ clusterFirewall, nodeFirewalls, securityGroups = [] }) => {
+      const severity = levelEnabled('cluster', clusterFirewall.options) ? 'warning' : 'info';
+      const broken = (on: FindingTarget, rules: readonly FirewallRule[] = []): readonly Finding[] => {
+        // A node compiles only the datacenter's rules, its own and those of its guests.
+        const command = on.node === undefined ? undefined : 'ssh <node> pve-firewall compile';
+        return brokenRules(rules).map((rule) => ({ on, ...rule, severity, command }));
+      };
+      return [
+        ...broken(CLUSTER, clusterFirewall.rules),
+        ...[...(nodeFirewalls ?? [])].flatMap(([node, { rules }]) => broken(onNode(node), rules)),
+        ...securityGroups.flatMap(({ name, rules }) => broken(onObject(`group ${name}`), rules)),
+      ];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F10',
+    area: 'firewall',
+    about: 'node',
+    severity: 'info',
+    what: 'Unused security group',
+    why: 'it appears to provide protection but has no effect',
+    command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
+    remark: 'web interface: Datacenter, Firewall, Security Group',
+    needs: ['securityGroups', 'clusterFirewall', 'nodes', 'nodeFirewalls', 'vnetFirewalls', 'guestFirewalls', 'everyFirewall'],
+    judge: ({ securityGroups, clusterFirewall, nodes, nodeFirewalls, vnetFirewalls, guestFirewalls, everyFirewall }) => {
+      const all = [
+        ...clusterFirewall.rules,
+        ...[...nodeFirewalls.values(), ...vnetFirewalls.values()].flatMap((f) => f.rules),
+        ...[...guestFirewalls.values()].flatMap((d) => d.firewall?.rules ?? []),
+      ];
+      const used = new Set(all.filter((r) => r.type === 'group').map((r) => r.action));
+      const unreadNodes = nodes.map((n) => n.node).filter((node) => !nodeFirewalls.has(node));
+      const missed = [
+        ...(unreadNodes.length === 0 ? [] : [`${unreadNodes.length === 1 ? 'node' : 'nodes'} ${shortList(unreadNodes)}`]),
+        ...(everyFirewall.unreachable.length === 0
+          ? []
+          : [`${everyFirewall.unreachable.length === 1 ? 'guest' : 'guests'} ${shortList(everyFirewall.unreachable)}`]),
+      ];
+      const caveat = missed.length === 0 ? '' : ` (${missed.join(' and ')} could not be read)`;
+      return securityGroups.flatMap((g) =>
+        used.has(g.name)
+          ? []
+          : [
+              {
+                on: onObject(g.name),
+                evidence: `no rule refers to it${caveat}; it holds ${counted(g.rules?.length ?? 0, 'rule')}`,
+              },
+            ],
+      );
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F11',
+    area: 'firewall',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'Firewall not in use',
+    why: 'anyone on the management network can reach every node and guest',
+    remark: 'give every administrator a second factor, and switch the firewall on once a rule lets your address in',
+    command: 'pve-firewall status',
+    change: SWITCH_ON,
+    needs: ['clusterFirewall'],
+    uses: ['networks', 'access'],
+    judge: ({ clusterFirewall, networks, access }) => {
+      if (levelEnabled('cluster', clusterFirewall.options) || active(clusterFirewall.rules).length > 0) return [];
+      const addresses = openLogins({ clusterFirewall, networks });
+      // Second factors show an owner who has thought about it, and the provider may have a firewall of its own.
+      const weak = addresses.length === 0 ? [] : passwordOnlyAdministrators(access?.findings ?? []);
+      const evidence = [
+        'off, no datacenter rules',
+        ...(addresses.length === 0 ? [] : [`public address ${shortList(addresses, 2)}`]),
+        ...(weak.length === 0 ? [] : [`no second factor for ${shortList(weak, 2)}`]),
+      ].join('; ');
+      return [{ on: CLUSTER, evidence, severity: weak.length > 0 ? 'warning' : 'info' }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F13',
+    area: 'firewall',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "Guest firewall rule refers to something that doesn't exist",
+    why: 'the firewall skips the rule, so it neither allows nor blocks anything',
+    command: 'ssh <node> pve-firewall compile',
+    remark: 'correct or remove the rule, or create the alias, IP set or group that it names',
+    needs: ['guestFirewalls'],
+    uses: ['clusterFirewall'],
+    judge: ({ guestFirewalls, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (d) =>
+        brokenRules(d.firewall?.rules ?? []).map((rule) => ({ ...rule, isChoice: !guestOn(d) })),
+      ),
+  }),
+  ...policyChecks,
+  ...exposureChecks,
+].sort((a, b) => byText(a.id, b.id));
+
+function active(rules: readonly FirewallRule[]): readonly FirewallRule[] {
+  return rules.filter((r) => r.enabled);
+}
+
+/** A rule is known by what it says, because its position changes with every rule that is added above it. */
+function brokenRules(rules: readonly FirewallRule[]): readonly Pick<Finding, 'fault' | 'evidence'>[] {
+  const broken = active(rules).filter(({ errors }) => errors !== undefined);
+  return [...groupBy(broken, (rule) => `${rule.type} ${ruleText(rule)}`)].map(([fault, same]) => ({
+    fault,
+    evidence: `rule ${same.map(({ pos }) => pos).join(' and ')}: ${same[0].errors}`,
+  }));
+}

@@ -1,0 +1,89 @@
+/** Facts about firewalls. */
+
+import { fanOut } from '../../api/fan-out.ts';
+import { complete, mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
+import { type LoadedNames, MAX_DATACENTER_SETS, readDatacenterNames, UNREAD_NAMES } from '../../models/firewall/names.ts';
+import type { Call } from '../../pve/api/call.ts';
+import {
+  type LevelRules,
+  levelEnabled,
+  readFirewallOptions,
+  readFirewallRules,
+  readLevelRules,
+  readSecurityGroups,
+} from '../../pve/firewall/read-rules.ts';
+import { readSdn } from '../../pve/sdn/read-sdn.ts';
+import { audited, clusterFact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
+
+/** Maximum number of VNets whose firewall is read. */
+const MAX_VNETS = 24;
+
+const clusterFirewall = audited(
+  "the datacenter's firewall",
+  2,
+  async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
+  { quotesNothing: true },
+);
+const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, { from: [clusterFirewall], quotesNothing: true });
+
+export const firewallFacts = {
+  clusterFirewall,
+  nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), {
+    node: 2,
+    quotesNothing: true,
+  }),
+  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { quotesNothing: true }),
+  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { quotesNothing: true }),
+  /** The datacenter's aliases and IP sets. */
+  firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
+    from: [clusterFirewall],
+    quotesNothing: true,
+  }),
+  guestFirewalls,
+  /**
+   * Available only if the firewall settings of all guests on online nodes were read. The value lists the guests that were skipped
+   * because their node is offline.
+   */
+  everyFirewall: {
+    from: [guestFirewalls],
+    quotesNothing: true,
+    read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
+  },
+} as const satisfies Facts;
+
+/** While the datacenter's firewall is off, a guest without rules has no firewall to speak of, whatever its options say. */
+async function readGuestFirewall(call: Call, { guest }: GuestDetail, { once }: ReadContext): Promise<Partial<GuestDetail>> {
+  const level = { scope: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type } as const;
+  const { data: datacenter } = await once(clusterFirewall.read);
+  if (datacenter === undefined || levelEnabled('cluster', datacenter.options))
+    return { firewall: await readLevelRules(call, level) };
+  const rules = await readFirewallRules(call, level);
+  return rules.length === 0 ? {} : { firewall: { options: await readFirewallOptions(call, level), rules } };
+}
+
+/** Reads VNet firewalls (8.3 and later). Skips VNets that are pending creation or deletion. */
+async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode<LevelRules> | undefined>> {
+  if (!atLeast(await call.release(), '8.3')) return complete(new Map());
+  const { data, ...gaps } = await readSdn(call, new Set(['vnets']));
+  if (data.vnets === undefined) return { data: data.installed ? undefined : new Map(), ...gaps };
+  const vnets = data.vnets.filter((v) => v.pending !== 'deleted' && v.pending !== 'new').map((v) => v.id);
+  const out = await fanOut(
+    call,
+    vnets.slice(0, MAX_VNETS),
+    () => ({}),
+    async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
+  );
+  const more = truncationGaps(vnets.length > MAX_VNETS, `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`);
+  return { data: new Map(out.results.map((r) => [r.item, r.data])), ...mergeGaps(gaps, out.gaps, more) };
+}
+
+/** Reads nothing while the firewall is off. */
+async function readNames({ call, once }: ReadContext): Promise<Reading<LoadedNames>> {
+  const { data: datacenter } = await once(clusterFirewall.read);
+  // If it can't be read, the checks that need these names don't run, and say why.
+  if (datacenter === undefined || !levelEnabled('cluster', datacenter.options)) return complete(UNREAD_NAMES);
+  return readDatacenterNames(call, datacenter.rules);
+}

@@ -1,0 +1,169 @@
+/** Checks for ports that the firewall opens to everyone. */
+
+import { CLUSTER, type Finding, type FindingTarget, onGuest, onNode, onObject, related } from '../../findings/finding.ts';
+import { allHaveSecondFactor } from '../../models/access/access-findings.ts';
+import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from '../../models/firewall/names.ts';
+import type { Defences } from '../../models/firewall/open-logins.ts';
+import {
+  coversAdminPort,
+  inboundRules,
+  isManagedByEveryone,
+  type Opening,
+  openingsIn,
+  SSH_PORT,
+  WEB_PORT,
+} from '../../models/firewall/open-ports.ts';
+import { mayBePublic, type Reach, reachOf } from '../../models/firewall/reach.ts';
+import { type FirewallRule, insertedBy, levelEnabled } from '../../pve/firewall/read-rules.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { eachGuest, guestOn, undecidedBy } from './firewall-state.ts';
+
+export const exposureChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-F08',
+    area: 'firewall',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Node management ports open to everyone',
+    why: 'anyone who can reach the node can try to log in',
+    remark: 'limit the source to addresses you trust, and make sure that your own is among them',
+    needs: ['clusterFirewall'],
+    also: ['nodeFirewalls', 'securityGroups', 'firewallNames'],
+    uses: ['networks', 'access'],
+    undecided: (facts) => listsForNodes(facts).flatMap(({ on, rules }) => undecidedBy(on, inboundRules(rules), coversAdminPort)),
+    judge: (facts) => {
+      const { clusterFirewall, firewallNames = UNREAD_NAMES, networks, access } = facts;
+      if (!levelEnabled('cluster', clusterFirewall.options)) return [];
+      const names = namesOf(firewallNames, undefined);
+      const guarded = { names, networks, hasSecondFactors: access !== undefined && allHaveSecondFactor(access.facts) };
+      return [
+        ...(isManagedByEveryone(names) ? [OPEN_MANAGEMENT] : []),
+        ...listsForNodes(facts).flatMap((list) => onNodes(list, guarded)),
+      ];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-F12',
+    area: 'firewall',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Guest exposes a remote access or database port to any source',
+    why: 'anyone who can reach the guest can attack it',
+    command: 'pvesh get /nodes/<node>/<type>/<vmid>/firewall/rules --output-format yaml',
+    remark: 'limit the source to the addresses that need it',
+    needs: ['guestFirewalls'],
+    uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
+    undecided: ({ guestFirewalls, securityGroups }) =>
+      [...guestFirewalls.values()]
+        .filter(guestOn)
+        .flatMap(({ guest, firewall }) =>
+          undecidedBy(onGuest(guest), inboundRules(firewall?.rules ?? [], securityGroups), coversAdminPort),
+        ),
+    judge: ({ guestFirewalls, securityGroups = [], firewallNames = UNREAD_NAMES, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (detail, reach) => {
+        if (!guestOn(detail)) return [];
+        const own = detail.firewall?.rules ?? [];
+        const openings = [
+          ...openingsIn(own, namesOf(firewallNames, UNREAD_NAMES)),
+          ...securityGroups.flatMap((group) => openingsIn(rulesOfGroup(group, own), namesOf(firewallNames, undefined))),
+        ];
+        // SSH is made to face the internet, and on a private network the guest is no more open than without a firewall.
+        const isAlarming = ({ ports, undoesLimit }: Opening): boolean =>
+          undoesLimit || (mayBePublic(reach) && ports.some((port) => port !== SSH_PORT));
+        return faultsIn(openings).map(({ same, ...fault }) => ({ ...fault, isChoice: !same.some(isAlarming) }));
+      }),
+  }),
+];
+
+/** SSH, the web interface and its SPICE proxy. An owner's care for logins does nothing for any other port. */
+const LOGIN_PORTS: readonly number[] = [SSH_PORT, WEB_PORT, 3128];
+
+const OPEN_MANAGEMENT: Finding = {
+  on: onObject(`IP set ${MANAGEMENT}`),
+  evidence: 'holds every address, and nodes always accept SSH and port 8006 from it',
+  command: `pvesh get /cluster/firewall/ipset/${MANAGEMENT} --output-format yaml`,
+};
+
+interface RuleList {
+  readonly on: FindingTarget;
+  /** Shows the rules. */
+  readonly command: string;
+  readonly rules: readonly FirewallRule[];
+}
+
+/** What else stands between a stranger and the nodes. */
+interface Guards {
+  readonly names: FirewallNames;
+  readonly networks: FactData['networks'] | undefined;
+  readonly hasSecondFactors: boolean;
+}
+
+function listsForNodes({ clusterFirewall, nodeFirewalls, securityGroups = [] }: Defences): readonly RuleList[] {
+  if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return [];
+  const lists: readonly RuleList[] = [
+    { on: CLUSTER, command: 'pvesh get /cluster/firewall/rules --output-format yaml', rules: clusterFirewall.rules },
+    ...[...(nodeFirewalls ?? [])]
+      .filter(([, { options }]) => levelEnabled('node', options))
+      .map(([node, { rules }]) => ({
+        on: onNode(node),
+        command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
+        rules,
+      })),
+  ];
+  const used = lists.flatMap(({ rules }) => rules);
+  const groups = securityGroups.map(
+    (group): RuleList => ({
+      on: { name: `group ${group.name}`, object: group.name },
+      command: 'pvesh get /cluster/firewall/groups/<name> --output-format yaml',
+      rules: rulesOfGroup(group, used),
+    }),
+  );
+  return [...lists, ...groups];
+}
+
+/** A group's rules as they apply wherever one of `users` inserts them. */
+function rulesOfGroup(
+  { name, rules = [] }: FactData['securityGroups'][number],
+  users: readonly FirewallRule[],
+): readonly FirewallRule[] {
+  const places = users.filter(({ enabled, type, action }) => enabled && type === 'group' && action === name);
+  return [...groupBy(places, ({ iface, unknown }) => `${iface} ${unknown}`).values()].flatMap(([place]) =>
+    insertedBy(place, rules),
+  );
+}
+
+function onNodes({ on, command, rules }: RuleList, { names, networks, hasSecondFactors }: Guards): readonly Finding[] {
+  const nodes = [...(networks ?? [])].filter(([node]) => on.node === undefined || node === on.node);
+  const reaches = ({ rule: { iface } }: Opening): readonly Reach[] =>
+    nodes.length === 0 ? [reachOf(undefined, iface)] : nodes.map(([, network]) => reachOf(network, iface));
+  const openings = openingsIn(rules, names).filter((opening) => reaches(opening).some((reach) => reach !== 'inner'));
+  const limitsManagement = Array.isArray(names.set('dc', MANAGEMENT));
+  const isAlarming = (opening: Opening): boolean => {
+    if (opening.hasExceptions && hasSecondFactors && opening.ports.every((port) => LOGIN_PORTS.includes(port))) return false;
+    // On a private network, the node is no more open than by default, unless the owner has tried to limit it.
+    return reaches(opening).some(mayBePublic) || opening.undoesLimit || limitsManagement;
+  };
+  const node = on.node ?? nodes[0]?.[0];
+  return faultsIn(openings).map(({ same, ...fault }): Finding => {
+    const next =
+      node && see('explain_firewall_path', `node=${node} source=any port=${same[0].ports[0]} names the rule that decides`);
+    if (same.some(isAlarming)) return { on, ...fault, severity: 'warning', command, next };
+    // Under the policy ACCEPT, these ports are the least of what is open.
+    return { on, ...fault, severity: 'info', command, next, causedBy: related({ check: 'PVE-F07' }) };
+  });
+}
+
+/** Several rules can open the same port. */
+function faultsIn(openings: readonly Opening[]) {
+  const where = ({ rule: { iface } }: Opening): string => (iface === undefined ? '' : ` on ${iface}`);
+  return [...groupBy(openings, (opening) => opening.what + where(opening))].map(([fault, same]) => {
+    const [first] = same;
+    const { macro = first.what, source } = first.rule;
+    const set = source?.startsWith('+') ? ` through ${source}` : '';
+    return { fault, same, evidence: `${macro}${where(first)}${set} from anywhere` };
+  });
+}

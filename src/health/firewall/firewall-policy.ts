@@ -1,0 +1,105 @@
+/** Checks for an inbound policy that lets everything in. */
+
+import { boolOf } from '../../api/lenient.ts';
+import { CLUSTER, onGuest } from '../../findings/finding.ts';
+import { dropsAnyPort, type PolicyUse, useOfAcceptPolicy } from '../../models/firewall/accept-policy.ts';
+import { namesOf, UNREAD_NAMES } from '../../models/firewall/names.ts';
+import { openLogins } from '../../models/firewall/open-logins.ts';
+import { inboundRules, SSH_PORT, WEB_PORT } from '../../models/firewall/open-ports.ts';
+import { reachOf } from '../../models/firewall/reach.ts';
+import { type FirewallRule, type LevelRules, levelEnabled, policies, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { CUTS_OFF_GUEST, GUEST_OPTIONS, GUEST_RULES, LOCKS_OUT } from './firewall-advice.ts';
+import { eachGuest, undecidedBy } from './firewall-state.ts';
+
+export const policyChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-F06',
+    area: 'firewall',
+    severity: 'warning',
+    what: 'Guest firewall allows all inbound traffic',
+    why: 'the policy is ACCEPT, so whatever no rule drops gets in',
+    remark: 'add rules for all that the guest serves, then set its input policy to DROP',
+    next: GUEST_RULES,
+    change: { steps: [`pvesh set ${GUEST_OPTIONS} --policy_in DROP`], risk: CUTS_OFF_GUEST },
+    needs: ['guestFirewalls'],
+    uses: ['clusterFirewall', 'securityGroups', 'firewallNames', 'networks', 'details'],
+    undecided: ({ guestFirewalls, securityGroups }) =>
+      [...guestFirewalls.values()].flatMap(({ guest, firewall }) => {
+        if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
+        return undecidedBy(onGuest(guest), inboundRules(firewall.rules, securityGroups), dropsAnyPort);
+      }),
+    judge: ({ guestFirewalls, securityGroups, firewallNames = UNREAD_NAMES, ...facts }) =>
+      eachGuest(guestFirewalls, facts, (detail, reach) => {
+        const { guest, firewall } = detail;
+        if (firewall === undefined || !acceptsByDefault('guest', firewall)) return [];
+        const nics = facts.details?.get(guest.vmid)?.config?.nics ?? [];
+        const entrances = nics.filter((nic) => nic.firewall).map(({ key }) => [key]);
+        const rules = inboundRules(firewall.rules, securityGroups);
+        const use = useOfAcceptPolicy(rules, namesOf(firewallNames, UNREAD_NAMES), entrances);
+        if (use === 'closed' || use === 'unknown') return [];
+        // Hosting providers switch the firewall on only to keep guests from forging addresses.
+        const isForIpFilter = boolOf(firewall.options['ipfilter']) === true;
+        const isChoice = use === 'selective' || (use === 'open' && (reach !== 'public' || isForIpFilter));
+        return [{ evidence: policyText(use, firewall.rules, securityGroups), isChoice }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-F07',
+    area: 'firewall',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'Datacenter firewall allows all inbound traffic',
+    why: 'nodes are open to anyone who can reach them',
+    remark: 'add rules for your own address and all that the nodes serve, then set the input policy to DROP',
+    command: 'pvesh get /cluster/firewall/rules --output-format yaml',
+    change: { steps: ['pvesh set /cluster/firewall/options --policy_in DROP'], risk: LOCKS_OUT },
+    needs: ['clusterFirewall'],
+    uses: ['nodeFirewalls', 'securityGroups', 'firewallNames', 'networks'],
+    undecided: ({ clusterFirewall, nodeFirewalls, securityGroups }) => {
+      if (!acceptsByDefault('cluster', clusterFirewall)) return [];
+      const ofNodes = [...(nodeFirewalls?.values() ?? [])].filter(({ options }) => levelEnabled('node', options));
+      const rules = [...ofNodes, clusterFirewall].flatMap((level) => inboundRules(level.rules, securityGroups));
+      return undecidedBy(CLUSTER, rules, dropsAnyPort);
+    },
+    judge: (facts) => {
+      const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES, networks } = facts;
+      const { rules } = clusterFirewall;
+      if (!acceptsByDefault('cluster', clusterFirewall)) return [];
+      const names = namesOf(firewallNames, undefined);
+      const useOn = (own: readonly FirewallRule[], network: NodeNetwork | undefined): PolicyUse =>
+        useOfAcceptPolicy(inboundRules([...own, ...rules], securityGroups), names, entrancesOf(network));
+      const nodes = new Set([...(nodeFirewalls?.keys() ?? []), ...(networks?.keys() ?? [])]);
+      const onNodes = [...nodes].flatMap((node) => {
+        const own = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
+        return levelEnabled('node', own.options) ? [useOn(own.rules, networks?.get(node))] : [];
+      });
+      const uses = onNodes.length > 0 ? onNodes : [useOn([], undefined)];
+      const use = (['mistaken', 'open', 'selective'] as const).find((worst) => uses.includes(worst));
+      if (use === undefined) return [];
+      const [address] = [WEB_PORT, SSH_PORT].flatMap((port) => openLogins(facts, port));
+      const evidence = `${policyText(use, rules, securityGroups)}${address === undefined ? '' : `; public address ${address}`}`;
+      return [{ on: CLUSTER, evidence, severity: use === 'mistaken' || address !== undefined ? 'warning' : 'info' }];
+    },
+  }),
+];
+
+function acceptsByDefault(scope: 'cluster' | 'guest', { options }: LevelRules): boolean {
+  return levelEnabled(scope, options) && policies(scope, options).in === 'ACCEPT';
+}
+
+function entrancesOf(network: NodeNetwork | undefined): readonly (readonly string[])[] {
+  if (network === undefined || network.hidesBridges === true) return [];
+  return network.interfaces
+    .filter(({ name }) => reachOf(network, name) !== 'inner')
+    .map(({ name, altNames }) => [name, ...altNames]);
+}
+
+function policyText(use: PolicyUse, rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): string {
+  const isRead = (group: string): boolean => groups.some(({ name, rules }) => name === group && rules !== undefined);
+  const unread = rules.filter(({ enabled, type, action }) => enabled && type === 'group' && !isRead(action));
+  if (unread.length > 0)
+    return `policy_in ACCEPT, except for what group ${unread.map(({ action }) => action).join(' or ')} drops`;
+  return use === 'mistaken' ? 'policy_in ACCEPT, so ports that no rule allows are open too' : 'policy_in ACCEPT';
+}

@@ -1,0 +1,60 @@
+/** Whether a guest's firewall does anything, and what its faults weigh. */
+
+import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
+import { ruleText } from '../../models/firewall/chain.ts';
+import { guestReach, publicNicsAmong, type Reach } from '../../models/firewall/reach.ts';
+import { type FirewallRule, type LevelRules, levelEnabled } from '../../pve/firewall/read-rules.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { unknownText } from '../../pve/inventory/unknown-settings.ts';
+import type { FactData } from '../all-facts.ts';
+import type { Undecided } from '../engine/define-check.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+
+export function guestOn({ firewall }: GuestDetail): boolean {
+  return firewall !== undefined && levelEnabled('guest', firewall.options);
+}
+
+export function isOff({ status, template }: Guest): boolean {
+  return template || status === 'stopped';
+}
+
+/** Whether a fault in the guest's firewall matters today. A datacenter firewall that can't be read may be on. */
+function isInEffect(guest: Guest, datacenter: LevelRules | undefined): boolean {
+  return !isOff(guest) && (datacenter === undefined || levelEnabled('cluster', datacenter.options));
+}
+
+interface GuestFault extends Pick<Finding, 'fault' | 'evidence'> {
+  /** True if the evidence shows that it is meant, or that nothing relies on the rules. */
+  readonly isChoice: boolean;
+}
+
+type FirewallFacts = { readonly [K in 'clusterFirewall' | 'networks' | 'details']?: FactData[K] | undefined };
+
+/** Grades the faults of each guest's firewall. */
+export function eachGuest(
+  guests: FactData['details'],
+  { clusterFirewall, networks, details }: FirewallFacts,
+  faultsOf: (detail: GuestDetail, reach: Reach) => readonly GuestFault[],
+): readonly Finding[] {
+  const publicNics = publicNicsAmong([...(details?.values() ?? [])].flatMap(({ config }) => config?.nics ?? []));
+  return [...guests.values()].flatMap((detail) => {
+    const { guest } = detail;
+    const reach = guestReach(details?.get(guest.vmid)?.config?.nics ?? [], networks?.get(guest.node), publicNics);
+    return faultsOf(detail, reach).map(({ isChoice, ...fault }): Finding => {
+      const severity = !isChoice && isInEffect(guest, clusterFirewall) ? 'warning' : 'info';
+      return { on: onGuest(guest), ...fault, severity };
+    });
+  });
+}
+
+/** @param matters whether the check's result can depend on a rule */
+export function undecidedBy(
+  on: FindingTarget,
+  rules: readonly FirewallRule[],
+  matters: (rule: FirewallRule) => boolean,
+): readonly Undecided[] {
+  return rules.flatMap((rule) => {
+    if (rule.unknown === undefined || !matters(rule)) return [];
+    return [{ on, why: unknownText(`firewall rule "${ruleText(rule)}" of ${on.name}`, rule.unknown) }];
+  });
+}

@@ -1,0 +1,254 @@
+import { counted, formatBytes, isoTime, shortList } from '../../answer/units.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Cause, type Change, type Finding, onGuest, onPart } from '../../findings/finding.ts';
+import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } from '../../pve/guests/guest-memory.ts';
+import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Footing, footingOf } from '../../pve/storage-map/storage-map.ts';
+import { canHaveLeftLock, hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
+import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { onlyWith, phrase, see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck, type Usage } from '../engine/define-check.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { isInBackupJob, startsByItself } from './guest-intent.ts';
+
+/** States in which a VM waits to be resumed, as opposed to having crashed. */
+const WAITING: ReadonlySet<string> = new Set(['paused', 'prelaunch']);
+
+/** The checks whose findings name the guests on a broken disk or pool. */
+const BROKEN_BELOW: readonly CheckId[] = ['PVE-D09', 'PVE-D13', 'PVE-D01', 'PVE-D03'];
+
+/** Locks of tasks that write the guest's disks. */
+const HALF_WRITTEN: ReadonlySet<string> = new Set(['create', 'clone', 'rollback', 'disk', 'destroyed']);
+
+/** The mail has no room for a change's risk, so the locks that take more than unlocking have their own advice. */
+const LOCK_ADVICE: ReadonlyMap<string, string> = new Map([
+  ['migrate', 'make sure that the migration has ended and that no copy runs on the other node, then unlock the guest'],
+  ['mounted', 'make sure that nobody still works on its disks on the node, then unmount them, which also unlocks it'],
+]);
+
+/** The list of guests is older than the list of tasks, so a lock can outlast its task by this long. */
+const LOCK_LINGERS = MINUTE;
+
+/** Guest checks that don't need the guest's configuration. */
+export const guestChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-G01',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    gauge: 'lock',
+    what: 'Guest with a stale lock',
+    headline: 'Guest <label> has a stale lock',
+    why: "an interrupted task left the lock behind; until it is removed, the guest can't be backed up, started or changed",
+    remark: 'make sure that the task that set the lock has really ended, then unlock the guest',
+    // A backup of several guests is no task of any of them.
+    command:
+      'ssh <node> pvenode task list --vmid <vmid> --source all; ssh <node> pvenode task list --typefilter vzdump --source all',
+    quotesNothing: true,
+    needs: ['guestStates', 'running'],
+    uses: ['jobs', 'latestTasks', 'deadTasks'],
+    reads: [],
+    judge: ({ guestStates, running, jobs, latestTasks = [], deadTasks = [] }, { now }) => {
+      const holders = [...running, ...latestTasks.filter(({ state, end = 0 }) => state === 'ok' && now - end < LOCK_LINGERS)];
+      return guestStates
+        .filter((guest) => hasLeftOverLock(guest, holders))
+        .map((guest): Finding => {
+          const blocks = isInBackupJob(guest, jobs) !== false || hasFailedToStart(guest, latestTasks);
+          return {
+            on: onGuest(guest),
+            fault: guest.lock,
+            evidence: lockText(guest, deadTasks),
+            severity: blocks ? 'critical' : 'warning',
+            change: unlocking(guest),
+            remark: LOCK_ADVICE.get(guest.lock ?? ''),
+          };
+        });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-G02',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'VM paused, crashed or stuck',
+    why: "it isn't running; a common cause is full or unreachable storage",
+    remark: 'make sure that its storage has room and can be reached, and that nobody paused it on purpose, then resume it',
+    command: 'ssh <node> qm status <vmid> --verbose',
+    needs: ['guestStates'],
+    also: ['liveStatus'],
+    uses: ['details', 'storageMap', 'latestTasks'],
+    quotesNothing: true,
+    reads: [],
+    judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
+      guestStates.flatMap((guest): Finding[] => {
+        const { status } = guest;
+        if (!HALTED.has(status) || status === 'suspended') return [];
+        const found = { on: onGuest(guest), fault: status, evidence: `its state is ${status}` };
+        const detail = details?.get(guest.vmid);
+        if (status === 'io-error') return [{ ...found, ...ioError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
+        if (!WAITING.has(status)) return [{ ...found, ...resetting(guest) }];
+        // A backup starts a stopped VM without running it, and migrations and snapshots pause it. PVE-G01 reports a stale lock.
+        if (guest.lock !== undefined) return [];
+        const severity = isPausedOnPurpose(guest, detail, latestTasks) ? 'info' : 'warning';
+        if (status === 'paused') return [{ ...found, severity, change: RESUME }];
+        return [{ ...found, severity, remark: 'it has not booted yet: resume it if it should run, otherwise stop it' }];
+      }),
+  }),
+  limitCheck({
+    id: 'PVE-G04',
+    area: 'guests',
+    severity: 'warning',
+    isTransient: true,
+    gauge: 'memory',
+    mayPass: true,
+    what: 'Guest near its memory limit',
+    why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
+    remark: 'give the guest more memory, or find the process that uses it up',
+    next: see('get_guest_status', 'vmid=<vmid>'),
+    needs: ['guestStates'],
+    uses: ['liveStatus'],
+    limits: ['guest-memory'],
+    measure: ({ guestStates }) =>
+      guestStates
+        .filter((g) => !showsHostMemory(g))
+        .map((g) => {
+          const balloon = balloonOf(g);
+          if (balloon !== undefined) return useOfBalloon(g, balloon);
+          const use = bytesUsed(onGuest(g), g.mem, g.maxMem);
+          return g.type === 'lxc' ? use : { ...use, of: `${use.of}, may include cache`, severity: 'info' };
+        }),
+  }),
+  limitCheck({
+    id: 'PVE-G05',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'info',
+    what: 'Guest at its CPU limit',
+    why: phrase`it may need more cores${onlyWith('get_metrics', '; get_metrics shows whether the load persists')}`,
+    next: see('get_metrics', 'vmid=<vmid>'),
+    needs: ['guestStates'],
+    limits: ['guest-cpu'],
+    measure: ({ guestStates }) => guestStates.map((g) => ({ on: onGuest(g), share: g.cpu, of: counted(g.maxCpu ?? 0, 'CPU') })),
+  }),
+  defineCheck({
+    id: 'PVE-G06',
+    area: 'guests',
+    severity: 'info',
+    what: 'Guests with the same name',
+    why: 'a command or restore meant for one may be run on the other',
+    needs: ['guests'],
+    judge: ({ guests }) => {
+      return [...groupBy(guests, (g) => g.name)].flatMap(([name, same]): Finding[] => {
+        if (name === undefined || same.length < 2) return [];
+        const vmids = same.map((g) => g.vmid);
+        return [{ on: { name, nodes: same.map((g) => g.node), vmids }, evidence: `guests ${shortList(vmids)}` }];
+      });
+    },
+  }),
+];
+
+/** A task that merely failed may have run into the lock, so only one that died can have left it. */
+function lockText(guest: Guest, deadTasks: readonly Task[]): string {
+  const text = `no task holds its ${guest.lock} lock`;
+  const died = deadTasks.find((task) => canHaveLeftLock(task, guest));
+  if (died?.start === undefined) return text;
+  return `${text}; the ${died.type} task of ${isoTime(died.start)?.slice(0, 10)} died`;
+}
+
+function hasFailedToStart({ vmid, status }: Guest, tasks: readonly Task[]): boolean {
+  return status === 'stopped' && tasks.some((t) => taskVmid(t) === vmid && t.type.endsWith('start') && t.state === 'failed');
+}
+
+function unlocking({ lock = '' }: Guest): Change {
+  if (lock === 'mounted')
+    return {
+      steps: ['ssh <node> pct unmount <vmid>'],
+      risk: 'Someone mounted its disks on the node with pct mount. First make sure that they have finished',
+    };
+  const steps = ['ssh <node> <qm> unlock <vmid>'] as const;
+  const first = 'First make sure that the task that set the lock has really ended';
+  if (lock === 'migrate')
+    return { steps, risk: `${first}, and that no copy runs on the other node: two copies would corrupt shared disks` };
+  if (HALF_WRITTEN.has(lock)) return { steps, risk: `${first}. It may have left a disk half written, which unlocking won't fix` };
+  return { steps, risk: `${first}: without the lock, other operations can run into it` };
+}
+
+const RESUME: Change = {
+  steps: ['ssh <node> qm resume <vmid>'],
+  risk: 'The VM runs again and writes to its disks. First make sure that nobody paused it on purpose, and that no copy runs elsewhere',
+};
+
+const RESUME_AFTER_ERROR: Change = {
+  steps: RESUME.steps,
+  risk: 'First make room on its storage, or bring it back. Otherwise the VM stops again, or writes to a failing disk',
+};
+
+/** QEMU refuses to resume a VM that has crashed. */
+function resetting({ haState }: Guest): Pick<Finding, 'change' | 'remark'> {
+  const remark = "it can't be resumed and needs a reset; the node's journal may say why it crashed";
+  // For an HA guest, both commands only leave a request, and the second would cancel the first.
+  if (isManaged(haState)) return { remark: `${remark}; stop it, and start it once HA has stopped it` };
+  const risk = 'This resets the VM like a power cut: whatever it had not written to disk is lost';
+  return { remark, change: { steps: ['ssh <node> qm stop <vmid>', 'ssh <node> qm start <vmid>'], risk } };
+}
+
+/** @param tasks newest first */
+function isPausedOnPurpose(guest: Guest, detail: GuestDetail | undefined, tasks: readonly Task[]): boolean {
+  const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
+  // These pause a VM for a moment, and can leave it so if they fail.
+  const leftPaused = (task: Task): boolean => does(task, 'snapshot', 'migrate', 'backup') && task.state === 'failed';
+  const order = own.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') || leftPaused(task));
+  if (order?.state === 'failed') return false;
+  if (order?.state === 'ok' && does(order, 'pause', 'suspend')) return true;
+  const config = detail?.config;
+  return config !== undefined && (config.values.get('freeze') === '1' || !startsByItself(config, guest));
+}
+
+/** QEMU stops a VM when what its disks rest on is unreachable, broken or full. */
+function ioError(
+  { vmid, node, status }: Guest,
+  detail: GuestDetail | undefined,
+  map: FactData['storageMap'] | undefined,
+): Pick<Finding, 'evidence' | 'causedBy'> {
+  const disks = detail?.config?.disks.filter(({ kind }) => kind === 'disk') ?? [];
+  const footings = map === undefined ? [] : disks.map((disk) => footingOf(map, node, disk));
+  const places = [...new Set(footings.map(footingText))].filter(Boolean);
+  const onStorages = (check: CheckId): Cause[] => disks.flatMap(({ storage }) => (storage ? [{ check, storage, node }] : []));
+  const thinPools = (map?.definitions ?? [])
+    .filter(({ storage, thinpool }) => thinpool !== undefined && disks.some((disk) => disk.storage === storage))
+    .map(({ vgname, thinpool }): Cause => ({ check: 'PVE-S05', name: onPart(node, `${vgname}/${thinpool}`).name }));
+  return {
+    evidence: `its state is ${status}${places.length === 0 ? '' : `; its disks are on ${places.join(', ')}`}`,
+    causedBy: [
+      ...onStorages('PVE-S01'),
+      ...onStorages('PVE-S02'),
+      ...BROKEN_BELOW.map((check) => ({ check, vmid })),
+      ...onStorages('PVE-S03'),
+      ...thinPools,
+      { check: 'PVE-D06', vmid },
+    ],
+  };
+}
+
+/** For example `local-lvm (volume group pve on /dev/sda3)`. */
+function footingText({ storage, pool, devices }: Footing): string {
+  if (pool === undefined) return storage ?? devices.join();
+  const base = devices.length === 1 ? `${pool.kind} ${pool.name} on ${devices.join()}` : `${pool.kind} ${pool.name}`;
+  return storage === undefined ? base : `${storage} (${base})`;
+}
+
+function useOfBalloon(guest: Guest, balloon: number): Usage {
+  const use = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
+  const of = `${use.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
+  if (!swapsHeavily(guest)) return { ...use, of: `${of}, may include cache`, severity: 'info' };
+  const remark = "raise the VM's minimum memory, or free memory on its node";
+  return { ...use, of: `${of}, and has swapped out ${formatBytes(guest.swappedOut ?? 0)}`, remark };
+}

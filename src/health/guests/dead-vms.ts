@@ -1,0 +1,103 @@
+/** VMs that Proxmox VE calls "running" because their process exists. One sign alone also fits a VM that is merely slow or odd. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { LONG_SILENCE, mayRunWithoutDisks, silenceOf } from '../../pve/guests/signs-of-life.ts';
+import { isFrozen, isRunningVm } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { each, type GuestFault } from './each-guest.ts';
+
+export const deadVmChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-G40',
+    area: 'guests',
+    severity: 'critical',
+    mayPass: true,
+    what: "VM's QEMU process not responding",
+    why: 'it is shown as running only because the process exists; a common cause is a storage that hangs',
+    command: 'ssh <node> qm status <vmid> --verbose',
+    remark: "check its storage first, and stop the VM only as a last resort, because that loses what it hasn't written",
+    next: see('get_metrics', 'vmid=<vmid> shows when its activity changed'),
+    isTransient: true,
+    quotesNothing: true,
+    needs: ['liveStatus'],
+    also: ['confirmedStates'],
+    uses: ['guests', 'details', 'agents', 'running', 'latestTasks'],
+    reads: [],
+    judge: ({ liveStatus, guests = [], details, agents, running = [], latestTasks = [] }, { now }) =>
+      each(liveStatus, (_, guest) => {
+        if (guest.vitals?.isMonitorSilent !== true || !shouldRespond(guest, [...running, ...latestTasks], now)) return undefined;
+        return silentMonitor({ guest, config: details?.get(guest.vmid)?.config, agent: agents?.get(guest.vmid)?.agent }, guests);
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G41',
+    area: 'guests',
+    severity: 'critical',
+    what: "VM's operating system has stopped responding",
+    why: 'QEMU runs on, but the system inside has probably crashed or hung',
+    command: 'ssh <node> qm status <vmid> --verbose',
+    remark: 'look at its console before you reset it: it may show a kernel panic, or a system that is only asleep',
+    change: {
+      steps: ['ssh <node> qm reset <vmid>'],
+      risk: 'This resets the VM like a power cut: whatever it had not written to disk is lost',
+    },
+    next: see('get_metrics', 'vmid=<vmid> shows what it did before'),
+    isTransient: true,
+    quotesNothing: true,
+    needs: ['liveStatus'],
+    also: ['reportClocks'],
+    uses: ['agents', 'running', 'latestTasks'],
+    judge: ({ liveStatus, agents, reportClocks, running = [], latestTasks = [] }, { now }) =>
+      each(liveStatus, (_, guest) => {
+        if (guest.vitals?.reportedAt === undefined) return undefined;
+        if (!shouldRespond(guest, [...running, ...latestTasks], now)) return undefined;
+        return silentSystem(guest, agents?.get(guest.vmid)?.agent, reportClocks?.get(guest.node));
+      }),
+  }),
+];
+
+/** Backups, snapshots and migrations lock a VM, and can stall it. PVE-G01 reports a stale lock. */
+function shouldRespond({ vmid, status, lock, uptime = 0, vitals }: Guest, tasks: readonly Task[], now: number): boolean {
+  if (status !== 'running' || vitals?.wasRunning !== true || lock !== undefined || uptime < LONG_SILENCE) return false;
+  const isRecent = ({ state, end = 0 }: Task): boolean => state === 'running' || (state === 'ok' && now - end < LONG_SILENCE);
+  return !tasks.some((task) => taskVmid(task) === vmid && does(task, 'start', 'resume', 'reset', 'migrate') && isRecent(task));
+}
+
+function silentMonitor({ guest, config, agent }: GuestDetail, guests: readonly Guest[]): string | undefined {
+  const evidence = "QEMU doesn't answer its monitor";
+  if (isFrozen(guest)) return `${evidence} and uses no CPU`;
+  const missedPvestatd = guest.isGuessed === true && config !== undefined && !mayRunWithoutDisks(config);
+  // QEMU passes the agent's answers on, so it works if one arrives. If it answered pvestatd, it did seconds ago.
+  if (agent === 'answers' || (guest.cpu !== undefined && !missedPvestatd)) return undefined;
+  const others = guests.filter((g) => g.node === guest.node && g.vmid !== guest.vmid && g.vitals !== undefined);
+  const vms = others.filter((g) => isRunningVm(g) && !isFrozen(g));
+  const silent = vms.filter((g) => g.vitals?.isMonitorSilent).length;
+  // On a node that is slow for a moment, the other VMs are late too.
+  if (silent * 2 > vms.length) return undefined;
+  if (agent === 'silent') return `${evidence}, and its agent is silent`;
+  return missedPvestatd && vms.length > 0 ? `${evidence}, for pvestatd either, while other VMs do` : undefined;
+}
+
+function silentSystem(guest: Guest, agent: GuestDetail['agent'], clockAhead: number | undefined): GuestFault | undefined {
+  const silence = clockAhead === undefined ? undefined : silenceOf(guest, clockAhead);
+  if (silence === undefined || agent === 'answers') return undefined;
+  const disksIdle = guest.vitals?.disksIdle;
+  const signs: string[] = [];
+  if (disksIdle !== undefined) {
+    const isAllSilent = agent === 'silent' && silence.areDisksLongIdle;
+    // A guest lives on after its driver is unloaded, or after a reboot into its firmware or a system without one.
+    if (!silence.areDisksStill && !isAllSilent) return undefined;
+    signs.push(`no disk access for ${formatDuration(disksIdle)}`);
+  }
+  if (agent === 'silent') signs.push('its agent is silent');
+  if (signs.length < (silence.isFromBoot ? 2 : 1)) return undefined;
+  return {
+    severity: agent === 'silent' ? 'critical' : 'warning',
+    evidence: [`its balloon driver last reported ${formatDuration(silence.seconds)} ago`, ...signs].join('; '),
+  };
+}

@@ -1,0 +1,42 @@
+import { type Finding, type FindingTarget, onGuest } from '../../findings/finding.ts';
+import { type GuestDisk, parseDisks } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { FactData } from '../all-facts.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+
+/** A finding about a guest, without its target. */
+export type GuestFault = Omit<Finding, 'on'>;
+
+/** The evidence for a finding about a guest, alone or with more, or its several faults; undefined if there is nothing to report. */
+type GuestEvidence = string | GuestFault | readonly GuestFault[] | undefined;
+
+/** Creates the findings for which the callback returns evidence. */
+export function each(
+  details: FactData['details'],
+  judge: (detail: GuestDetail, guest: Guest) => GuestEvidence,
+): readonly Finding[] {
+  return [...details.values()].flatMap((detail) => {
+    const verdict = judge(detail, detail.guest) ?? [];
+    const faults = typeof verdict === 'string' ? [{ evidence: verdict }] : [verdict].flat();
+    return faults.map((fault) => ({ on: onGuest(detail.guest), ...fault }));
+  });
+}
+
+/** Like `each`, for the guests whose configuration was read. */
+export function eachConfig(
+  details: FactData['details'],
+  judge: (config: GuestConfig, guest: Guest) => GuestEvidence,
+): readonly Finding[] {
+  return each(details, ({ config }, guest) => config && judge(config, guest));
+}
+
+/** A guest's disks, including those that it gets at its next start: they exist already. */
+export function disksOf({ guest, config, changes = [] }: GuestDetail): readonly GuestDisk[] {
+  const pending = new Map(changes.flatMap(({ key, after }) => (after === undefined ? [] : [[key, after] as const])));
+  return [...(config?.disks ?? []), ...parseDisks(pending, guest.type)];
+}
+
+export function guestsWithDisk(details: FactData['details'], fits: (disk: GuestDisk, guest: Guest) => boolean): FindingTarget[] {
+  return [...details.values()].flatMap(({ guest, config }) => (config?.disks.some((d) => fits(d, guest)) ? onGuest(guest) : []));
+}

@@ -1,0 +1,102 @@
+/** Facts about guests. */
+
+import { mergeGaps } from '../../api/reading.ts';
+import { readDevicesInUse, readMissingImages } from '../../models/placement/read-start-facts.ts';
+import { agentPrivilege, canQueryAgent, readAgentState } from '../../pve/guests/read-agent.ts';
+import { agentEnabled, type GuestConfig, parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { readPending } from '../../pve/guests/read-pending.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
+import { isManaged, isRunningVm } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { MAX_STOPPED, readLastStarts } from '../../pve/tasks/read-last-starts.ts';
+import {
+  baseFact,
+  clusterFact,
+  completeOnly,
+  type Facts,
+  omissionsOf,
+  RECENT_S,
+  type ReadContext,
+} from '../engine/define-fact.ts';
+import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
+import { liveStatus } from './live-status-facts.ts';
+
+const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
+
+export const details = guestFact(
+  'guest configurations',
+  1,
+  async (call, { guest }) => {
+    const { running, changes } = await readPending(call, guest);
+    return { config: parseGuestConfig(running, guest.type), changes };
+  },
+  { quotesNothing: true },
+);
+
+export const agents = guestFact(
+  'guest agents',
+  1,
+  async (call, { guest, config }) =>
+    config !== undefined && canQueryAgent(guest, agentEnabled(config.values.get('agent')))
+      ? { agent: await readAgentState(call, guest) }
+      : {},
+  {
+    from: [details],
+    after: [liveStatus],
+    isOf: isRunningVm,
+    right: agentPrivilege,
+    disturbs: 'guests',
+    keep: 300,
+    quotesNothing: true,
+  },
+);
+
+export const guestFacts = {
+  guests,
+  guestStates: baseFact((_, scope) => guestsWithKnownState(scope)),
+  /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
+  allGuests: completeOnly(guests),
+  details,
+  snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
+    quotesNothing: true,
+  }),
+  agents,
+  missingImages: clusterFact(
+    'ISO images',
+    2,
+    async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
+    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, quotesNothing: true },
+  ),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true }),
+  /** The stopped guests that start at boot and whose last order was to start. */
+  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details] }),
+  /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
+  fullScan: { from: [details], quotesNothing: true, read: (context: ReadContext) => readFullScan(context, details) },
+} as const satisfies Facts;
+
+/** The guests whose configuration was read, with whatever else this health check has learnt about them. */
+export async function configsOf({ once }: ReadContext) {
+  const { data } = await once(details.read);
+  return [...(data?.values() ?? [])].flatMap(({ config, ...rest }) => (config === undefined ? [] : [{ ...rest, config }]));
+}
+
+/** HA restarts its guests, and has checks of its own for when it can't. */
+function isDownAgainstItsSettings(guest: Guest, config: GuestConfig): boolean {
+  return guest.status === 'stopped' && !guest.template && !isManaged(guest.haState) && summarizeConfig(config).onBoot;
+}
+
+async function readStartsOfStopped(context: ReadContext) {
+  const stopped = (await configsOf(context)).flatMap(({ guest, config }) =>
+    isDownAgainstItsSettings(guest, config) ? [guest] : [],
+  );
+  return readLastStarts(context.call, context.base.inventory, stopped);
+}
+
+async function readTakenDevices(context: ReadContext) {
+  const configs = await configsOf(context);
+  const stopped = configs.filter(({ guest }) => guest.status === 'stopped');
+  const readings = await Promise.all(
+    stopped.map(async (own) => ({ vmid: own.guest.vmid, ...(await readDevicesInUse(context.call, own, configs)) })),
+  );
+  return { data: new Map(readings.map(({ vmid, data }) => [vmid, data])), ...mergeGaps(...readings) };
+}

@@ -1,0 +1,44 @@
+/** Facts about the file systems inside VMs. */
+
+import { ApiError } from '../../api/errors.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { agentPrivilege, type FileSystem, readFileSystems } from '../../pve/guests/read-agent.ts';
+import { isRunningVm } from '../../pve/inventory/guest-state.ts';
+import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
+import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import type { GuestDetail } from '../engine/guest-detail.ts';
+import { guestFact } from '../engine/read-guests.ts';
+import { agents, configsOf, details } from './facts.ts';
+
+export const fileSystemFacts = {
+  fileSystems: guestFact('file systems of running VMs', 1, readVmFileSystems, {
+    from: [details, agents],
+    isOf: isRunningVm,
+    right: agentPrivilege,
+    quotesNothing: true,
+  }),
+  /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
+  leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_EXCLUDING_VMS, readLeftOutFileSystems, {
+    from: [details],
+    disturbs: 'guests',
+    keep: RECENT_S,
+  }),
+} as const satisfies Facts;
+
+/** Only the guest agent knows how full the file systems inside a running VM are. */
+async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
+  if (!isRunningVm(guest)) return {};
+  if (agent !== 'answers') throw new ApiError('not-configured', 'Guest agent not enabled or not responding');
+  return { fileSystems: await readFileSystems(call, guest) };
+}
+
+async function readLeftOutFileSystems(context: ReadContext): Promise<Reading<ReadonlyMap<number, readonly FileSystem[]>>> {
+  const guests = await configsOf(context);
+  const known = guests.flatMap(({ guest, fileSystems }) =>
+    fileSystems === undefined ? [] : [[guest.vmid, fileSystems] as const],
+  );
+  const unasked = guests.filter(({ agent, fileSystems }) => agent !== 'silent' && fileSystems === undefined);
+  const read = await readExcludedFileSystems(context.call, unasked);
+  return withGaps(new Map([...known, ...read.data]), read);
+}

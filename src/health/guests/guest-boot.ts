@@ -1,0 +1,58 @@
+/** Tells a service that nobody set to start at boot from an experiment. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { onGuest } from '../../findings/finding.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { defineCheck } from '../engine/define-check.ts';
+import { eachConfig } from './each-guest.ts';
+import { isDesktop, startsByItself } from './guest-intent.ts';
+import { tenureOf } from './neighbours-facts.ts';
+
+/** Guests usually start at boot if at least this share of the other running ones do. */
+const USUAL = 2 / 3;
+
+export const startAtBootCheck = defineCheck({
+  id: 'PVE-G23',
+  area: 'guests',
+  severity: 'warning',
+  what: 'Running guest not set to start at boot',
+  why: 'it stays off after its node reboots or loses power',
+  remark: 'if it should always run, switch on "Start at boot" in its options',
+  change: {
+    steps: ['ssh <node> <qm> set <vmid> --onboot 1'],
+    risk: 'It then starts with every boot. First make sure that no other guest that does so needs its devices, disks or addresses',
+  },
+  needs: ['details'],
+  uses: ['nodes', 'neighbours'],
+  quotesNothing: true,
+  // A guest that is off may be just what the finding warned of.
+  unknown: ({ details }) =>
+    [...details.values()].flatMap(({ guest, config }) =>
+      isActive(guest) || (config && startsByItself(config, guest)) ? [] : onGuest(guest),
+    ),
+  judge: ({ details, nodes = [], neighbours = [] }) => {
+    const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
+    const running = [...own, ...neighbours].filter(({ guest }) => guest.status === 'running');
+    const byNode = groupBy(running, ({ guest }) => guest.node);
+    return eachConfig(details, (config, guest) => {
+      if (guest.status !== 'running' || startsByItself(config, guest)) return undefined;
+      const { uptime = 0, node } = guest;
+      const evidence = `onboot is off, though it has run for ${formatDuration(uptime)}`;
+      const tenure = tenureOf(guest, nodes);
+      if (tenure === 'permanent') return evidence;
+
+      const here = byNode.get(node) ?? [];
+      if (tenure === 'with its node' && !isDesktop(config) && othersStartAtBoot(here.length > 1 ? here : running))
+        return `${evidence}, nearly as long as ${node}, and most other guests start at boot`;
+      return { evidence: 'onboot is off', severity: 'info' };
+    });
+  },
+});
+
+/** @param running they include one guest that doesn't, and that doesn't count */
+function othersStartAtBoot(running: ConfigScan['configs']): boolean {
+  const atBoot = running.filter(({ guest, config }) => startsByItself(config, guest)).length;
+  return atBoot > 0 && atBoot >= (running.length - 1) * USUAL;
+}

@@ -1,0 +1,229 @@
+import { shortList } from '../../answer/units.ts';
+import { type Cause, type Finding, onGuest, related } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { usageOf } from './guest-intent.ts';
+
+interface User {
+  readonly guest: Guest;
+  readonly config: GuestConfig;
+}
+
+interface NicUser extends User {
+  readonly nic: GuestNic;
+}
+
+interface DiskUser extends User {
+  readonly disk: GuestDisk;
+}
+
+/** What is known of the networks that guests are connected to. */
+interface Wiring {
+  readonly networks: FactData['networks'] | undefined;
+  readonly sdn: FactData['sdn'] | undefined;
+}
+
+const MAX_GUESTS = 8;
+
+/** Checks for things that two guests can't both have. They usually come from a restore or a copied configuration. */
+export const guestConflictChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-G20',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'clashes',
+    what: 'Duplicate MAC address',
+    why: 'if both guests are on one network, both lose connectivity',
+    remark: "clear the MAC address on the copy's network device to get a new one; its DHCP lease and NIC name may change",
+    needs: ['details', 'peers'],
+    uses: ['networks', 'sdn'],
+    judge: ({ details, peers, ...wiring }) =>
+      shared(nicUsers(details, peers), ({ nic }) => nic.mac).flatMap(([mac, users]) => {
+        const [ip] = shared(users, (user) => addressOf(user, 'ip'))[0] ?? [];
+        const [name] = shared(users, ({ guest }) => guest.name)[0] ?? [];
+        const besides = [...(ip === undefined ? [] : [`IP ${ip}`]), ...(name === undefined ? [] : [`name ${name}`])];
+        const evidence = `${usersText(users)}${besides.length === 0 ? '' : `; also the same ${besides.join(' and ')}`}`;
+        return clashes(mac, users, { severity: clashOn(users, wiring), evidence });
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G31',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'clashes',
+    what: 'Duplicate IP address in guest configurations',
+    why: 'connections reach the wrong guest or are interrupted',
+    remark: 'give one of the guests another address',
+    next: see('search_inventory', 'query=<name>'),
+    needs: ['details', 'peers'],
+    uses: ['networks', 'sdn'],
+    judge: ({ details, peers, ...wiring }) =>
+      (['ip', 'ip6'] as const)
+        .flatMap((family) => shared(nicUsers(details, peers), (user) => addressOf(user, family)))
+        .flatMap(([address, all]) => {
+          // Separate networks reuse addresses all the time.
+          const users = shared(all, (user) => networkOf(user, wiring)).flatMap(([, same]) => same);
+          if (users.length === 0) return [];
+          const sameMac: readonly Cause[] = shared(users, ({ nic }) => nic.mac).map(([name]) => ({ check: 'PVE-G20', name }));
+          return clashes(address, users, {
+            severity: clashOn(users, wiring),
+            evidence: usersText(users),
+            causedBy: related(...sameMac),
+          });
+        }),
+  }),
+  defineCheck({
+    id: 'PVE-G38',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'clashes',
+    what: 'Guest with the IP address of a node',
+    why: 'connections to the node reach the guest or are interrupted',
+    remark: 'give the guest another address, and keep it off the network until then',
+    command: 'ssh <node> <qm> config <vmid>',
+    needs: ['details', 'networks'],
+    judge: ({ details, networks }) =>
+      nicUsers(details).flatMap((user): Finding[] => {
+        const { guest, config, nic } = user;
+        const address = addressOf(user, 'ip');
+        if (address === undefined || nic.vlan !== undefined || nic.linkDown) return [];
+        const [owner] =
+          [...networks].find(([node, { interfaces }]) =>
+            interfaces.some(
+              ({ name, ports, addresses }) =>
+                name === nic.bridge &&
+                (node === guest.node || ports.length > 0) &&
+                addresses.some((own) => own.startsWith(`${address}/`)),
+            ),
+          ) ?? [];
+        if (owner === undefined) return [];
+        const found = {
+          on: onGuest(guest),
+          fault: nic.key,
+          evidence: `${nic.key} has ${address}, like ${nic.bridge} on ${owner}`,
+        };
+        if (isActive(guest)) return [found];
+        return [{ ...found, severity: usageOf(guest, config) === 'off' ? 'info' : 'warning' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G32',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'clashes',
+    stake: 'data',
+    what: 'One disk attached to several guests',
+    why: 'running them together corrupts it, unless they coordinate; removing the guest that it is named after deletes it',
+    remark:
+      "detach it from the guest that shouldn't have it, but don't remove the unused disk; if it is meant, accept this finding",
+    needs: ['details', 'peers', 'storages'],
+    judge: ({ details, peers, storages }) => {
+      const everywhere = new Set(storages.flatMap((s) => (s.shared ? [s.storage] : [])));
+      const attached = usersOf(details, peers).flatMap((user) =>
+        user.config.disks.filter(isWritable).map((disk) => ({ ...user, disk })),
+      );
+      // On local storage, the same name means another volume on each node.
+      return shared(attached, ({ disk, guest }) =>
+        everywhere.has(disk.storage ?? '') ? disk.volume : `${guest.node} ${disk.volume}`,
+      ).flatMap(([volume, users]) => clashes(volume, users, { severity: gradeSharing(users), evidence: usersText(users) }));
+    },
+  }),
+];
+
+function usersOf(details: FactData['details'], peers: FactData['peers']): readonly User[] {
+  const own = [...details.values()].flatMap(({ guest, config }) => (config === undefined ? [] : [{ guest, config }]));
+  return [...own, ...peers].sort((a, b) => a.guest.vmid - b.guest.vmid);
+}
+
+function nicUsers(details: FactData['details'], peers: FactData['peers'] = []): readonly NicUser[] {
+  return usersOf(details, peers).flatMap((user) => user.config.nics.map((nic) => ({ ...user, nic })));
+}
+
+function isWritable(disk: GuestDisk): boolean {
+  return ['disk', 'root', 'mount'].includes(disk.kind) && !isIsoImage(disk) && !disk.options.includes('ro=1');
+}
+
+function gradeSharing(users: readonly DiskUser[]): Severity {
+  if (users.every(({ disk }) => disk.options.includes('shared=1')) || isOneMount(users)) return 'info';
+  if (areTwoActive(users)) return 'critical';
+  const goesWithOwner = users.some(({ guest, disk }) => ownerOf(disk.volume) === guest.vmid);
+  // Otherwise the guests take turns, with a disk of the node or a volume that belongs to neither.
+  return goesWithOwner || areTwoInUse(users) ? 'warning' : 'info';
+}
+
+/** Containers on one node share its kernel, which mounts a dataset or a block device once. An image file is mounted anew for each. */
+function isOneMount(users: readonly DiskUser[]): boolean {
+  const isOneNode = new Set(users.map(({ guest }) => guest.node)).size === 1;
+  return isOneNode && users.every(({ guest, disk }) => guest.type === 'lxc' && !disk.volume.endsWith('.raw'));
+}
+
+/** Groups by a value and keeps the values that several guests have. */
+function shared<U extends User>(users: readonly U[], pick: (user: U) => string | undefined): (readonly [string, readonly U[]])[] {
+  return [...groupBy(users, pick)].flatMap(([value, same]) =>
+    value !== undefined && guestsOf(same).length > 1 ? [[value, same] as const] : [],
+  );
+}
+
+function guestsOf(users: readonly User[]): readonly Guest[] {
+  return [...new Set(users.map(({ guest }) => guest))];
+}
+
+/** A static address. In a VM, it only takes effect through cloud-init, and only if no snippet replaces the network settings. */
+function addressOf({ guest, config, nic }: NicUser, family: 'ip' | 'ip6'): string | undefined {
+  const hasSnippet = /(?:^|,)network=/.test(config.values.get('cicustom') ?? '');
+  if (guest.type === 'qemu' && (!hasCloudInit(guest, config) || hasSnippet)) return undefined;
+  return /^(.+)\/\d+$/.exec(nic[family] ?? '')?.[1];
+}
+
+/** Names the network that a NIC is connected to. A bridge without ports, or a simple SDN zone, is a separate network on each node. */
+function networkOf({ guest: { node }, nic }: NicUser, { networks, sdn }: Wiring): string | undefined {
+  if (nic.bridge === undefined || nic.linkDown) return undefined;
+  const interfaces = networks?.get(node)?.interfaces ?? [];
+  const zone = sdn?.vnets.find(({ id }) => id === nic.bridge)?.settings.get('zone');
+  const isSimple = sdn?.zones.some(({ id, type }) => id === zone && type === 'simple') === true;
+  const isLocal = isSimple || interfaces.some((i) => i.name === nic.bridge && i.ports.length === 0);
+  return `${nic.bridge} ${nic.vlan ?? ''} ${isLocal ? node : ''}`;
+}
+
+/** A stopped copy does no harm until something starts it. */
+function clashOn(users: readonly NicUser[], wiring: Wiring): Severity {
+  const meeting = shared(users, (user) => networkOf(user, wiring)).map(([, same]) => same);
+  if (meeting.some(areTwoActive)) return 'critical';
+  return meeting.some(areTwoInUse) ? 'warning' : 'info';
+}
+
+function areTwoInUse(users: readonly User[]): boolean {
+  return guestsOf(users.filter(({ config, guest }) => usageOf(guest, config) !== 'off')).length > 1;
+}
+
+function areTwoActive(users: readonly User[]): boolean {
+  return guestsOf(users).filter(isActive).length > 1;
+}
+
+/** One guest may have the thing. Each further one is a fault of its own. */
+function clashes(name: string, users: readonly User[], finding: Omit<Finding, 'on'>): readonly Finding[] {
+  const guests = guestsOf(users);
+  const on = { name, nodes: [...new Set(guests.map(({ node }) => node))], vmids: guests.map(({ vmid }) => vmid) };
+  return guests.slice(1).map(({ vmid }) => ({ ...finding, on, fault: String(vmid), faultTitle: `guest ${vmid}` }));
+}
+
+function usersText(users: readonly User[]): string {
+  return `guests ${shortList(
+    guestsOf(users).map(({ vmid, status }) => `${vmid} (${status})`),
+    MAX_GUESTS,
+  )}`;
+}

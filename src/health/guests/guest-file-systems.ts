@@ -1,0 +1,89 @@
+/** Whether the file systems inside guests have room. */
+
+import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
+import type { ThresholdName } from '../../config/health-thresholds.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { fullness } from '../../pve/guests/read-agent.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
+import { withAmpleRoom } from '../storage/ample-room.ts';
+
+/** With this much room, a high percentage is less urgent: disks for media and recordings are kept that full. */
+const AMPLE = 100 * 2 ** 30;
+/** A container and its storage are measured at different moments. */
+const SAME_ROOM = 64 * 2 ** 20;
+
+const GROW_ROOT: Change = {
+  steps: ['ssh <node> pct resize <vmid> rootfs +5G'],
+  risk: "The disk can't be shrunk again, and its storage must have the room. First see what can be deleted inside",
+};
+
+export const guestFileSystemChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-G03',
+    area: 'guests',
+    severity: 'critical',
+    what: 'Container root file system filling up',
+    headline: 'Container <label> is running out of disk space',
+    why: 'services in it fail when it is full',
+    remark: "delete what isn't needed inside the container, or enlarge its root disk",
+    command: 'ssh <node> pct status <vmid> --verbose',
+    needs: ['guestStates'],
+    uses: ['storages', 'containerOutlooks'],
+    thresholds: ['guest-disk-warning', 'guest-disk-critical'],
+    judge: ({ guestStates, storages = [], containerOutlooks }, by) =>
+      guestStates.flatMap((guest): Finding[] => {
+        const { type, disk, maxDisk = 0 } = guest;
+        const found = type === 'lxc' ? judgeRoom(shareOf(disk, maxDisk), maxDisk, by) : undefined;
+        if (found === undefined) return [];
+        const on = onGuest(guest);
+        const limit = storages.find((storage) => isLimitedBy(guest, storage));
+        const evidence = [found.evidence, ...whenFull(containerOutlooks?.get(guest.vmid), by)].join(', ');
+        if (limit === undefined) return [{ on, ...found, evidence, change: GROW_ROOT }];
+        const causedBy = [{ check: 'PVE-S03', storage: limit.storage, node: guest.node }] as const;
+        return [{ on, ...found, causedBy, remark: `it has as much room as the storage ${limit.storage}, so make room there` }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G28',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'File system inside a VM filling up',
+    why: 'services in the guest fail when it is full',
+    remark: "delete what isn't needed inside the VM, or enlarge the disk and then its file system",
+    next: see('get_guest', 'vmid=<vmid>'),
+    needs: ['fileSystems'],
+    thresholds: ['guest-disk-warning', 'guest-disk-critical'],
+    judge: ({ fileSystems: guests }, by) =>
+      [...guests.values()].flatMap(({ guest, fileSystems = [] }) =>
+        fileSystems.flatMap((system): Finding[] => {
+          const found = judgeRoom(fullness(system), system.total ?? 0, by);
+          if (found === undefined) return [];
+          return [{ on: onGuest(guest), fault: system.mount, ...found, evidence: `${found.evidence} on ${system.mount}` }];
+        }),
+      ),
+  }),
+];
+
+function judgeRoom(
+  share: number | undefined,
+  total: number,
+  by: CheckContext,
+): { severity: Severity; evidence: string } | undefined {
+  const reaches = (limit: ThresholdName): boolean => (share ?? 0) * 100 >= by.threshold(limit);
+  if (share === undefined || !(reaches('guest-disk-warning') || reaches('guest-disk-critical'))) return undefined;
+  const byShare = reaches('guest-disk-critical') ? 'critical' : 'warning';
+  const severity = (1 - share) * total >= AMPLE ? withAmpleRoom(byShare, 'guest-disk', by) : byShare;
+  return { severity, evidence: `${wholePercent(share)} of ${formatBytes(total)}` };
+}
+
+/** On ZFS, a container's file system shrinks as the pool fills, until both have the same room. */
+function isLimitedBy({ node, disk = 0, maxDisk = 0 }: Guest, { plugin, nodes, used, total }: Storage): boolean {
+  if (plugin !== 'zfspool' || !nodes.includes(node) || used === undefined || total === undefined) return false;
+  return Math.abs(total - used - (maxDisk - disk)) <= SAME_ROOM;
+}

@@ -1,0 +1,252 @@
+import { formatDuration, shortList } from '../../answer/units.ts';
+import { propertiesOf } from '../../api/lenient.ts';
+import { overSsh } from '../../findings/advice.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Finding, onGuest } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { isNeeded } from '../../models/placement/guest-dependencies.ts';
+import { type StartObstacle, startObstacles } from '../../models/placement/start-obstacles.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import { isIsoImage } from '../../pve/guests/guest-disks.ts';
+import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
+import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { isBridge } from '../../pve/nodes/network-faults.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
+import { startAtBootCheck } from './guest-boot.ts';
+import { isDesktop, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
+
+/** The checks that say why a guest can't start. */
+export const START_OBSTACLES: readonly CheckId[] = ['PVE-G24', 'PVE-G29', 'PVE-G30', 'PVE-G22', 'PVE-G01'];
+
+/** Checks on whether guests can start, now or after their node reboots. Locks and HA errors have checks of their own. */
+export const guestStartChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-G22',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'warning',
+    hasSeveralFaults: true,
+    atBoot: 'blocks a guest',
+    what: "Guest uses a bridge that doesn't exist on its node",
+    why: "the guest can't be started there",
+    command: 'ssh <node> <qm> config <vmid>; ssh <node> ls /sys/class/net',
+    remark: "create the bridge or choose another, unless a script or interfaces.d makes it, which the API doesn't show",
+    needs: ['details', 'networks', 'sdn'],
+    uses: ['jobs'],
+    judge: ({ details, networks, sdn, jobs }) => {
+      const vnets = new Set(sdn.vnets.map((v) => v.id));
+      return eachConfig(details, (config, guest) => {
+        const network = networks.get(guest.node);
+        // The API hides bridges from tokens without SDN.Audit.
+        if (network === undefined || network.hidesBridges === true || !network.interfaces.some(isBridge)) return undefined;
+        const existing = new Set(network.interfaces.map((i) => i.name));
+        const lost = config.nics.filter((n) => n.bridge !== undefined && !existing.has(n.bridge) && !vnets.has(n.bridge));
+        const ifOff = guest.type === 'qemu' ? whileOff(guest, jobs) : 'info';
+        const severity = usageOf(guest, config) === 'off' ? ifOff : 'warning';
+        const doubt = hasHookScript(config) ? '; fine if its hook script creates the bridge' : '';
+        return lost.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}`, severity }));
+      });
+    },
+  }),
+  startAtBootCheck,
+  defineCheck({
+    id: 'PVE-G24',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Disk on an unavailable storage',
+    why: "the guest won't start, or fails as soon as it uses the disk",
+    remark: "bring the storage back on the guest's node, or detach the disk if the guest can do without it",
+    command: 'ssh <node> <qm> config <vmid>',
+    needs: ['details', 'allStorages', 'storages'],
+    uses: ['jobs'],
+    unknown: ({ details, storages }) =>
+      guestsWithDisk(details, ({ storage }, { node }) =>
+        storages.some((s) => s.storage === storage && s.nodes.includes(node) && s.state === 'unknown'),
+      ),
+    judge: ({ details, allStorages, storages, jobs }) =>
+      eachConfig(details, (config, guest) =>
+        ofKind(startObstacles({ guest, config, definitions: allStorages, storages }), 'storage').map(({ key, text, disk }) => ({
+          fault: key,
+          evidence: text,
+          severity: isActive(guest) && disk && isNeeded(disk) ? 'critical' : gradeStart(config, guest, jobs),
+          causedBy: (['PVE-S01', 'PVE-S02'] as const).map((check) => ({ check, storage: disk?.storage, node: guest.node })),
+        })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-G29',
+    area: 'guests',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'blocks a guest',
+    stake: 'data',
+    what: 'Configured disk is missing',
+    why: "the guest won't start",
+    remark: 'look for the disk on the other nodes and storages, and restore it from a backup if it is gone',
+    needs: ['details', 'volumes'],
+    unknown: ({ details, volumes }) =>
+      guestsWithDisk(
+        details,
+        (d, guest) => isNeeded(d) && d.storage !== undefined && !isIsoImage(d) && volumes.has(d.volume, guest) === undefined,
+      ),
+    judge: ({ details, volumes }) =>
+      eachConfig(details, (config, guest) => {
+        // A storage doesn't list an ISO image among its disks, though a VM can attach it as one.
+        const lost = config.disks.filter((d) => isNeeded(d) && !isIsoImage(d) && volumes.has(d.volume, guest) === false);
+        return ofKind(startObstacles({ guest, config, lost }), 'volume').flatMap(({ key, text, disk }): GuestFault[] => {
+          const storage = disk?.storage;
+          if (storage === undefined) return [];
+          const command = `${overSsh(guest.node, 'pvesm', 'list', storage)}; ssh <node> <qm> config <vmid>`;
+          const severity = usageOf(guest, config) === 'off' ? 'warning' : 'critical';
+          return [{ fault: key, evidence: text, severity, command, causedBy: [{ check: 'PVE-S09', storage, node: guest.node }] }];
+        });
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G30',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    atBoot: 'clashes',
+    what: "VM can't start",
+    why: 'it lacks an ISO image, a device, memory or CPUs; while it is stopped, its backups can fail too',
+    remark: 'eject the missing image, free the device, or give the VM no more memory and CPUs than its node has',
+    next: see('get_guest', 'vmid=<vmid>'),
+    needs: ['details', 'nodes'],
+    also: ['missingImages', 'takenDevices', 'figures'],
+    uses: ['jobs'],
+    judge: ({ details, nodes, missingImages, takenDevices, jobs }) =>
+      eachConfig(details, (config, guest) => {
+        const node = nodes.find((n) => n.node === guest.node);
+        const all = startObstacles({
+          guest,
+          config,
+          node,
+          lost: missingImages?.get(guest.vmid),
+          taken: takenDevices?.get(guest.vmid),
+        });
+        const found = isActive(guest) ? ofKind(all, 'volume') : ofKind(all, 'volume', 'device', 'memory', 'cpus');
+        return found.map(({ kind, key = kind, text }): GuestFault => {
+          const finding = { fault: key, evidence: isActive(guest) ? `once it is stopped: ${text}` : text };
+          // VMs that take turns with one graphics card are common.
+          if (kind === 'device' && hasHookScript(config))
+            return { ...finding, evidence: `${text}; its hook script may free it`, severity: 'info' };
+          if (kind === 'device' && !startsByItself(config, guest)) return { ...finding, severity: 'info' };
+          return { ...finding, severity: gradeStart(config, guest, jobs) };
+        });
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G33',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'info',
+    atBoot: 'may matter',
+    what: 'No disk in the boot order',
+    why: "unless it boots from the network, the VM won't find its system at the next start",
+    remark: 'web interface: the VM, Options, Boot Order',
+    needs: ['details'],
+    judge: ({ details }) =>
+      eachConfig(details, ({ values, disks }) => {
+        const order = propertiesOf(values.get('boot')).get('order')?.split(';');
+        const own = disks.filter((d) => d.kind === 'disk').map((d) => d.key);
+        const media = disks.filter((d) => d.volume !== 'none' && d.kind !== 'cloud-init').map((d) => d.key);
+        const boots = (key: string) => /^(?:hostpci|usb)/.test(key) || media.includes(key);
+        if (order === undefined || own.length === 0 || order.some(boots)) return undefined;
+        return `the boot order (${order.join(', ')}) lacks ${shortList(own)}`;
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G35',
+    area: 'guests',
+    severity: 'info',
+    stake: 'other',
+    what: 'Secure Boot certificates of 2011 expired',
+    why: "the VM gets no more Secure Boot updates, and boot loaders signed only with those of 2023 won't start",
+    change: {
+      steps: ['ssh <node> qm enroll-efi-keys <vmid>'],
+      risk: 'First suspend BitLocker, or it asks for its recovery key, and shut the VM down. Older releases lack this command',
+    },
+    needs: ['details'],
+    judge: ({ details }) =>
+      eachConfig(details, (config) => (hasExpiredSecureBootKeys(config) ? 'efidisk0 lacks ms-cert=2023k' : undefined)),
+  }),
+  defineCheck({
+    id: 'PVE-G36',
+    area: 'guests',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    atBoot: 'blocks a guest',
+    what: "Guest uses a bridge that doesn't start at boot",
+    why: "after its node reboots, the bridge is missing and the guest can't start",
+    remark: "tick Autostart on the bridge under the node's System > Network",
+    needs: ['details', 'networks'],
+    judge: ({ details, networks }) =>
+      eachConfig(details, (config, guest) => {
+        if (usageOf(guest, config) === 'off') return undefined;
+        // Open vSwitch can start its bridges in a way that the API doesn't show.
+        const manual = (networks.get(guest.node)?.interfaces ?? []).filter((i) => i.type === 'bridge' && !i.autostart);
+        const nics = config.nics.filter((nic) => manual.some(({ name }) => name === nic.bridge));
+        const doubt = hasHookScript(config) ? '; fine if its hook script starts the bridge' : '';
+        return nics.map(({ key, bridge }) => ({ fault: key, evidence: `${key} on ${bridge}${doubt}` }));
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-G37',
+    area: 'guests',
+    bearsOnRunning: true,
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Guest is down, though it was told to start',
+    headline: 'Guest <label> is down',
+    why: 'it is set to start at boot, and no task has stopped it since its last start',
+    remark: "find out from its tasks and its node's journal why it is down, then start it",
+    next: see('get_guest', 'vmid=<vmid>'),
+    needs: ['lastStarts', 'details'],
+    judge: ({ lastStarts, details }, { now }) =>
+      lastStarts.map(({ guest, task: { start = now }, why }): Finding => {
+        const ago = `${formatDuration(Math.max(0, now - start))} ago`;
+        const on = onGuest(guest);
+        if (why === undefined) {
+          const evidence = `started ${ago}; since then it was shut down from inside, crashed or was killed`;
+          const severity = isDesktop(details.get(guest.vmid)?.config) ? 'info' : 'warning';
+          return {
+            on,
+            fault: 'stopped',
+            evidence,
+            figures: evidence,
+            severity,
+            causedBy: [{ check: 'PVE-N18', vmid: guest.vmid, since: start }],
+          };
+        }
+        const causedBy = START_OBSTACLES.map((check) => ({ check, vmid: guest.vmid }));
+        const figures = `its start failed ${ago}`;
+        return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
+      }),
+  }),
+];
+
+/** How much it matters that a guest's next start will fail. */
+function gradeStart(config: GuestConfig, guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
+  const usage = usageOf(guest, config);
+  if (usage === 'off') return whileOff(guest, jobs);
+  return usage === 'unknown' || isActive(guest) ? 'warning' : 'critical';
+}
+
+/** A guest that is off on purpose still has to start, or show its disks, for a backup. */
+function whileOff(guest: Guest, jobs: readonly BackupJob[] | undefined): Severity {
+  return isInBackupJob(guest, jobs) === false ? 'info' : 'warning';
+}
+
+function ofKind(obstacles: readonly StartObstacle[], ...kinds: readonly StartObstacle['kind'][]): readonly StartObstacle[] {
+  return obstacles.filter(({ kind }) => kinds.includes(kind));
+}

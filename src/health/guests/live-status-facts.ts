@@ -1,0 +1,61 @@
+/** What guests' own nodes say about them now. The rest of a health check's data about their state is pvestatd's copy. */
+
+import { shortList } from '../../answer/units.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { LONG_SILENCE } from '../../pve/guests/signs-of-life.ts';
+import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
+import { guestFact } from '../engine/read-guests.ts';
+import { nodeFacts, readAgedInventory } from '../nodes/facts.ts';
+
+export const liveStatus = guestFact(
+  'live states of guests',
+  1,
+  async (call, { guest }, context) => ((await isWorthAsking(guest, context)) ? { live: await readGuestStatus(call, guest) } : {}),
+  { isOf: needsLiveStatus, keep: undefined, quotesNothing: true },
+);
+
+export const liveStatusFacts = {
+  liveStatus,
+  /** Holds nothing. Its omission names the VMs that the API calls "running" without having heard it from QEMU. */
+  confirmedStates: { from: [liveStatus], read: readUnconfirmed },
+  /** How far each node's clock is ahead of ours, in seconds. Only read if a balloon driver's last report seems old. */
+  reportClocks: { what: 'clocks', from: [liveStatus], read: readClocksIfNeeded },
+} as const satisfies Facts;
+
+/** A current copy is enough for containers and stopped VMs. It can't show that a running VM is alive. */
+function needsLiveStatus(guest: Guest): boolean {
+  return guest.status === 'unknown' || (guest.type === 'qemu' && isActive(guest));
+}
+
+async function isWorthAsking(guest: Guest, context: ReadContext): Promise<boolean> {
+  if (guest.vitals !== undefined) return false;
+  if (guest.vmid === context.vmid || needsLiveStatus(guest)) return true;
+  const { nodes } = await context.once(readAgedInventory);
+  return nodes.some(({ node, reportedAgo }) => node === guest.node && reportedAgo !== undefined);
+}
+
+async function liveGuests({ once }: ReadContext): Promise<readonly Guest[]> {
+  const { data } = await once(liveStatus.read);
+  return [...(data?.values() ?? [])].map(({ guest }) => guest).filter(({ status }) => status === 'running');
+}
+
+async function readUnconfirmed(context: ReadContext): Promise<Fact<true>> {
+  const late = (await liveGuests(context)).filter((guest) => guest.vitals?.isMonitorSilent && !isFrozen(guest));
+  const why = `QEMU didn't answer in time, so "running" is unconfirmed for ${shortList(late.map(({ vmid }) => vmid))}`;
+  return { data: true, omissions: late.length === 0 ? [] : [{ why, skipped: 'unable' }] };
+}
+
+async function readClocksIfNeeded(context: ReadContext): Promise<Fact<PerNode<number>>> {
+  const { nodes, clockAhead } = context.base.inventory;
+  // The inventory's response has shown the clock of a single node.
+  if (nodes.length === 1) return { data: new Map(nodes.map(({ node }) => [node, clockAhead])), omissions: [] };
+  const seemsOld = ({ vitals }: Guest): boolean =>
+    vitals?.reportedAt !== undefined && Math.abs(vitals.readAt + clockAhead - vitals.reportedAt) >= LONG_SILENCE;
+  if (!(await liveGuests(context)).some(seemsOld)) return { data: new Map(), omissions: [] };
+  // An answer about one guest skips the clocks until it has found a fault, but this fault can't be found without them.
+  const clocks = context.subject === undefined ? context.once(nodeFacts.clocks.read) : nodeFacts.clocks.read(context);
+  const { data = [], omissions } = await clocks;
+  return { data: new Map([...data].map(([node, { ahead = clockAhead }]) => [node, ahead])), omissions };
+}

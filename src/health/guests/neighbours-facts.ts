@@ -1,0 +1,39 @@
+/** The guests that show whether starting at boot is usual, when a call is about one guest. */
+
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { clusterFact, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { guestsToScan } from '../engine/read-guests.ts';
+
+const MAX_NEIGHBOURS = 12;
+
+/** A guest that has been running this long is a service, whatever the others do. */
+const PERMANENT = 30 * DAY;
+/** One that has run for this long, and for this share of its node's uptime, may be one. */
+const SETTLED = 3 * DAY;
+const OF_NODE_UPTIME = 0.8;
+
+/** How long a guest has been running. */
+export function tenureOf({ node, uptime = 0 }: Guest, nodes: readonly Node[]): 'permanent' | 'with its node' | 'brief' {
+  if (uptime >= PERMANENT) return 'permanent';
+  const ofNode = nodes.find((one) => one.node === node)?.uptime;
+  return ofNode !== undefined && uptime >= Math.max(SETTLED, ofNode * OF_NODE_UPTIME) ? 'with its node' : 'brief';
+}
+
+/** Running guests that `details` lacks. It costs nothing unless the guest in focus has run nearly as long as its node. */
+export const neighbours = clusterFact('configurations of other running guests', MAX_NEIGHBOURS, readNeighbours, {
+  keep: RECENT_S,
+});
+
+async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Reading<ConfigScan['configs']>> {
+  const own = base.inventory.guests.find((guest) => guest.vmid === vmid);
+  if (own === undefined || tenureOf(own, base.inventory.nodes) !== 'with its node') return withGaps([]);
+  const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== own);
+  const here = running.filter(({ node }) => node === own.node);
+  const others = here.length > 0 ? here : running;
+  const scan = await scanGuestConfigs(call, others.slice(0, MAX_NEIGHBOURS), { current: true });
+  const cut = truncationGaps(others.length > MAX_NEIGHBOURS, `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`);
+  return withGaps(scan.configs, scan.gaps, cut);
+}

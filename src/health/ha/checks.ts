@@ -1,0 +1,379 @@
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import {
+  type Cause,
+  type Change,
+  CLUSTER,
+  type Finding,
+  type FindingTarget,
+  onGuest,
+  onNode,
+  onObject,
+  related,
+} from '../../findings/finding.ts';
+import { hostsOf, plainNode } from '../../models/placement/ha-rules.ts';
+import { type HaGroup, type HaManager, type HaResource, type HaRule, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { inMaintenance } from '../../pve/inventory/node-state.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { serviceVerdict } from '../../pve/inventory/read-services.ts';
+import { taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+const NO_QUORUM: Cause = { check: 'PVE-Q01' };
+const RELAX = 'bring the nodes that it needs back, or relax the rule under Datacenter > HA';
+/** `ha-manager rules config` shows neither the nodes nor the conflicts. */
+const RULES = 'pvesh get /cluster/ha/rules --output-format yaml';
+const FORGET: Change = {
+  steps: ['ha-manager remove <name>'],
+  risk: "This deletes the resource's HA settings and takes it out of HA's rules; keep it if the guest is about to be restored",
+};
+const ARM: Change = {
+  steps: ['ha-manager crm-command arm-ha'],
+  risk: 'First make sure that the work it was disarmed for is done: from then on, a node that loses quorum resets itself',
+};
+
+export const haChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-H01',
+    area: 'ha',
+    severity: 'critical',
+    isTransient: true,
+    what: 'HA resource in error state',
+    why: 'HA has given up on it',
+    remark:
+      'fix what made it fail, then set the resource to disabled, which clears the error but stops the guest if it still runs, and start it again',
+    command: 'ha-manager status',
+    next: see('get_guest', 'vmid=<vmid> shows any failed tasks, and why they failed'),
+    needs: ['ha'],
+    judge: ({ ha: { status } }) => inStates(status, ['error']).map((r) => ({ ...stateOf(r), change: clearError(r) })),
+  }),
+  defineCheck({
+    id: 'PVE-H02',
+    area: 'ha',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: 'HA resource being fenced or recovered',
+    why: 'its node was lost, so the guest stays down until HA can start it on another node',
+    remark: 'leave the guest to HA for a few minutes; if it stays down, make sure that another node can run it',
+    command: 'ha-manager status',
+    needs: ['ha'],
+    uses: ['nodes'],
+    judge: ({ ha, nodes }) =>
+      inStates(ha.status, ['fence', 'recovery']).map((r) => {
+        const finding = { ...stateOf(r), causedBy: ifOffline([r.node]) };
+        const [unmet] = nodes === undefined ? [] : unmetRules(rulesOf(r, ha), nodes);
+        if (unmet === undefined) return finding;
+        const evidence = `${finding.evidence}; HA's ${unmet.on.name} can't be satisfied: ${unmet.evidence}`;
+        return { ...finding, evidence, remark: RELAX };
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-H03',
+    area: 'ha',
+    severity: 'info',
+    what: 'HA resource with no matching guest',
+    why: 'left over from a deleted guest; a new guest with that VMID would be managed by HA',
+    command: 'ha-manager status',
+    needs: ['ha'],
+    judge: ({ ha: { status } }) =>
+      inStates(status, ['not found', 'deleting']).map((r) => ({
+        ...stateOf(r),
+        change: r.state === 'deleting' ? undefined : FORGET,
+      })),
+  }),
+  defineCheck({
+    id: 'PVE-H04',
+    area: 'ha',
+    about: 'node',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: 'HA LRM dead on a running node',
+    why: 'HA can neither start nor stop anything there, and may fence the node',
+    command: 'ssh <node> systemctl status pve-ha-lrm',
+    remark: 'read the log of pve-ha-lrm before you restart it, because a node whose LRM hangs can reset itself',
+    needs: ['ha', 'nodes'],
+    uses: ['services'],
+    judge: ({ ha: { status }, nodes, services }, by) => {
+      // People without HA disable its services, whose last heartbeats then stay in the status.
+      if (managedCount(status) === 0) return [];
+      return managers(status, 'lrm').flatMap((m) => (isOnline(nodes, m.node) ? silent(m, status, services, by) : []));
+    },
+  }),
+  defineCheck({
+    id: 'PVE-H05',
+    area: 'ha',
+    about: 'node',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    what: 'No working HA master',
+    why: 'if a node fails, HA recovers nothing',
+    command: 'ha-manager status; systemctl status pve-ha-crm',
+    remark: 'make sure that the cluster has quorum, and check the service pve-ha-crm on every node',
+    needs: ['ha'],
+    uses: ['services'],
+    judge: ({ ha: { status }, services }, by) => {
+      const masters = managers(status, 'master');
+      if (managedCount(status) === 0) return [];
+      if (masters.length === 0) return [{ on: CLUSTER, evidence: 'no master is elected', causedBy: [NO_QUORUM] }];
+      return masters.flatMap((m) => silent(m, status, services, by));
+    },
+  }),
+  defineCheck({
+    id: 'PVE-H06',
+    area: 'ha',
+    about: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Fencing not armed',
+    why: "a failed node isn't fenced, so its guests aren't started elsewhere",
+    remark: 'make sure that an HA master works, and arm HA again if it was disarmed for work that is now done',
+    command: 'ha-manager status',
+    needs: ['ha'],
+    judge: ({ ha: { status } }) => {
+      if (status.armed === undefined || status.armed === 'armed' || managedCount(status) === 0) return [];
+      const found = {
+        on: CLUSTER,
+        fault: status.armed === 'standby' ? 'standby' : 'disarmed',
+        evidence: status.armedText ?? status.armed,
+      };
+      // Fencing is on standby while no master works; only an administrator disarms it.
+      return [status.armed === 'standby' ? { ...found, causedBy: [{ check: 'PVE-H05' }] } : { ...found, change: ARM }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-H07',
+    area: 'ha',
+    about: 'cluster',
+    severity: 'warning',
+    what: "HA placement rule can't be satisfied",
+    why: 'a guest stays down or violates the rule until the nodes it needs are online',
+    remark: RELAX,
+    command: RULES,
+    needs: ['ha', 'nodes'],
+    undecided: ({ ha: { rules = [] } }) =>
+      rules.filter(isUnknownRule).map((rule) => ({ on: onObject(`rule ${rule.rule}`), why: unknownRuleText(rule) })),
+    judge: ({ ha, nodes }) => unmetRules(ha, nodes),
+  }),
+  defineCheck({
+    id: 'PVE-H08',
+    area: 'ha',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'Conflicting HA rule',
+    why: 'HA ignores it',
+    remark: 'change or remove one of the conflicting rules under Datacenter > HA',
+    command: RULES,
+    needs: ['ha'],
+    judge: ({ ha: { rules } }) =>
+      (rules ?? []).flatMap((rule) =>
+        rule.errors.length === 0 ? [] : [{ on: onObject(`rule ${rule.rule}`), evidence: rule.errors.join('; ') }],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-H09',
+    area: 'ha',
+    about: 'cluster',
+    severity: 'info',
+    what: "HA rule for a guest that HA doesn't manage",
+    why: 'it has no effect on that guest',
+    command: RULES,
+    needs: ['ha'],
+    judge: ({ ha: { rules, status } }) => {
+      const known = new Set(status.resources.map((r) => r.sid));
+      return (rules ?? []).flatMap((rule) => {
+        const unknown = rule.enabled ? rule.resources.filter((sid) => !known.has(sid)) : [];
+        return unknown.length === 0
+          ? []
+          : [{ on: onObject(`rule ${rule.rule}`), evidence: `HA doesn't manage ${shortList(unknown)}` }];
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-H10',
+    quotesNothing: true,
+    area: 'ha',
+    severity: 'warning',
+    isTransient: true,
+    mayPass: true,
+    what: 'HA resource unexpectedly stopped',
+    why: 'its requested state is "started", but it isn\'t running',
+    remark: "make sure that the cluster has quorum and that HA's services run, then read the guest's last start task",
+    command: 'ha-manager status',
+    needs: ['ha', 'guests'],
+    uses: ['running'],
+    unknown: ({ guests }) => guests.filter(({ status }) => status === 'unknown').map(onGuest),
+    judge: ({ ha: { status }, guests, running = [] }, by) => {
+      const off = new Set(guests.filter((g) => g.status === 'stopped').map((g) => g.vmid));
+      const busy = new Set(running.map(taskVmid));
+      const deadLrms = managers(status, 'lrm').filter((m) => silent(m, status, undefined, by).length > 0);
+      const frozen = inStates(status, ['freeze']).filter(
+        (r) => r.requested === 'started' && deadLrms.some((m) => m.node === r.node),
+      );
+      // The API calls a resource `starting` for as long as it should run and doesn't, unless it is frozen.
+      return [...inStates(status, ['starting']), ...frozen]
+        .filter(({ vmid }) => vmid !== undefined && off.has(vmid) && !busy.has(vmid))
+        .map((r) => ({
+          on: onResource(r),
+          evidence: `stopped on ${r.node}, and ${frozen.includes(r) ? "its start waits for that node's LRM" : 'no task is starting it'}`,
+          causedBy: [NO_QUORUM, { check: 'PVE-H04', node: r.node }, { check: 'PVE-H05' }],
+        }));
+    },
+  }),
+  defineCheck({
+    id: 'PVE-H11',
+    area: 'ha',
+    about: 'node',
+    severity: 'info',
+    what: 'Node in maintenance',
+    why: 'HA keeps guests off it',
+    command: 'ha-manager status',
+    change: {
+      steps: ['ha-manager crm-command node-maintenance disable <node>'],
+      risk: 'First make sure that the work on the node is done. HA moves its guests back, which restarts containers',
+    },
+    needs: ['nodes'],
+    judge: ({ nodes }) => inMaintenance(nodes).map((node) => ({ on: onNode(node), evidence: 'maintenance mode' })),
+  }),
+  defineCheck({
+    id: 'PVE-H12',
+    area: 'ha',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'HA with fewer than three votes',
+    why: "with one node down there is no majority, so HA can't act when it is needed",
+    command: 'pvecm status',
+    remark: 'add a node, or a QDevice on a host outside the cluster',
+    needs: ['ha', 'quorum'],
+    judge: ({ ha: { status }, quorum: { votes, nodes } }) => {
+      const managed = managedCount(status);
+      if (managed === 0 || votes === undefined || votes.expected === 0 || votes.expected >= 3) return [];
+      const evidence = `${counted(votes.expected, 'vote')}, ${counted(managed, 'HA resource')}`;
+      // On a single node, HA can only be meant to restart guests, and it does.
+      return [
+        { on: CLUSTER, evidence, severity: nodes.length > 1 ? 'warning' : 'info', causedBy: related({ check: 'PVE-Q05' }) },
+      ];
+    },
+  }),
+];
+
+function onResource(r: HaResource): FindingTarget {
+  return onObject(r.sid, { vmid: r.vmid, node: r.node });
+}
+
+function inStates(status: HaStatus, states: readonly string[]): readonly HaResource[] {
+  return status.resources.filter((r) => states.includes(r.state.toLowerCase()));
+}
+
+function stateOf(r: HaResource): Finding {
+  return { on: onResource(r), evidence: `in the state "${r.state}"${r.node === undefined ? '' : ` on ${r.node}`}` };
+}
+
+/** HA refuses any other state until its next round has cleared the error. */
+function clearError({ requested }: HaResource): Change {
+  const disable = 'ha-manager set <name> --state disabled';
+  const risk = 'First repair the cause. Disabling stops the guest if it still runs';
+  if (requested !== 'started') return { steps: [disable], risk };
+  return {
+    steps: [disable, 'sleep 30', 'ha-manager set <name> --state started'],
+    risk: `${risk}; the start is refused until HA has cleared the error, so repeat the last step if it is`,
+  };
+}
+
+function ifOffline(nodes: readonly (string | undefined)[]): readonly Cause[] {
+  return nodes.flatMap((node) => (node === undefined ? [] : [{ check: 'PVE-Q02', node }]));
+}
+
+function managers(status: HaStatus, role: HaManager['role']): readonly HaManager[] {
+  return status.managers.filter((m) => m.role === role);
+}
+
+function silent(
+  manager: HaManager,
+  status: HaStatus,
+  services: FactData['services'] | undefined,
+  by: CheckContext,
+): readonly Finding[] {
+  const age = silentFor(manager, status, by.now * 1000);
+  if (age === undefined) return [];
+  const { node, role } = manager;
+  const service = role === 'lrm' ? 'pve-ha-lrm' : 'pve-ha-crm';
+  const own = services?.get(node)?.find((each) => each.service === service);
+  const verdict = own && serviceVerdict(own);
+  const causedBy: Cause[] = [NO_QUORUM, ...ifOffline([node])];
+  if (verdict === 'failed') causedBy.push({ check: 'PVE-N08', node, fault: service });
+  if (verdict === 'stopped') causedBy.push({ check: 'PVE-N09', node, fault: service });
+  return [{ on: onNode(node), evidence: `no heartbeat for ${formatDuration(age)}`, causedBy }];
+}
+
+function unmetRules({ rules, groups, status }: FactData['ha'], nodes: FactData['nodes']): readonly Finding[] {
+  // A guest that is meant to be off needs no node.
+  const wanted = status.resources.filter(({ requested = 'started' }) => requested === 'started');
+  const known = new Set(wanted.map((r) => r.sid));
+  const online = nodes.filter((n) => n.status === 'online').map((n) => n.node);
+  return [
+    ...(rules ?? []).flatMap((rule) => unsatisfiable(rule, known, online, nodes)),
+    ...(groups ?? []).flatMap((group) => strandedGroup(group, wanted, online)),
+  ];
+}
+
+/** Leaves out the rules and groups that don't apply to the resource. */
+function rulesOf({ sid, group }: HaResource, ha: FactData['ha']): FactData['ha'] {
+  const rules = ha.rules?.filter(({ resources }) => resources.includes(sid));
+  return { ...ha, rules, groups: ha.groups?.filter((one) => one.group === group) };
+}
+
+/** Reports a rule that the online nodes can't satisfy. Skips disabled rules and rules that HA ignores because of a conflict. */
+function unsatisfiable(
+  rule: HaRule,
+  known: ReadonlySet<string>,
+  online: readonly string[],
+  all: FactData['nodes'],
+): readonly Finding[] {
+  if (ruleStatus(rule) !== 'enabled' || isUnknownRule(rule)) return [];
+  const on = onObject(`rule ${rule.rule}`);
+  const managed = rule.resources.filter((sid) => known.has(sid));
+  if (rule.type === 'resource-affinity' && rule.affinity === 'apart' && managed.length > online.length)
+    return [
+      {
+        on,
+        evidence: `${managed.length} resources need separate nodes, but only ${online.length} ${online.length === 1 ? 'is' : 'are'} online`,
+        causedBy: managed.length <= all.length ? [{ check: 'PVE-Q02' }] : undefined,
+      },
+    ];
+  if (rule.type !== 'node-affinity') return [];
+  const nodes = hostsOf(rule, all).map(plainNode);
+  if (rule.strict && managed.length > 0 && nodes.length > 0 && !nodes.some((n) => online.includes(n)))
+    return [
+      {
+        on,
+        evidence: `${shortList(managed)} restricted to ${shortList(nodes)}, which ${nodes.length === 1 ? 'is' : 'are'} not online`,
+        causedBy: ifOffline(nodes),
+      },
+    ];
+  return [];
+}
+
+function strandedGroup(group: HaGroup, resources: readonly HaResource[], online: readonly string[]): readonly Finding[] {
+  const members = resources.filter((r) => r.group === group.group).map((r) => r.sid);
+  const nodes = group.nodes.map(plainNode);
+  if (!group.restricted || members.length === 0 || nodes.some((n) => online.includes(n))) return [];
+  return [
+    {
+      on: onObject(`group ${group.group}`),
+      evidence: `${shortList(members)} restricted to ${shortList(nodes)}, not online`,
+      command: 'ha-manager groupconfig',
+      causedBy: ifOffline(nodes),
+    },
+  ];
+}
+
+function managedCount({ resources }: HaStatus): number {
+  return resources.filter(({ state }) => isManaged(state)).length;
+}

@@ -1,0 +1,43 @@
+/** Facts about high availability. */
+
+import { shortList } from '../../answer/units.ts';
+import { truncationGaps, withGaps } from '../../api/reading.ts';
+import { ownRecovery, readHaReview } from '../../models/placement/ha-review.ts';
+import type { Recovery } from '../../models/placement/node-loss.ts';
+import { readHa } from '../../pve/ha/read-ha.ts';
+import { membership } from '../cluster/facts.ts';
+import { audited, type Facts, RECENT_S } from '../engine/define-fact.ts';
+
+export const haFacts = {
+  /** This takes three requests, but one of them is already counted under `membership`. */
+  ha: audited(
+    'HA status and rules',
+    2,
+    async ({ call }) => {
+      const { data, ...gaps } = await readHa(call);
+      return { data: data.status === undefined ? undefined : { ...data, status: data.status }, ...gaps };
+    },
+    { from: [membership], quotesNothing: true },
+  ),
+  /** The placement model. Most of its requests are those of other facts; each HA guest's configuration takes one more. */
+  placement: audited(
+    'HA failover paths',
+    4,
+    async ({ call, base: { inventory }, node, vmid, deep }) => {
+      const guests = inventory.guests.filter(
+        (g) => (node === undefined || g.node === node) && (vmid === undefined || g.vmid === vmid),
+      );
+      const review = await readHaReview(call, inventory, guests, deep || node !== undefined ? guests.length : undefined);
+      // If everything was read and a verdict is still open, the checks must not pass for complete.
+      const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];
+      const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
+      return withGaps(review.data, review, truncationGaps(open.length > 0, why));
+    },
+    { node: 3, from: [membership], keep: RECENT_S, quotesNothing: true },
+  ),
+} as const satisfies Facts;
+
+/** The checks themselves name an HA rule that can't be evaluated. */
+function isOpen({ verdict, obstacles }: Recovery): boolean {
+  return verdict === 'unknown' && obstacles.some(({ what, recovery }) => recovery === 'unknown' && what !== 'HA rule');
+}

@@ -1,0 +1,202 @@
+/** Checks that ask the placement model what would happen if a node failed. */
+
+import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
+import {
+  describeShortage,
+  describeStray,
+  type HaReview,
+  isPinned,
+  ownRecovery,
+  shortagesOf,
+  straysOf,
+} from '../../models/placement/ha-review.ts';
+import { constraintsOf } from '../../models/placement/ha-rules.ts';
+import { missingVlansOf } from '../../models/placement/missing-vlans.ts';
+import type { Recovery } from '../../models/placement/node-loss.ts';
+import type { Obstacle, Topic } from '../../models/placement/verdict.ts';
+import { unknownRuleText } from '../../pve/ha/rule-status.ts';
+import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
+import { maintenanceText } from '../../pve/inventory/node-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
+
+const HARDWARE: readonly Topic[] = ['host devices', 'devices', 'host drive'];
+const LOCAL_DISKS: readonly Topic[] = ['local disks', 'linked clone'];
+
+export const failoverChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-H13',
+    area: 'ha',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "HA can't recover the guest",
+    why: 'if its node fails, it stays down or runs without its network',
+    remark: 'give another node the storage, network and devices that the guest needs, and let its HA rules allow that node',
+    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) =>
+      findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
+        ...finding,
+        evidence: [finding.evidence, ...restingClause(placement, finding.on.vmid)].join('; '),
+        causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
+      })),
+  }),
+  defineCheck({
+    id: 'PVE-H14',
+    area: 'ha',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    stake: 'data',
+    what: 'HA would start the guest from a stale replica',
+    why: 'if its node fails, everything written since then is lost',
+    remark: "get the guest's replication running again, and don't power off its node until the replica is current",
+    next: see('get_guest', 'vmid=<vmid> sections=replication'),
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) =>
+      findings(placement, risks('replica')).map((finding) => ({
+        ...finding,
+        causedBy: (['PVE-R01', 'PVE-R02'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
+      })),
+  }),
+  defineCheck({
+    id: 'PVE-H15',
+    area: 'ha',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "HA may pick a node where the guest can't run",
+    why: "HA doesn't look at disks, devices or networks when it picks a node",
+    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    remark: 'restrict the guest to the nodes that can run it, with a strict rule or a restricted group',
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) => findings(placement, risks('HA choice', 'bridge')),
+  }),
+  defineCheck({
+    id: 'PVE-H16',
+    area: 'ha',
+    about: 'node',
+    severity: 'warning',
+    what: "Too little memory to take over a node's HA guests",
+    why: 'HA starts them anyway, and the other node may then kill guests',
+    remark: 'add memory to the other nodes, give the guests less, or take the less important ones out of HA',
+    next: see('check_capacity', 'node=<node>'),
+    needs: ['placement'],
+    undecided: (facts) => underUnknownRules(facts, ({ node }) => onNode(node)),
+    judge: ({ placement }) =>
+      shortagesOf(placement).map((shortage) => ({ on: onNode(shortage.node), evidence: describeShortage(shortage) })),
+  }),
+  defineCheck({
+    id: 'PVE-H17',
+    area: 'ha',
+    severity: 'warning',
+    isTransient: true,
+    what: 'HA guest off its preferred node',
+    why: 'guests that were meant to run on different nodes may now fail together',
+    remark: 'migrate the guest back once its preferred node can take it, or change its HA rule',
+    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) => straysOf(placement).map((stray) => ({ on: onGuest(stray.guest), evidence: describeStray(stray) })),
+  }),
+  defineCheck({
+    id: 'PVE-G16',
+    area: 'guests',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'HA guest tied to local hardware',
+    why: "HA can't start it on another node",
+    command: 'ssh <node> <qm> config <vmid>',
+    remark: 'use a mapping or a shared storage that other nodes have too, or pin the guest to its node with a strict HA rule',
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, HARDWARE, 'lxc')),
+  }),
+  defineCheck({
+    id: 'PVE-G18',
+    area: 'guests',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'HA guest with local disks',
+    why: "no other node can start it, so HA won't help when its node fails",
+    command: 'ssh <node> <qm> config <vmid>',
+    remark: 'replicate its ZFS disks or move them to shared storage; a container must be stopped for the move',
+    needs: ['placement'],
+    undecided: underUnknownRules,
+    judge: ({ placement }) => findings(placement, (recovery) => blockers(recovery, LOCAL_DISKS, 'qemu')),
+  }),
+  defineCheck({
+    id: 'PVE-W20',
+    area: 'network',
+    about: 'guest',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: "Guest's VLAN missing on another node",
+    why: 'Proxmox VE migrates the guest there without a warning, and it loses its network',
+    remark: 'add the VLAN to the bridge on the other node before you migrate the guest there',
+    next: see('get_guest', 'vmid=<vmid> sections=migration'),
+    needs: ['placement', 'details'],
+    unknown: ({ details }) => [...details.values()].flatMap(({ guest }) => (isActive(guest) ? [] : onGuest(guest))),
+    judge: ({ placement, details }) => {
+      const running = [...details.values()].filter(({ guest }) => isActive(guest) && !isManaged(guest.haState));
+      return missingVlansOf(placement.model, running).flatMap(({ guest, obstacles }) => eachFault(guest, obstacles));
+    },
+  }),
+];
+
+function underUnknownRules(
+  { placement }: { readonly placement: HaReview },
+  targetOf: (guest: Guest) => FindingTarget = onGuest,
+): readonly Undecided[] {
+  return placement.recoveries.flatMap(({ guest }) => {
+    const rule = constraintsOf(placement.model.ha, guest.vmid)?.unknownRule;
+    return rule === undefined ? [] : [{ on: targetOf(guest), why: unknownRuleText(rule) }];
+  });
+}
+
+/** Names the nodes in maintenance mode that the guest's rule would allow. */
+function restingClause({ model: { ha } }: HaReview, vmid = 0): readonly string[] {
+  const resource = ha?.resources.get(vmid);
+  const rule = constraintsOf(ha, vmid)?.nodeRule;
+  const nodes = [...(ha?.resting ?? [])].filter(
+    (node) => node !== resource?.node && (rule?.strict !== true || rule.priorities.has(node)),
+  );
+  return nodes.length === 0 ? [] : [maintenanceText(nodes)];
+}
+
+/** Reports each guest for which `pick` returns obstacles. */
+function findings({ model, recoveries }: HaReview, pick: (recovery: Recovery) => readonly Obstacle[]): readonly Finding[] {
+  return recoveries.map(ownRecovery).flatMap((recovery): Finding[] => {
+    const found = eachFault(recovery.guest, pick(recovery));
+    if (found.length === 0) return [];
+    // A guest that is tied to its node, and pinned there too, is under HA only to be restarted in place.
+    const isTied = recovery.obstacles.some((obstacle) => obstacle.what !== 'HA rule' && obstacle.recovery === 'no');
+    return isTied && isPinned(model, recovery.guest) ? found.map((finding) => ({ ...finding, severity: 'info' })) : found;
+  });
+}
+
+/** Each disk, device and network is a fault of its own, and so is each other kind of obstacle. */
+function eachFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
+  const parts = obstacles.flatMap(({ what, detail, parts }) => parts ?? [{ key: what, detail }]);
+  return [...groupBy(parts, ({ key }) => key)].map(([fault, same]) => ({
+    on: onGuest(guest),
+    fault,
+    evidence: same.map(({ detail }) => detail).join('; '),
+  }));
+}
+
+/** A risk matters only if the guest could start at all. */
+function risks(...topics: readonly Topic[]): (recovery: Recovery) => readonly Obstacle[] {
+  return ({ verdict, obstacles }) =>
+    verdict === 'no' ? [] : obstacles.filter(({ what, recovery }) => recovery === 'risky' && topics.includes(what));
+}
+
+/** @param withPaths the type of guest whose host paths count: a VM's are disks, a container's are directories */
+function blockers({ guest, obstacles }: Recovery, topics: readonly Topic[], withPaths: 'qemu' | 'lxc'): readonly Obstacle[] {
+  const all = guest.type === withPaths ? [...topics, 'host paths'] : topics;
+  return obstacles.filter(({ what, recovery }) => recovery === 'no' && all.includes(what));
+}

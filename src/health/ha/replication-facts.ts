@@ -1,0 +1,27 @@
+/** Facts about replication jobs. */
+
+import { withGaps } from '../../api/reading.ts';
+import { readReplication } from '../../pve/ha/read-replication.ts';
+import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
+import { clusterFact, type Facts } from '../engine/define-fact.ts';
+
+const replication = clusterFact(
+  'replication jobs',
+  1,
+  async ({ call, base, node }) => {
+    const { data, ...gaps } = await readReplication(call, base.inventory, node);
+    return withGaps(data, gaps, base.guests);
+  },
+  { node: 1 },
+);
+
+export const replicationFacts = {
+  replication,
+  /** The logs of the jobs whose own error doesn't say why they fail. */
+  replicationLogs: clusterFact(
+    'replication logs',
+    MAX_REPLICATION_LOGS,
+    async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
+    { from: [replication] },
+  ),
+} as const satisfies Facts;

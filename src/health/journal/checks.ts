@@ -1,0 +1,66 @@
+import { type Finding, onNode, onObject } from '../../findings/finding.ts';
+import type { Fault } from '../../logs/digest.ts';
+import { FAULTS } from '../../logs/faults.ts';
+import type { StorageMap } from '../../pve/storage-map/storage-map.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { adviceOnFault } from './journal-advice.ts';
+import { diskFindings, faultKey, isOfDisk, whenText } from './journal-disks.ts';
+import { fullThinPools, stateFindings } from './journal-states.ts';
+
+export const journalChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-N18',
+    area: 'nodes',
+    about: 'guest',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    resolves: 'silently',
+    what: 'Fault logged in the last 24 hours',
+    why: "the node's journal reports a fault, which can happen again until its cause is removed",
+    remark: "read the node's journal around that time, and remove the cause before it strikes again",
+    // The kernel logs a thin pool's change of mode and a degraded array's start with the priority info.
+    command: 'ssh <node> journalctl -t kernel --since yesterday --no-pager',
+    next: see('get_incident_timeline', 'node=<node> since=24h'),
+    needs: ['journal'],
+    uses: ['storageMap'],
+    quotesNothing: true,
+    judge: ({ journal, storageMap }, { now }) =>
+      [...journal].flatMap(([node, logged]) => {
+        const states = stateFindings(node, logged, storageMap, now);
+        const events = logged.faults.filter(hasOwnFinding);
+        return [
+          ...states.map(({ finding }) => finding),
+          ...diskFindings(node, logged, states, storageMap, now),
+          ...events.map((fault) => findingOf(node, fault, storageMap, now)),
+        ];
+      }),
+  }),
+];
+
+/** An array or a thin pool has a finding only while it is in its state. */
+function hasOwnFinding(fault: Fault): boolean {
+  const { course } = FAULTS[fault.kind];
+  return !isOfDisk(fault) && course !== 'background' && course !== 'final' && course !== 'state';
+}
+
+function findingOf(node: string, fault: Fault, map: StorageMap | undefined, now: number): Finding {
+  const { kind, device, vmid, last } = fault;
+  const { name, grade, part, course } = FAULTS[kind];
+  const isEvent = course === 'fatal';
+  const hour = new Date(last * 1000).toISOString().slice(0, 13);
+  const what = device === undefined ? name : `${name} (${device})`;
+  return {
+    on: vmid === undefined ? onNode(node) : onObject(String(vmid), { node, vmid }),
+    fault: isEvent ? `${kind} ${hour}` : faultKey(fault),
+    faultTitle: what,
+    ...adviceOnFault(kind),
+    headline: part === 'memory' && vmid !== undefined ? 'Guest <label> was killed for lack of memory' : undefined,
+    evidence: `${vmid === undefined ? '' : `${node} logged `}${what}, ${whenText(fault, now)}`,
+    reason: kind,
+    severity: grade === 'serious' ? 'warning' : 'info',
+    at: isEvent ? last : undefined,
+    causedBy: part === 'thin pool' ? fullThinPools(node, map) : undefined,
+  };
+}

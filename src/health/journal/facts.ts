@@ -1,0 +1,155 @@
+/** The unmistakable faults in the nodes' journals. Nothing here holds a line's text. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { attempt } from '../../api/reading.ts';
+import type { Fault } from '../../logs/digest.ts';
+import { troubleIn } from '../../logs/digest-lines.ts';
+import { FAULTS, troubleName } from '../../logs/faults.ts';
+import { canEndNode } from '../../logs/incidents.ts';
+import type { LoggedStates } from '../../logs/states.ts';
+import type { StuckMail } from '../../logs/stuck-mail.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { type NodeDigest, readBootDigest, readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { type Disk, readDisks } from '../../pve/nodes/read-disks.ts';
+import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import {
+  type Fact,
+  type Facts,
+  nodesInScope,
+  offlineOmissions,
+  omissionsOf,
+  type PerNode,
+  type ReadContext,
+  unknownIfEmpty,
+} from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+import { taskFacts } from '../tasks/facts.ts';
+
+export interface LoggedFaults extends Partial<LoggedStates> {
+  readonly faults: readonly Fault[];
+  readonly stuckMail?: StuckMail | undefined;
+  /** The node's disks, without SMART. Undefined if no fault concerns one, or if they couldn't be read. */
+  readonly disks: readonly Disk[] | undefined;
+  /** True if no time was left to read the disks. */
+  readonly isLate?: boolean;
+}
+
+/** What a node logged in its last minutes before a crash, in our own words. */
+export interface CrashCause {
+  readonly node: string;
+  /** The time of the boot, as the fact `crashes` has it. */
+  readonly boot: number;
+  readonly trouble: readonly string[];
+  readonly wasQuiet: boolean;
+  /** True if HA's watchdog had expired, or it had lost quorum in a cluster with HA. */
+  readonly wasFenced?: boolean;
+}
+
+/** The journal is read for so many crashes, the newest first. */
+const MAX_CRASHES = 4;
+
+export const journalFacts = {
+  journal: { what: 'journal entries', node: 3, isLast: true, whyAbsent: whyUnreadable, read: readFaults },
+  /** It only adds to a finding, so what can't be read is not reported as missing. */
+  crashCauses: { from: [taskFacts.crashes], isLast: true, quotesNothing: true, read: readCrashCauses },
+} as const satisfies Facts;
+
+/** Leaving the journal closed is a choice, and must change no headline, exit code or mail. */
+async function whyUnreadable(call: Call): Promise<string | undefined> {
+  if (call.journal === 'switched-off') return 'log excerpts are switched off in the settings';
+  if (call.journal === 'needs-logs') return 'that needs the logs toolset';
+  // If the privileges can't be read, the requests themselves will show whether access is denied.
+  const { data: isGranted = true } = await attempt({}, () => call.rights.hasWithin('Sys.Syslog', '/nodes'));
+  return isGranted ? undefined : 'that needs Sys.Syslog on /nodes';
+}
+
+async function readFaults(context: ReadContext): Promise<Fact<PerNode<LoggedFaults>>> {
+  const { data: digests, omissions } = await readLastDay(context, nodesInScope(context));
+  if (digests === undefined) return { data: undefined, omissions };
+  const logged = await withDisks(context.call, digests);
+  return unknownIfEmpty({ data: logged.data, omissions: [...offlineOmissions(context), ...omissions, ...logged.omissions] });
+}
+
+export async function readLastDay({ call, brief }: ReadContext, wanted: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
+  if (brief === true) return { data: undefined, omissions: [{ why: 'check_health reads them', skipped: 'spared' }] };
+  const now = call.now() / 1000;
+  const { data: digests, ...gaps } = await readLastDayDigests(call, wanted);
+  const omissions = [...omissionsOf({ ...gaps, coverage: 'complete' }), ...digests.flatMap((digest) => unreadPart(digest, now))];
+  const accountedFor = new Set([...digests.map(({ node }) => node), ...omissions.flatMap(({ nodes = [] }) => nodes)]);
+  const late = gaps.hidden.length > 0 ? [] : wanted.filter((node) => !accountedFor.has(node));
+  if (late.length > 0)
+    omissions.push({ why: 'the other checks left no time; check=N18 reads them', nodes: late, skipped: 'unable', isLate: true });
+  return { data: digests, omissions };
+}
+
+async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
+  const { data: byNode = [] } = await once(taskFacts.crashes.read);
+  const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
+  const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, MAX_CRASHES);
+  const usesHa = base.inventory.guests.some(({ haState }) => isManaged(haState));
+  const causes = newest.map(async ({ node, boot }): Promise<readonly CrashCause[]> => {
+    const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
+    const [logged] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
+    if (logged === undefined) return [];
+    const lines = troubleIn(logged.lastLines).filter(canEndNode);
+    const faults = lines.filter(({ fault }) => fault !== undefined);
+    const trouble = unique((faults.length > 0 ? faults : lines).map(troubleName));
+    const end = logged.lastSeen ?? logged.time;
+    const signs = data.flatMap(({ cluster }) => cluster.isolation).filter(({ time }) => time <= end && end - time < SAME_BOOT);
+    // The reset often comes before the watchdog's line is on disk.
+    const wasFenced = signs.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
+    return [{ node, boot, trouble, wasQuiet: logged.wasQuiet === true, wasFenced }];
+  });
+  return { data: (await Promise.all(causes)).flat(), omissions: [] };
+}
+
+/** Adds the list of a node's disks where a fault concerns one. */
+export async function withDisks(
+  call: Call,
+  digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail' | 'isWhole' | keyof LoggedStates>[],
+): Promise<Fact<PerNode<LoggedFaults>>> {
+  const troubled = digests.filter(
+    ({ faults, histories }) =>
+      faults.some(({ kind }) => FAULTS[kind].part === 'disk') ||
+      histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
+  );
+  // If the request fails, the finding says that it can't tell whether the disk is in use.
+  const { results, left } = await eachNode(
+    call,
+    troubled.map(({ node }) => node),
+    (_, node) => readDisks(call, node, false),
+  );
+  const disks = new Map(results.map(({ item, data }) => [item, data]));
+  const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
+  return {
+    data: new Map(
+      digests.map(({ node, faults, stuckMail, histories, watchedSince, isWhole }) => [
+        node,
+        {
+          faults,
+          stuckMail,
+          histories,
+          watchedSince: isWhole ? watchedSince : undefined,
+          disks: disks.get(node),
+          isLate: left.includes(node),
+        },
+      ]),
+    ),
+    omissions: left.length === 0 ? [] : [{ why, what: 'disks', nodes: left, isLate: true }],
+  };
+}
+
+/** How much a node logs changes from day to day, so a report mustn't take a shorter reach for lost visibility. */
+function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly Omission[] {
+  // A journal that is kept in memory is whole, but begins at the last boot.
+  const isShort = now - from < DAY - HOUR;
+  if (isWhole && !isShort) return [];
+  const why = isShort
+    ? `what was read of ${node}'s journal reaches back only ${formatDuration(now - from)}`
+    : `${node}'s journal has more lines than were read`;
+  return [{ why, nodes: [node], skipped: 'unable' }];
+}

@@ -1,0 +1,216 @@
+import { counted, shortList } from '../../answer/units.ts';
+import { type Finding, onNode, onObject, onPart } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import {
+  faultText,
+  hasAddresses,
+  type LostNic,
+  type NetworkFault,
+  networkFaults,
+  rivalGateways,
+  stackOf,
+  unusedNics,
+} from '../../pve/nodes/network-faults.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+/** Node network and SDN checks. */
+export const networkChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-W01',
+    area: 'network',
+    severity: 'info',
+    atBoot: 'may matter',
+    what: 'Network changes not applied',
+    why: 'they may take effect unexpectedly at the next reboot',
+    command: 'ssh <node> diff /etc/network/interfaces /etc/network/interfaces.new',
+    remark: 'to revert them, in the web interface: node, System, Network',
+    change: {
+      steps: ['pvesh set /nodes/<node>/network'],
+      risk: 'This applies them. A mistake cuts off the node and its guests, and with HA resets it; first read them, and have a console ready',
+    },
+    needs: ['networks'],
+    judge: ({ networks }) =>
+      [...networks].flatMap(([node, { pending }]) =>
+        pending === undefined
+          ? []
+          : [{ on: onNode(node), evidence: `${counted(pending.added, 'line')} added, ${pending.removed} removed` }],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-W02',
+    area: 'network',
+    about: 'cluster',
+    severity: 'info',
+    what: 'SDN changes not applied',
+    why: 'the running network differs from the configuration',
+    command:
+      'pvesh get /cluster/sdn/zones --pending 1 --output-format yaml; pvesh get /cluster/sdn/vnets --pending 1 --output-format yaml',
+    change: {
+      steps: ['pvesh set /cluster/sdn'],
+      risk: "This applies all pending SDN changes and reloads the network on every node, which also applies a node's own pending changes. A mistake cuts off nodes and guests, and with HA resets them; first read both",
+    },
+    needs: ['sdn'],
+    judge: ({ sdn }) => [...pending(sdn.zones, 'zone'), ...pending(sdn.vnets, 'VNet')],
+  }),
+  defineCheck({
+    id: 'PVE-W03',
+    area: 'network',
+    severity: 'warning',
+    what: 'SDN zone error on a node',
+    why: "guests on that node can't use the zone's VNets",
+    remark: "read the node's last network reload task, correct the zone, and apply the SDN configuration again",
+    command: 'pvesh get /nodes/<node>/sdn/zones --output-format yaml',
+    needs: ['zones', 'nodes'],
+    judge: ({ zones, nodes }) =>
+      zones.flatMap((z) =>
+        z.status === 'error' && isOnline(nodes, z.node)
+          ? [
+              {
+                on: onObject(`${z.type} ${z.id.split('/').at(-1) ?? z.id} on ${z.node}`, { node: z.node }),
+                evidence: `its status is ${z.status}`,
+              },
+            ]
+          : [],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-W04',
+    area: 'network',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Network interface down',
+    why: 'it should have come up at boot; anything that uses it has no connectivity',
+    remark: "check the interface's cable and switch port, and that its NIC still has the configured name",
+    command: 'ssh <node> ip link show',
+    needs: ['networks'],
+    judge: ({ networks }) =>
+      [...networks].flatMap(([node, network]) =>
+        networkFaults(network)
+          .filter(({ kind }) => kind === 'down' || kind === 'missing')
+          .map((fault) => ({ on: onNode(node), fault: fault.iface.name, evidence: `${fault.iface.name} ${faultText(fault)}` })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-W05',
+    area: 'network',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    mayPass: true,
+    what: 'Bond with a member down or missing',
+    why: 'the bond has lost redundancy; without any member, all that uses it is cut off',
+    remark: 'check the cable and switch port of that member, and that its NIC still has the configured name',
+    command: 'ssh <node> cat /proc/net/bonding/<name>',
+    needs: ['networks'],
+    uses: ['details', 'allGuests'],
+    judge: (facts) => lostNics(facts, 'members'),
+  }),
+  defineCheck({
+    id: 'PVE-W06',
+    area: 'network',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    mayPass: true,
+    what: 'Bridge with a port down or missing',
+    why: "its guests can't reach the network behind that port; new hardware or a new kernel can rename a NIC",
+    remark: 'check the cable and switch port and, if the NIC was renamed, put its new name into the bridge',
+    command: 'ssh <node> ip link show',
+    needs: ['networks'],
+    uses: ['details', 'allGuests'],
+    judge: (facts) => lostNics(facts, 'ports'),
+  }),
+  defineCheck({
+    id: 'PVE-W07',
+    area: 'network',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Several default gateways on a node',
+    why: 'only one takes effect, and it can be another one after a reboot',
+    remark: "keep one gateway under the node's System > Network, with a console ready in case you lose access",
+    command: 'ssh <node> ip route show',
+    needs: ['networks'],
+    judge: ({ networks }) =>
+      [...networks].flatMap(([node, network]) =>
+        [...groupBy(rivalGateways(network), ({ gateway }) => (gateway.includes(':') ? 'IPv6' : 'IPv4'))].map(
+          ([family, rivals]) => ({
+            on: onNode(node),
+            fault: `${family} ${rivals.map(({ name }) => name).join(' ')}`,
+            evidence: shortList(rivals.map(({ name, gateway }) => `${gateway} on ${name}`)),
+          }),
+        ),
+      ),
+  }),
+];
+
+interface NicFacts extends Pick<FactData, 'networks'> {
+  readonly details: FactData['details'] | undefined;
+  readonly allGuests: FactData['allGuests'] | undefined;
+}
+
+function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault['kind']): readonly Finding[] {
+  return [...networks].flatMap(([node, network]) =>
+    networkFaults(network)
+      .filter((fault) => fault.kind === kind)
+      .flatMap((fault): Finding[] => {
+        const stackBelow = (name: string | undefined) => stackOf(name ?? '', network.interfaces);
+        const carries = (name: string | undefined) => stackBelow(name).includes(fault.iface);
+        const nicsOf = (vmid: number) => details?.get(vmid)?.config?.nics;
+        const vmids = [...(details?.values() ?? [])]
+          .filter(({ guest }) => guest.node === node && guest.status === 'running')
+          .flatMap(({ guest: { vmid } }) => (nicsOf(vmid)?.some(({ bridge }) => carries(bridge)) ? [vmid] : []));
+        // If the guests' configurations weren't read, any of them may use it.
+        const isInUse =
+          details === undefined || vmids.length > 0 || network.interfaces.some((i) => hasAddresses(i) && carries(i.name));
+        // A bridge that the node doesn't list is a VNet, which may lie on this one.
+        const isElsewhere = (bridge: string | undefined) => stackBelow(bridge).length > 0 && !carries(bridge);
+        // A node that was emptied for an upgrade gets its guests back.
+        const isSpare = allGuests?.every((g) =>
+          g.node === node
+            ? nicsOf(g.vmid)?.every(({ bridge }) => isElsewhere(bridge))
+            : !nicsOf(g.vmid)?.some(({ bridge }) => carries(bridge)),
+        );
+        return fault.lost.map((nic) => ({
+          on: onPart(node, fault.iface.name),
+          fault: nic.name,
+          severity: lossSeverity(fault, isInUse, isSpare === true),
+          stake: fault.isCutOff ? 'service' : 'redundancy',
+          evidence: lossText(fault, nic, network, vmids),
+          // The kernel has no file for a bond of Open vSwitch.
+          command: fault.iface.type === 'OVSBond' ? 'ssh <node> ip link show' : undefined,
+        }));
+      }),
+  );
+}
+
+/** @param isSpare whether it is certain that no guest has an interface on it, not even one that is off or on another node */
+function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, isInUse: boolean, isSpare: boolean): Severity {
+  if (!isInUse) return isSpare ? 'info' : 'warning';
+  const isLastMember = kind === 'members' && iface.ports.length - lost.length === 1;
+  return isCutOff || isLastMember ? 'critical' : 'warning';
+}
+
+function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids: readonly number[]): string {
+  const unused = fault.lost.some(({ trouble }) => trouble === 'missing') ? unusedNics(network) : [];
+  return [
+    faultText(fault, [nic]),
+    ...(fault.isCutOff && vmids.length > 0 ? [`cuts off ${shortList(vmids)}`] : []),
+    ...(unused.length === 0 ? [] : [`unused NICs: ${unused.join(', ')}`]),
+  ].join('; ');
+}
+
+function pending(objects: readonly SdnObject[], kind: string): readonly Finding[] {
+  return objects.flatMap((o) =>
+    o.pending === 'applied'
+      ? []
+      : [
+          {
+            on: onObject(`${kind} ${o.id}`),
+            evidence: `${o.pending} since the last apply${o.changes.length === 0 ? '' : `: ${o.changes.join(', ')}`}`,
+          },
+        ],
+  );
+}

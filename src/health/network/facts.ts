@@ -1,0 +1,52 @@
+/** Facts about node networks and SDN. */
+
+import { complete, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { readSdn } from '../../pve/sdn/read-sdn.ts';
+import {
+  askNodes,
+  clusterFact,
+  denied,
+  type Fact,
+  type Facts,
+  nodesInScope,
+  omissionsOf,
+  type PerNode,
+  type ReadContext,
+  unknownIfEmpty,
+} from '../engine/define-fact.ts';
+
+export const networkFacts = {
+  zones: {
+    what: 'SDN zones and VNets',
+    quotesNothing: true,
+    read: async ({ call, base }: ReadContext) => {
+      // The cluster silently leaves out zones that the token can't see.
+      const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : { privilege: 'SDN.Audit', path: '/sdn' };
+      return unknownIfEmpty({ data: base.inventory.networks, omissions: needs === undefined ? [] : [denied(needs)] });
+    },
+  },
+  networks: { what: 'node network configuration', node: 1, quotesNothing: true, read: readNetworks },
+  sdn: clusterFact(
+    'SDN zones and VNets',
+    2,
+    async ({ call }) => {
+      const { data, ...gaps } = await readSdn(call, new Set(['zones', 'vnets']));
+      if (!data.installed) return complete({ zones: [], vnets: [] });
+      const { zones, vnets } = data;
+      return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
+    },
+    { quotesNothing: true },
+  ),
+} as const satisfies Facts;
+
+/** The API silently omits bridges that the token can't see, so also report what may be hidden on each node. */
+async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetwork>>> {
+  const hidden: Gaps[] = [];
+  const { data, omissions } = await askNodes(context, nodesInScope(context), async (node) => {
+    const { data, ...gaps } = await readNodeNetwork(context.call, node);
+    hidden.push(gaps);
+    return data;
+  });
+  return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
+}

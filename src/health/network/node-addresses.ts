@@ -1,0 +1,161 @@
+import { shortList } from '../../answer/units.ts';
+import { type Finding, onNode, onPart } from '../../findings/finding.ts';
+import { isWithin, SHARED_ADDRESSES } from '../../pve/inventory/ip-ranges.ts';
+import { isBridge } from '../../pve/nodes/network-faults.ts';
+import {
+  duplicateAddresses,
+  hasAddress,
+  mixedMtus,
+  type NodeAddress,
+  neighbourOf,
+  runningAddresses,
+  sharedSubnets,
+  strayGateways,
+} from '../../pve/nodes/node-addresses.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+/** Checks that compare a node's addresses with those of the other nodes, and with those that the cluster expects. */
+export const nodeAddressChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-Q11',
+    area: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    atBoot: 'endangers the node',
+    stake: 'redundancy',
+    what: "Cluster link with an address that its node doesn't have",
+    why: 'the link is dead, so the node drops out of the cluster if its other link fails',
+    remark: 'give the node that address back, or correct the link in corosync.conf, with great care if HA is active',
+    command: 'cat /etc/pve/corosync.conf; ssh <node> ip address show',
+    needs: ['membership', 'quorum', 'networks'],
+    reads: ['address'],
+    judge: ({ membership, quorum, networks }) => {
+      const addresses = runningAddresses(networks, membership.members);
+      return quorum.nodes.flatMap(({ node, links }) => {
+        const network = networks.get(node);
+        return [...links].flatMap(([link, address]) => {
+          // Without another address in its subnet, the link may run over a VPN or a fabric, which the list doesn't show.
+          const actual = neighbourOf(address, node, addresses);
+          return network !== undefined && actual !== undefined && hasAddress(network, address) === false
+            ? [
+                {
+                  on: onNode(node),
+                  fault: `link ${link}`,
+                  evidence: `link ${link} is ${address}, but ${actual.iface} has ${actual.address}`,
+                },
+              ]
+            : [];
+        });
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-Q12',
+    area: 'cluster',
+    severity: 'warning',
+    atBoot: 'may matter',
+    what: "Node's name resolves to an address that it doesn't have",
+    why: 'its certificate names that address, and consoles, migrations and requests from other nodes go there',
+    command: 'ssh <node> cat /etc/hosts',
+    remark: 'correct /etc/hosts, unless the address is on a VPN; the node takes the new one at its next boot',
+    needs: ['membership', 'networks'],
+    judge: ({ membership: { members }, networks }) =>
+      members.flatMap(({ node, ip, local }): Finding[] => {
+        // Any other node has just answered at its address.
+        const network = local ? networks.get(node) : undefined;
+        if (network === undefined || ip === undefined || hasAddress(network, ip) !== false) return [];
+        const own = network.interfaces.flatMap((i) => i.addresses);
+        const evidence = `it resolves to ${ip}; its interfaces have ${shortList(own, 2)}`;
+        // The API doesn't list the interface of a VPN such as Tailscale. Some providers number their own networks from that range.
+        const isShared = (address: string): boolean => isWithin(address, [SHARED_ADDRESSES]);
+        const severity = isShared(ip) && !own.some(isShared) ? 'info' : 'warning';
+        return own.length === 0 ? [] : [{ on: onNode(node), evidence, severity }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-W08',
+    area: 'network',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Same address on several nodes',
+    why: 'if they share a network, connections reach the wrong node or are interrupted',
+    remark: 'give one of the nodes another address, unless their networks are separate',
+    command: 'ssh <node> ip address show',
+    needs: ['membership', 'networks', 'everyNode'],
+    judge: ({ membership, networks }) =>
+      duplicateAddresses(runningAddresses(networks, membership.members)).map((same) => ({
+        on: { name: same[0].address, nodes: same.map(({ node }) => node) },
+        fault: [...new Set(same.map(({ node }) => node))].sort().join(' '),
+        evidence: shortList(same.map(placeOf)),
+      })),
+  }),
+  defineCheck({
+    id: 'PVE-W09',
+    area: 'network',
+    severity: 'warning',
+    what: 'Nodes with different MTUs in one subnet',
+    why: 'large packets can be dropped, so storage traffic and migrations hang although ping works',
+    remark: 'set the same MTU on every node in that subnet, and make sure that the switch allows it',
+    command: 'ssh <node> ip link show <name>',
+    needs: ['membership', 'networks', 'everyNode'],
+    judge: ({ membership, networks }) => {
+      const findings = mixedMtus(runningAddresses(networks, membership.members)).flatMap((subnet) => {
+        const rarestFirst = [...groupBy(subnet, ({ mtu }) => mtu).values()].sort((a, b) => a.length - b.length);
+        const usual = rarestFirst.at(-1) ?? subnet;
+        const others = `MTU ${usual[0].mtu} on ${shortList(usual.map(placeOf))}`;
+        return rarestFirst
+          .slice(0, -1)
+          .flat()
+          .map((odd) => ({ on: onPart(odd.node, odd.iface), evidence: `MTU ${odd.mtu} on ${placeOf(odd)}; ${others}` }));
+      });
+      // An interface with addresses of both families is in two subnets.
+      return [...groupBy(findings, ({ on }) => on.name).values()].map(([first]) => first);
+    },
+  }),
+  defineCheck({
+    id: 'PVE-W10',
+    area: 'network',
+    about: 'node',
+    severity: 'warning',
+    what: "Gateway outside its interface's subnet",
+    why: "the node probably can't reach other networks, so updates and mail fail",
+    remark: "correct the gateway or the netmask under the node's System > Network, with a console ready",
+    command: 'ssh <node> ip route show',
+    needs: ['networks'],
+    judge: ({ networks }) =>
+      [...networks].flatMap(([node, network]) =>
+        strayGateways(network).map(({ name, gateway, addresses }) => ({
+          on: onPart(node, name),
+          evidence: `gateway ${gateway}, address ${shortList(addresses, 2)}`,
+        })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-W11',
+    area: 'network',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Several interfaces of a node in one subnet',
+    why: 'the node sends through only one of them, and neither address responds if that one loses its link',
+    command: 'ssh <node> ip route show',
+    remark: 'keep only one address in that subnet, with a console ready; a bridge needs none to carry guests',
+    needs: ['networks'],
+    judge: ({ networks }) =>
+      [...networks].flatMap(([node, network]) =>
+        sharedSubnets(node, network).flatMap((same): Finding[] => {
+          const own = network.interfaces.filter(({ name }) => same.some(({ iface }) => iface === name));
+          if (own.some(({ options }) => options.some((line) => /\b(?:vrf|ip (?:rule|route))\b/.test(line)))) return [];
+          // Multipath iSCSI and meshes put plain NICs in one subnet on purpose, but not in the one that has the gateway.
+          const severity = own.every(isBridge) || own.some(({ gateways }) => gateways.length > 0) ? 'warning' : 'info';
+          const evidence = shortList(same.map(({ iface, address }) => `${address} on ${iface}`));
+          return [{ on: onNode(node), fault: own.map(({ name }) => name).join(' '), evidence, severity }];
+        }),
+      ),
+  }),
+];
+
+function placeOf({ node, iface }: NodeAddress): string {
+  return `${node} ${iface}`;
+}

@@ -1,0 +1,282 @@
+import { formatDuration, inSentence, shareOf, shortList } from '../../answer/units.ts';
+import { type Advice, type Cause, CLUSTER, type Finding, onNode, onObject } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { ROOT_ZFS_POOL } from '../../pve/storage-map/storage-map.ts';
+import { CRASH_SPAN } from '../../pve/tasks/read-crashes.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { isoDay } from '../../util/time/typed-times.ts';
+import { see } from '../../util/words/phrase.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
+import type { CrashCause } from '../journal/facts.ts';
+
+/** Health checks covering node resources, clocks and name servers. */
+/** An hour's history lacks its newest minutes. */
+const WHOLE_HOUR = 55;
+/** Starting its guests keeps a node busy for this many minutes after a boot. */
+const BRIEF = 15;
+
+function recordedText({ minutes }: { readonly minutes: number }): string {
+  return minutes >= WHOLE_HOUR ? 'the last hour' : `the ${minutes} min recorded in the last hour`;
+}
+
+function mildIfBrief({ minutes }: { readonly minutes: number }): { readonly severity?: 'info' } {
+  return minutes < BRIEF ? { severity: 'info' } : {};
+}
+
+export const nodeChecks: readonly Check[] = [
+  limitCheck({
+    id: 'PVE-N02',
+    area: 'nodes',
+    severity: 'critical',
+    what: 'Root file system nearly full',
+    why: 'once it is full, logins, tasks and the cluster file system fail',
+    command: 'ssh <node> du -xh --max-depth=2 /',
+    remark: 'delete old backups, ISO images, logs and kernels; du, which finds them, hangs if a mounted share is dead',
+    needs: ['figures'],
+    uses: ['storages', 'storageOutlooks'],
+    limits: ['root-warning', 'root-critical'],
+    measure: ({ figures, storages = [], storageOutlooks }) =>
+      figures.map((n) => {
+        const outlooks = storageOutlooks?.filter(({ storage }) => storage.nodes[0] === n.node && isOnRoot(storage, figures));
+        const use = { ...bytesUsed(onNode(n.node), n.disk, n.maxDisk), outlooks, causedBy: fillersOfRoot(n.node, storages) };
+        const here = storages.filter((s) => s.nodes[0] === n.node && isOnRoot(s, figures)).map((s) => s.storage);
+        return here.length === 0 ? use : { ...use, of: `${use.of}, shared with storage ${here.join(', ')}` };
+      }),
+  }),
+  limitCheck({
+    id: 'PVE-N03',
+    area: 'nodes',
+    bearsOnRunning: true,
+    severity: 'warning',
+    isTransient: true,
+    gauge: 'cpu',
+    mayPass: true,
+    what: 'High CPU usage on a node',
+    why: 'its guests slow each other down',
+    remark: 'find the busiest guests, and limit or move them',
+    next: see('list_guests', 'node=<node> sort=cpu shows the busiest guests'),
+    needs: ['figures'],
+    uses: ['cpuUse'],
+    limits: ['cpu-warning'],
+    measure: ({ figures, cpuUse }) =>
+      figures.map(({ node, cpu, maxCpu = '?' }) => {
+        const mean = cpuUse?.get(node);
+        // A single sample says little: any backup or compilation fills the CPUs for a moment.
+        return mean === undefined
+          ? { on: onNode(node), share: cpu, of: `${maxCpu} CPUs at the moment`, severity: 'info' }
+          : { on: onNode(node), share: mean.share, of: `${maxCpu} CPUs over ${recordedText(mean)}`, ...mildIfBrief(mean) };
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-N06',
+    area: 'nodes',
+    bearsOnRunning: true,
+    severity: 'warning',
+    isTransient: true,
+    what: 'Load higher than the CPUs can handle',
+    why: 'processes are waiting for CPU or storage',
+    remark: 'see whether the node waits for its CPUs or its disks, and limit or move the guest or job behind it',
+    command: 'ssh <node> vmstat 1 5',
+    needs: ['nodeStatus'],
+    thresholds: ['load-warning'],
+    judge: ({ nodeStatus }, by) =>
+      [...nodeStatus].flatMap(([node, { load, cpus }]) => {
+        const last = load[2];
+        const share = shareOf(last, cpus);
+        if (share === undefined || share * 100 < by.threshold('load-warning')) return [];
+        const causedBy: readonly Cause[] = [
+          { check: 'PVE-N07', node },
+          { check: 'PVE-N03', node },
+        ];
+        return [{ on: onNode(node), evidence: `load ${last} over 15 min on ${cpus} CPUs`, causedBy }];
+      }),
+  }),
+  limitCheck({
+    id: 'PVE-N07',
+    area: 'nodes',
+    bearsOnRunning: true,
+    severity: 'warning',
+    isTransient: true,
+    mayPass: true,
+    what: 'High IO delay on a node',
+    why: 'disk latency slows down every guest on the node',
+    remark: "find the guest, backup or scrub that keeps the disks busy, and check the disks' health if there is none",
+    command: 'ssh <node> cat /proc/pressure/io; ssh <node> vmstat -d',
+    needs: ['ioWait'],
+    limits: ['io-wait-warning'],
+    measure: ({ ioWait }) =>
+      [...ioWait].flatMap(([node, mean]) =>
+        mean === undefined ? [] : [{ on: onNode(node), share: mean.share, of: recordedText(mean), ...mildIfBrief(mean) }],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-N11',
+    area: 'nodes',
+    severity: 'critical',
+    isTransient: true,
+    what: 'Clocks out of sync',
+    why: 'corosync, Ceph, logins and TOTP codes need synchronised clocks',
+    remark: 'make sure that the time service runs on every node and reaches its time servers',
+    command: 'ssh <node> timedatectl',
+    needs: ['clocks'],
+    uses: ['membership'],
+    thresholds: ['clock-warning', 'clock-critical'],
+    judge: ({ clocks, membership }, by) =>
+      [...clocks].flatMap(([node, clock]): Finding[] => {
+        const off = clock.aheadOfEntry;
+        if (off === undefined || Math.abs(off) < by.threshold('clock-warning')) return [];
+        const severity: Severity = Math.abs(off) >= by.threshold('clock-critical') ? 'critical' : 'warning';
+        const entry = membership?.members.find((m) => m.local && m.node !== node)?.node ?? 'the node this server is connected to';
+        return [
+          {
+            on: onNode(node),
+            severity,
+            evidence: `${formatDuration(Math.abs(off))} ${off > 0 ? 'ahead of' : 'behind'} ${entry}`,
+            causedBy: [{ check: 'PVE-N10', node }],
+          },
+        ];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-N12',
+    area: 'nodes',
+    severity: 'info',
+    what: 'Nodes in different time zones',
+    why: 'jobs run at different times on each node, and logs are hard to compare',
+    remark: 'web interface: node, System, Time',
+    needs: ['clocks', 'everyNode'],
+    judge: ({ clocks }) => {
+      const known = [...clocks].filter(([, { timezone }]) => timezone !== undefined);
+      const zones = [...groupBy(known, ([, { timezone }]) => timezone)].map(
+        ([zone, same]) => `${zone} on ${shortList(same.map(([node]) => node))}`,
+      );
+      return zones.length < 2 ? [] : [{ on: CLUSTER, evidence: zones.join('; ') }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-N13',
+    area: 'nodes',
+    severity: 'warning',
+    what: 'No name server',
+    why: 'anything that needs DNS fails, including updates, mail and LDAP logins',
+    command: 'ssh <node> cat /etc/resolv.conf',
+    remark: "enter a name server under the node's System > DNS",
+    needs: ['dns'],
+    judge: ({ dns }) =>
+      [...dns].flatMap(([node, d]) => (d.servers.length === 0 ? [{ on: onNode(node), evidence: 'none configured' }] : [])),
+  }),
+  defineCheck({
+    id: 'PVE-N14',
+    area: 'nodes',
+    severity: 'info',
+    what: 'Nodes use different name servers',
+    why: 'a name may resolve on one node but not on another',
+    needs: ['dns', 'everyNode'],
+    judge: ({ dns }) => {
+      const groups = new Map<string, string[]>();
+      for (const [node, d] of dns) {
+        const key = `${[...d.servers].sort().join(', ')}${d.search === undefined ? '' : ` (${d.search})`}`;
+        groups.set(key, [...(groups.get(key) ?? []), node]);
+      }
+      return groups.size < 2
+        ? []
+        : [
+            {
+              on: onObject('name servers'),
+              evidence: shortList(
+                [...groups].map(([servers, nodes]) => `${shortList(nodes, 3)}: ${servers}`),
+                3,
+              ),
+            },
+          ];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-N15',
+    area: 'nodes',
+    severity: 'info',
+    what: 'Only one name server',
+    why: "if it is down, the node can't resolve names",
+    needs: ['dns'],
+    judge: ({ dns }) =>
+      [...dns].flatMap(([node, d]) => (d.servers.length === 1 ? [{ on: onNode(node), evidence: `only ${d.servers[0]}` }] : [])),
+  }),
+  defineCheck({
+    id: 'PVE-N16',
+    area: 'nodes',
+    severity: 'critical',
+    what: 'Hardware virtualisation unavailable',
+    why: "VMs can't start on the node; a firmware update or a flat battery can reset the setting",
+    remark: 'switch on VT-x or SVM in the firmware; on a virtual node, enable nested virtualisation',
+    needs: ['nodeStatus', 'guests'],
+    reads: [],
+    unknown: ({ nodeStatus }) => [...nodeStatus].flatMap(([node, s]) => (s.virtualises === undefined ? onNode(node) : [])),
+    judge: ({ nodeStatus, guests }) =>
+      [...nodeStatus].flatMap(([node, { virtualises }]) => {
+        if (virtualises !== false) return [];
+        const vms = guests.filter((g) => g.node === node && g.type === 'qemu' && !g.template);
+        // A VM that runs anyway is emulated on purpose.
+        if (vms.length === 0 || vms.some((g) => g.status !== 'stopped')) return [];
+        return [
+          { on: onNode(node), evidence: `the CPU offers neither vmx nor svm; stopped VMs: ${shortList(vms.map((g) => g.vmid))}` },
+        ];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-N17',
+    area: 'nodes',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    resolves: 'silently',
+    what: 'Node went down without a shutdown',
+    headline: 'Node <label> went down without a shutdown',
+    why: 'it crashed, lost power, or was reset or fenced, and its guests stopped in the middle of their work',
+    remark: 'read the end of the journal before that boot; if it just stops, suspect the power, the memory or a watchdog',
+    command: 'ssh <node> journalctl -b -1 -n 50',
+    next: see('get_incident_timeline', 'node=<node> since=7d'),
+    needs: ['crashes'],
+    uses: ['crashCauses'],
+    judge: ({ crashes, crashCauses = [] }, { now }) =>
+      [...crashes].flatMap(([node, boots]) => {
+        const times = boots.length > 1 ? `; ${boots.length} times in ${formatDuration(CRASH_SPAN)}` : '';
+        const causeOf = (boot: number) => crashCauses.find((one) => one.node === node && one.boot === boot);
+        return boots.map((boot) => ({
+          on: onNode(node),
+          // The time of a boot is known only to some seconds, so its hour names it.
+          fault: new Date(boot * 1000).toISOString().slice(0, 13),
+          faultTitle: `boot of ${isoDay(boot * 1000)}`,
+          evidence: `booted ${formatDuration(Math.max(0, now - boot))} ago, with no shutdown task before it${causeText(causeOf(boot))}${times}`,
+          ...(causeOf(boot)?.wasFenced === true && AFTER_FENCING),
+          // An outage ends with one boot. If the node goes down again, that is another accident.
+          causedBy: boots.some((other) => other < boot && boot - other < DAY) ? [] : [{ check: 'PVE-Q02', node }],
+        }));
+      }),
+  }),
+];
+
+const AFTER_FENCING: Advice = {
+  remark:
+    "HA resets a node that loses quorum or whose HA services hang, so check the cluster network first, and corosync's log before that boot",
+  command: 'ssh <node> journalctl -b -1 -n 200; ssh <node> corosync-cfgtool -n',
+};
+
+function causeText(cause: CrashCause | undefined): string {
+  if (cause?.wasQuiet === true) return '; its last minutes logged nothing unusual, as at a power cut, a reset or a freeze';
+  return cause === undefined || cause.trouble.length === 0 ? '' : `; its last minutes logged ${inSentence(cause.trouble)}`;
+}
+
+/** On ZFS, the root file system has only the room that the guests leave in its pool. */
+function fillersOfRoot(node: string, storages: readonly Storage[]): readonly Cause[] {
+  const onSamePool = storages.filter((s) => zfsPoolOf(s) === ROOT_ZFS_POOL);
+  return [
+    { check: 'PVE-S09', node },
+    { check: 'PVE-D04', node, object: ROOT_ZFS_POOL },
+    ...onSamePool.map(({ storage }): Cause => ({ check: 'PVE-S03', storage, node })),
+  ];
+}

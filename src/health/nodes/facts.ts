@@ -1,0 +1,108 @@
+/** Facts about the state of each node. */
+
+import { sum } from '../../answer/units.ts';
+import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
+import { readServices } from '../../pve/inventory/read-services.ts';
+import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
+import { readMetrics } from '../../pve/metrics/read-metrics.ts';
+import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
+import { type NodeStatus, readDns, readNodeClock, readNodeStatus } from '../../pve/nodes/read-node-status.ts';
+import { readNodeVersions } from '../../pve/nodes/read-node-versions.ts';
+import {
+  askNodes,
+  clusterFact,
+  denied,
+  derivedFact,
+  type Fact,
+  type FactEntry,
+  type Facts,
+  nodeFact,
+  nodesInScope,
+  offlineOmissions,
+  type PerNode,
+  type ReadContext,
+  staleOmissions,
+  unknownIfEmpty,
+} from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+
+const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
+  quotesNothing: true,
+});
+const nodeStatus = nodeFact('node swap and load', readNodeStatus, { quotesNothing: true });
+const certificates = nodeFact('certificates', readCertificates, { quotesNothing: true });
+
+export const nodeFacts = {
+  /** Nodes that report CPU, memory and root file system usage. */
+  figures: { quotesNothing: true, read: readFigures },
+  services: nodeFact('system services', readServices, { quotesNothing: true }),
+  certificates,
+  /** Whether ACME is set up, for the nodes that have a certificate of their own. */
+  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, read: readAcme },
+  clocks: nodeFact('clocks', readNodeClock, { quotesNothing: true }),
+  versions: nodeFact('installed versions', readNodeVersions, { quotesNothing: true }),
+  nodeStatus,
+  /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
+  ioWait: hourlyMean('iowait'),
+  /** Averaged over the last hour. */
+  cpuUse: hourlyMean('cpu'),
+  /** Costs nothing more, because it comes from the same response as `history`. */
+  zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
+    from: [history],
+    quotesNothing: true,
+  }),
+  dns: nodeFact('name servers', readDns, { quotesNothing: true }),
+} as const satisfies Facts;
+
+async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>> {
+  const { inventory } = await context.currentBase();
+  const asked = inventory.nodes.filter((n) => nodesInScope(context).includes(n.node));
+  const withoutMetrics = asked
+    .filter((n) => !n.hasMetrics)
+    .map(({ node, reports }): Omission => {
+      const needs = { privilege: 'Sys.Audit', path: `/nodes/${node}` };
+      return reports ? denied(needs, [node]) : { why: `${node} reports no data`, nodes: [node] };
+    });
+  const measured = asked.filter((n) => n.hasMetrics);
+  const isStale = measured.some((n) => n.reportedAgo !== undefined);
+  const statuses = isStale ? (await context.once(nodeStatus.read)).data : undefined;
+  const data = measured.flatMap((n) => (n.reportedAgo === undefined ? n : (withOwnFigures(n, statuses?.get(n.node)) ?? [])));
+  const unread = staleOmissions(measured.filter(({ node }) => statuses?.has(node) !== true));
+  return unknownIfEmpty({ data, omissions: [...offlineOmissions(context), ...withoutMetrics, ...unread] });
+}
+
+/** Replaces stale figures with those that the node itself reports. A full root disk is one reason for pvestatd to stall. */
+function withOwnFigures(node: Node, status: NodeStatus | undefined): Node | undefined {
+  if (status === undefined) return undefined;
+  const { memory, root } = status;
+  return { ...node, cpu: undefined, mem: memory.used, maxMem: memory.total, disk: root.used, maxDisk: root.total };
+}
+
+/** The inventory with `reportedAgo` set on nodes whose data is stale, going by their live uptimes if a check reads those anyway. */
+export async function readAgedInventory({ call, base, wanted, once }: ReadContext): Promise<Inventory> {
+  if (!wanted.includes(nodeStatus)) return base.inventory;
+  const { data = [] } = await once(nodeStatus.read);
+  const uptimes = [...data].flatMap(([node, { uptime }]) => (uptime === undefined ? [] : [[node, uptime] as const]));
+  return withAges(call.session, base.inventory, new Map(uptimes));
+}
+
+interface HourlyMean {
+  readonly share: number;
+  /** How many of the hour's minutes were recorded. */
+  readonly minutes: number;
+}
+
+function hourlyMean(series: string): FactEntry<PerNode<HourlyMean | undefined>> {
+  const mean = (values: readonly number[]) =>
+    values.length === 0 ? undefined : { share: sum(values) / values.length, minutes: values.length };
+  return derivedFact(
+    history,
+    (nodes) => new Map([...nodes].map(([node, points]) => [node, mean(points.flatMap((p) => p.values.get(series) ?? []))])),
+  );
+}
+
+async function readAcme(context: ReadContext) {
+  const { data } = await context.once(certificates.read);
+  const nodes = [...(data ?? [])].flatMap(([node, list]) => (list.some((c) => c.use === 'web' && !isBuiltIn(c)) ? [node] : []));
+  return askNodes(context, context.base.seesCluster ? nodes : [], (node) => readUsesAcme(context.call, node));
+}

@@ -1,0 +1,138 @@
+/** What hangs on the nodes, going by our own unanswered requests and by pvestatd. */
+
+import { within } from '../../api/call.ts';
+import { textOf } from '../../api/lenient.ts';
+import { attempt, gapFrom, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { SLOTS, stillWaitingError } from '../../api/workers/limiter.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Resource } from '../../pve/api/endpoints.ts';
+import { clearingStep, type HeldRequest, isListing, lostOn, overdueOn } from '../../pve/api/lost-requests.ts';
+import { isStatdStopped, readNodeSigns } from '../../pve/api/node-signs.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readJournal } from '../../pve/logs/read-journal.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import {
+  type Fact,
+  type Facts,
+  type HealthBase,
+  nodesInScope,
+  offlineOmissions,
+  omissionsOf,
+  type PerNode,
+  type ReadContext,
+  unknownIfEmpty,
+} from '../engine/define-fact.ts';
+
+export interface UnansweredRequest {
+  readonly resources: readonly Resource[];
+  /** As in a sentence: `LVM`, `storage nas`. */
+  readonly what: string;
+  /** In seconds since the epoch. */
+  readonly since: number;
+  /**
+   * - `pending`: the answer can still come
+   * - `interrupted`: our process or its connection ended first
+   * - `too slow`: the node's proxy gave up on a listing, and nothing else points to a hang
+   */
+  readonly state: 'pending' | 'interrupted' | 'too slow' | 'hangs';
+}
+
+export interface NodeHangs {
+  readonly requests: readonly UnansweredRequest[];
+  /** True if so many requests are lost that the node is sent nothing that can block. */
+  readonly isShutOut: boolean;
+  /** How the owner says that the lost requests have ended. */
+  readonly clearingStep: string;
+  /** False if nothing shows whether pvestatd is stuck. */
+  readonly isStatdKnown: boolean;
+  /** Set if pvestatd runs but doesn't report. The time of its last report is known for five minutes. */
+  readonly stuck: { readonly since: number | undefined } | undefined;
+}
+
+export const hangFacts = {
+  hangs: {
+    what: 'signs of hangs',
+    isLast: true,
+    quotesNothing: true,
+    read: readAllHangs,
+  },
+} as const satisfies Facts;
+
+/** A hang may have used up the call's time, so the unanswered requests are reported even if nothing more can be read. */
+async function readAllHangs(context: ReadContext): Promise<Fact<PerNode<NodeHangs>>> {
+  const nodes = await Promise.all(nodesInScope(context).map(async (node) => ({ node, ...(await readHangs(context, node)) })));
+  return unknownIfEmpty({
+    data: new Map(nodes.map(({ node, data }) => [node, data])),
+    omissions: [...offlineOmissions(context), ...nodes.flatMap(omissionsOf)],
+  });
+}
+
+async function readHangs({ call, base }: ReadContext, node: string): Promise<Reading<NodeHangs>> {
+  const { ledger } = call.session;
+  const read = call.readSign;
+  const { data: signs, ...gaps } = await attempt({ node }, () => readNodeSigns(read, node));
+  // Like any request that can block, the one for the services first has the gate review the lost requests.
+  const needsServices = signs?.isStalled === true || lostOn(ledger, node).length > 0;
+  const isStopped = needsServices ? await isStatdStopped(read, node) : undefined;
+  const lost = lostOn(ledger, node);
+  const isOpen = signs?.isStalled === true && isStopped === undefined;
+  const overdue = overdueOn(call.session, node);
+  // Whether these hang isn't known yet. As gaps, they also reach the answers that show only alarms.
+  const pending = overdue
+    .filter(({ state }) => state === 'awaited')
+    .map((one) => gapFrom(stillWaitingError(node, one), { node }));
+  const data = {
+    requests: overdue.map((one) => ({
+      resources: one.resources,
+      what: objectOf(one, base) ?? textOf(one.detail['what']) ?? 'another part',
+      since: one.sentAt / 1000,
+      state: stateOf(one),
+    })),
+    isShutOut: lost.length >= SLOTS,
+    clearingStep: clearingStep(ledger, lost),
+    isStatdKnown: signs?.isStalled !== undefined && !isOpen,
+    stuck: signs?.isStalled === true && isStopped === false ? { since: signs.reportedAt && signs.reportedAt / 1000 } : undefined,
+  };
+  return withGaps(data, gaps, ...pending, unreadGaps(isOpen, `whether pvestatd on ${node} is stuck or stopped couldn't be read`));
+}
+
+/** Names the storage, container, pool or disk, if this token can see it. Another token may have sent the request. */
+function objectOf({ request }: HeldRequest, { inventory: { storages, guests }, seesCluster }: HealthBase): string | undefined {
+  const { storage, vmid, name } = request?.params ?? {};
+  if (storages.some((row) => row.storage === storage)) return `the content of storage ${storage}`;
+  if (guests.some((guest) => String(guest.vmid) === vmid)) return `container ${vmid}`;
+  if (!seesCluster) return undefined;
+  if (name !== undefined) return `ZFS pool ${name}`;
+  const disk = textOf(request?.query['disk']);
+  return disk && `the SMART data of ${disk}`;
+}
+
+function stateOf(held: HeldRequest): UnansweredRequest['state'] {
+  if (held.state === 'awaited') return 'pending';
+  if (held.state === 'left') return 'interrupted';
+  return isListing(held) && held.hasCompanion !== true ? 'too slow' : 'hangs';
+}
+
+/** How much of a journal is searched for a restart. The owner usually asks soon after it. */
+const RESTART_SEARCH = { maxLines: 5_000, maxMs: LIMIT_MS.restartSearch };
+
+/** Frees the slots of requests that were lost before pvedaemon got new workers. A restart from a shell shows only in the journal. */
+export async function noticeRestarts(call: Call, { nodes, clockAhead }: Inventory): Promise<void> {
+  const { ledger } = call.session;
+  const searches = nodes.map(async ({ node, status }) => {
+    const lost = lostOn(ledger, node);
+    const [oldest] = lost;
+    if (oldest === undefined || status !== 'online' || call.journal !== 'allowed') return;
+    if (!(await call.rights.has('Sys.Syslog', `/nodes/${node}`))) return;
+    await readJournal(call, { node, since: Math.floor(oldest.sentAt / 1000 + clockAhead), ...RESTART_SEARCH }, (entries) => {
+      const restart = entries.find(
+        ({ program, message }) => program === 'pvedaemon' && /^(?:re)?starting server/.test(message.text),
+      );
+      if (restart === undefined) return undefined;
+      lost.filter(({ sentAt }) => sentAt / 1000 + clockAhead < restart.time).forEach(ledger.remove);
+      return 'enough';
+    });
+  });
+  // Without the journal the requests stay lost, which the answer says.
+  await within(call, RESTART_SEARCH.maxMs).wait(Promise.all(searches.map((search) => attempt({}, () => search))));
+}

@@ -1,0 +1,70 @@
+import { isoTime } from '../../answer/units.ts';
+import { type Finding, onNode, related } from '../../findings/finding.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import type { NodeHangs, UnansweredRequest } from './hangs-facts.ts';
+
+const REMARK = 'find the storage or disk that the waiting programs need, and make it respond again';
+
+export const hangChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-N19',
+    area: 'nodes',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: "Part of a node doesn't answer",
+    headline: 'Something hangs on <node>',
+    why: "each request that hangs holds one of the node's three API workers, and without a free one nobody can log in",
+    remark: REMARK,
+    command: 'ssh <node> ps -eo pid,stat,etime,comm --forest',
+    needs: ['hangs'],
+    judge: ({ hangs }, { now }) =>
+      [...hangs].flatMap(([node, own]) =>
+        [...ofStatd(node, own), ...ofRequests(node, own, now)].map((finding) => ({ ...finding, remark: remarkFor(own) })),
+      ),
+  }),
+];
+
+function remarkFor({ requests, stuck, clearingStep }: NodeHangs): string | undefined {
+  const states = requests.map(({ state }) => state).filter((state) => state !== 'pending');
+  if (states.length === 0) return undefined;
+  if (stuck !== undefined || states.includes('hangs')) return `${REMARK}; if this finding stays after that, ${clearingStep}`;
+  if (states.includes('too slow'))
+    return `make the storage respond, or list in under 30 s, for example by pruning old backups; then ${clearingStep}`;
+  return `if no worker of pvedaemon is waiting for a program or a mount, ${clearingStep}`;
+}
+
+function ofStatd(node: string, { stuck }: NodeHangs): readonly Finding[] {
+  if (stuck === undefined) return [];
+  const since = stuck.since === undefined ? 'for five minutes or more' : `since ${isoTime(stuck.since)}`;
+  const evidence = `pvestatd runs, but has reported nothing ${since}; a mount, LVM or ZFS probably hangs`;
+  // Without Ceph's monitors, pvestatd waits for Ceph's storages on every node.
+  return [{ on: onNode(node), fault: 'pvestatd', evidence, causedBy: related({ check: 'PVE-E12' } as const) }];
+}
+
+const OUTCOMES: Readonly<Record<UnansweredRequest['state'], string>> = {
+  pending: '; it may only be slow',
+  interrupted: '; the request was interrupted',
+  'too slow': '; it hangs, or needs more than the 30 s that Proxmox VE allows',
+  hangs: '',
+};
+
+function ofRequests(node: string, { requests, isShutOut }: NodeHangs, now: number): readonly Finding[] {
+  // A request and its retry are one fault.
+  return [...groupBy(requests, ({ resources }) => resources.join('+'))].map(([fault, same]): Finding => {
+    const [{ what, since }] = same;
+    const { state } = same.find((one) => one.state === 'hangs') ?? same[0];
+    return {
+      on: onNode(node),
+      fault,
+      faultTitle: what,
+      headline: state === 'interrupted' ? `Requests to ${node} were interrupted` : undefined,
+      severity: state === 'hangs' || isShutOut ? 'warning' : 'info',
+      evidence: `no answer about ${what} since ${isoTime(since)}${OUTCOMES[state]}`,
+      lasted: now - since,
+      causedBy: related({ check: 'PVE-N19', node, fault: 'pvestatd' }, { check: 'PVE-S20', node }),
+    };
+  });
+}

@@ -1,0 +1,130 @@
+import { overSsh } from '../../findings/advice.ts';
+import { type Finding, onNode } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import {
+  CORE_SERVICES,
+  HA_SERVICES,
+  idleTimeService,
+  type Service,
+  serviceVerdict,
+  stoppedCoreServices,
+  syncsTime,
+  TIME_SERVICES,
+} from '../../pve/inventory/read-services.ts';
+import { serviceStep } from '../../pve/inventory/steps.ts';
+import { isOnTime } from '../../pve/nodes/clock-fault.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+export const nodeServiceChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-N08',
+    area: 'nodes',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    what: 'Service failed',
+    why: 'anything on the node that relies on it may not work',
+    remark: "read the service's log, remove the cause, and start the service again",
+    needs: ['services'],
+    uses: ['nodes', 'membership', 'ha'],
+    judge: ({ services, ...cluster }) =>
+      [...services].flatMap(([node, list]) =>
+        list
+          .filter((s) => serviceVerdict(s) === 'failed')
+          .map((s) => ({ ...about(node, s), severity: failureSeverity(s, list, setUpOf(cluster)), evidence: s.service })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-N09',
+    area: 'nodes',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    mayPass: true,
+    what: 'Core service not running',
+    why: 'what it does has stopped on the node, such as scheduled backups, HA or status reports',
+    remark: "find out why the service was stopped, then start it under the node's System",
+    needs: ['services', 'nodes'],
+    also: ['ha'],
+    uses: ['membership'],
+    judge: ({ services, ...cluster }) => {
+      const setUp = setUpOf(cluster);
+      return [...services].flatMap(([node, list]) =>
+        stoppedCoreServices(list, { ...setUp, usesHa: setUp.usesHa === true }).map((s) => ({
+          ...about(node, s),
+          severity: stopSeverity(s, setUp),
+          evidence: `${s.service}: ${s.state}`,
+        })),
+      );
+    },
+  }),
+  defineCheck({
+    id: 'PVE-N10',
+    area: 'nodes',
+    severity: 'warning',
+    what: 'No time sync service running',
+    why: 'the clock will drift; the cluster, Ceph and logins all need accurate time',
+    remark: 'start the time service, or install chrony; the clock jumps if it is far off',
+    command: 'ssh <node> timedatectl',
+    needs: ['services'],
+    uses: ['clocks'],
+    thresholds: ['clock-warning', 'clock-critical'],
+    judge: ({ services, clocks }, by) =>
+      [...services].flatMap(([node, list]): Finding[] => {
+        if (!list.some((s) => TIME_SERVICES.has(s.service)) || syncsTime(list)) return [];
+        const installed = idleTimeService(list);
+        if (installed === undefined) return [withoutKnownService(node, isOnTime(clocks?.get(node), by.threshold))];
+        return [
+          {
+            on: onNode(node),
+            evidence: `${installed.service}: ${installed.state}`,
+            causedBy: serviceVerdict(installed) === 'failed' ? [{ check: 'PVE-N08', node, fault: installed.service }] : undefined,
+            change: {
+              steps: [overSsh(node, 'systemctl', 'enable', '--now', installed.service)],
+              risk: 'The clock jumps if it is far off, which can disturb the cluster, Ceph and scheduled jobs',
+            },
+          },
+        ];
+      }),
+  }),
+];
+
+interface SetUp {
+  readonly isClustered: boolean;
+  /** Undefined if HA's state wasn't read. */
+  readonly usesHa: boolean | undefined;
+}
+
+function setUpOf({ nodes, membership, ha }: { readonly [K in 'nodes' | 'membership' | 'ha']: FactData[K] | undefined }): SetUp {
+  return { isClustered: membership?.clustered ?? nodes?.length !== 1, usesHa: ha && ha.status.resources.length > 0 };
+}
+
+function about(node: string, { service }: Service): Pick<Finding, 'on' | 'fault' | 'headline' | 'command' | 'next'> {
+  return {
+    on: onNode(node),
+    fault: service,
+    headline: `Service ${service} is down on <node>`,
+    command: overSsh(node, 'systemctl', 'status', service),
+    next: serviceStep(node, service),
+  };
+}
+
+function failureSeverity({ service, unit }: Service, all: readonly Service[], { isClustered, usesHa }: SetUp): Severity {
+  if (service === 'corosync' && !isClustered) return 'info';
+  if (HA_SERVICES.has(service) && usesHa === false) return 'info';
+  if (TIME_SERVICES.has(service) && syncsTime(all)) return 'info';
+  if (CORE_SERVICES.has(service)) return 'critical';
+  // A service that was switched off can keep the state of its last failure.
+  return unit === 'masked' || unit === 'disabled' ? 'info' : 'warning';
+}
+
+function stopSeverity({ service }: Service, { usesHa }: SetUp): Severity {
+  if (usesHa === true || !HA_SERVICES.has(service)) return 'critical';
+  return usesHa === undefined ? 'warning' : 'info';
+}
+
+/** The API lists only chrony and systemd-timesyncd, though ntpsec and openntpd do the same job. */
+function withoutKnownService(node: string, isRight: boolean): Finding {
+  const evidence = 'neither chrony nor systemd-timesyncd is installed';
+  if (!isRight) return { on: onNode(node), evidence };
+  return { on: onNode(node), severity: 'info', evidence: `${evidence}; the clock is right, so another service may run` };
+}

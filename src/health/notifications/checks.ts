@@ -1,0 +1,307 @@
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { type Cause, type Change, CLUSTER, type Finding, type FindingTarget, onNode, onObject } from '../../findings/finding.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { unknownText } from '../../pve/inventory/unknown-settings.ts';
+import { type FailingJob, isUnheard, routeOf, undecidedMatchers, workingMatchers } from '../../pve/tasks/failure-recipients.ts';
+import { type Condition, conditionText, expressionText, plainValue, unknownIn } from '../../pve/tasks/match-expression.ts';
+import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { see } from '../../util/words/phrase.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+import type { FactData } from '../all-facts.ts';
+import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
+
+/** A relay's outage or greylisting is over sooner. */
+const STUCK_MAIL_S = 2 * DAY;
+
+/** Nobody switches a job's notifications off by accident. */
+const SILENCED: Pick<Finding, 'severity' | 'remark'> = {
+  severity: 'info',
+  remark: "switch the job's notifications on under Datacenter > Backup, unless something else watches it",
+};
+
+/** Health checks for notification targets, matchers and metric servers. */
+export const notificationChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-M01',
+    area: 'notifications',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Notifications sent to a disabled target',
+    why: 'they are silently dropped',
+    remark: 'enable the target, or choose another for the matcher, under Datacenter > Notifications',
+    command: 'pvesh get /cluster/notifications/targets --output-format yaml',
+    needs: ['notifications'],
+    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
+    judge: ({ notifications }) =>
+      notifications.matchers.flatMap((m) => {
+        const off = m.enabled ? notifications.targets.filter((t) => !t.enabled && m.targets.includes(t.name)) : [];
+        return off.flatMap(({ type, name }) => {
+          const change: Change = {
+            steps: [`pvesh set ${shellWord(`/cluster/notifications/endpoints/${type}/${name}`)} --disable 0`],
+            risk: 'The target gets notifications again; first make sure that they still reach the right people',
+          };
+          return lostTarget(m, name, 'is disabled', notifications).map((finding) => ({ ...finding, change }));
+        });
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-M02',
+    area: 'notifications',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Notifications sent to a target that does not exist',
+    why: 'nobody receives them',
+    command: 'pvesh get /cluster/notifications/matchers/<name>',
+    remark: 'choose an existing target for the matcher under Datacenter > Notifications',
+    needs: ['notifications'],
+    undecided: ({ notifications }) => notifications.matchers.flatMap((m) => unknownFallbacks(m, notifications)),
+    judge: ({ notifications }) => {
+      const known = new Set(notifications.targets.map((t) => t.name));
+      return notifications.matchers.flatMap((m) => {
+        const gone = m.enabled ? m.targets.filter((t) => !known.has(t)) : [];
+        return gone.flatMap((target) => lostTarget(m, target, "doesn't exist", notifications));
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-M03',
+    area: 'notifications',
+    severity: 'warning',
+    what: 'Nobody receives notifications',
+    why: 'failed backups, fenced nodes and updates go unnoticed',
+    remark: 'set up a target and a matcher under Datacenter > Notifications, and send a test',
+    needs: ['notifications'],
+    judge: ({ notifications }) => {
+      if (workingMatchers(notifications).length > 0) return [];
+      const evidence = `${counted(notifications.matchers.length, 'matcher')}, none reaches an enabled target`;
+      return [{ on: CLUSTER, evidence, causedBy: strandedMatchers(notifications) }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-M04',
+    area: 'notifications',
+    severity: 'info',
+    what: 'Notification matcher disabled',
+    why: 'nobody gets its notifications, unless another matcher sends them',
+    command: 'pvesh get /cluster/notifications/matchers/<name>',
+    change: {
+      steps: ['pvesh set /cluster/notifications/matchers/<name> --disable 0'],
+      risk: 'Its targets get notifications again; first make sure that they still reach the right people',
+    },
+    needs: ['notifications'],
+    judge: ({ notifications: { matchers } }) =>
+      matchers
+        .filter(({ enabled }) => !enabled)
+        .map((matcher) => {
+          const sent = `it would send ${takenBy(matcher)} to ${shortList(matcher.targets, 2) || 'nobody'}`;
+          return { on: onMatcher(matcher), evidence: matcher.comment === undefined ? sent : `${sent} ("${matcher.comment}")` };
+        }),
+  }),
+  defineCheck({
+    id: 'PVE-M05',
+    area: 'notifications',
+    severity: 'info',
+    what: 'Metric server disabled',
+    why: 'no metrics are sent to it',
+    command: 'pvesh get /cluster/metrics/server --output-format yaml',
+    remark: 'web interface: Datacenter, Metric Server',
+    needs: ['metricServers'],
+    judge: ({ metricServers }) =>
+      metricServers.flatMap((s) =>
+        s.enabled ? [] : [{ on: onObject(s.id), evidence: `${s.type}${s.server === undefined ? '' : ` at ${s.server}`}` }],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-M06',
+    area: 'notifications',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Failures are reported to nobody',
+    why: 'nothing passes them on, so they go unnoticed',
+    remark: 'add a matcher that passes on errors under Datacenter > Notifications',
+    needs: ['notifications'],
+    also: ['jobs', 'replication', 'guests'],
+    quotesNothing: true,
+    undecided: (facts) => [
+      ...withUnknownMode(facts.jobs ?? [], (job) => backupFailure(job).fault),
+      ...failuresIn(facts).flatMap((failure) =>
+        undecidedMatchers(failure, facts.notifications).map(({ name, when }) => ({
+          on: onObject(failure.fault),
+          why: unknownText(`matcher ${name}`, unknownIn(when)),
+        })),
+      ),
+    ],
+    judge: (facts) => {
+      const { notifications, jobs = [] } = facts;
+      // PVE-M03 reports that nothing at all gets through.
+      if (workingMatchers(notifications).length === 0) return [];
+      const unheard = failuresIn(facts).filter((failure) => isUnheard(failure, notifications));
+      const silenced = jobs.filter((job) => job.enabled && routeOf(job) === 'nowhere').map(backupFailure);
+      const matchers = describeMatchers(notifications);
+      const causedBy = strandedMatchers(notifications);
+      return [
+        ...[...groupBy(unheard, ({ fault }) => fault).values()].map(([failure]) => ({
+          ...unreported(failure, matchers),
+          causedBy,
+        })),
+        ...silenced.map((failure) => ({ ...unreported(failure, 'the job has notification-mode none'), ...SILENCED })),
+      ];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-M07',
+    area: 'notifications',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Backup job bypasses the notification system',
+    why: 'it sends its own mail, if it has an address, and the matchers and targets never hear of its failures',
+    remark: 'make sure that a matcher passes on backup errors, then switch the job to the notification system',
+    command: 'pvesh get /cluster/backup/<name>',
+    change: {
+      steps: ['pvesh set /cluster/backup/<name> --notification-mode notification-system'],
+      risk: "The job's own address gets no more mail; first make sure that a matcher passes on backup errors",
+    },
+    needs: ['notifications', 'jobs'],
+    uses: ['failedRuns'],
+    quotesNothing: true,
+    undecided: ({ jobs }) => withUnknownMode(jobs, ({ id }) => id),
+    judge: ({ notifications, jobs, failedRuns }) =>
+      jobs
+        .filter((job) => job.enabled && routeOf(job) === 'own mail')
+        .flatMap((job): Finding[] => {
+          const { id, mailto } = job;
+          const on = { name: id, title: backupJobTitle(job) };
+          if (mailto === undefined) return [{ on, fault: 'no address', evidence: 'has no address, so it mails nobody' }];
+          // Its own mail is the usual way, until someone sets up a target and expects to hear of backups there.
+          const isSetUp = notifications.targets.some(({ name }) => name !== 'mail-to-root');
+          if (!isSetUp) return [];
+          return failedRuns?.some((runs) => runs.job.id === id)
+            ? [{ on, fault: 'own mail', evidence: `is failing, and mails only ${mailto}` }]
+            : [{ on, fault: 'own mail', evidence: `mails only ${mailto}`, severity: 'info' }];
+        }),
+  }),
+  defineCheck({
+    id: 'PVE-M08',
+    area: 'notifications',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Notification could not be sent',
+    why: "the journal or the latest backup's log says so, and a notification of a failure would be lost too",
+    remark: 'correct the target under Datacenter > Notifications, and send a test',
+    needs: ['undelivered'],
+    judge: ({ undelivered }) =>
+      [...groupBy(undelivered.failures, ({ target }) => target)].map(([target, failures]) => {
+        const nodes = failures.map(({ node }) => node);
+        const figures = `sending failed on ${shortList(nodes, 2)}`;
+        const evidence = `${figures}: ${shortenError(failures[0].error, 100)}`;
+        return { on: { name: `target ${target}`, object: target }, evidence, figures };
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-M09',
+    area: 'notifications',
+    about: 'node',
+    severity: 'warning',
+    resolves: 'silently',
+    what: 'Mail has not been delivered for days',
+    why: "the node's own mail server is the only notification target, so failures go unnoticed",
+    remark: 'fix what Postfix reports, often its relay, or add another target under Datacenter > Notifications, and send a test',
+    command: 'ssh <node> journalctl -t postfix/smtp -t postfix/local --since yesterday --no-pager',
+    next: see('get_incident_timeline', 'node=<node> service=postfix since=24h'),
+    needs: ['journal', 'onlyLocalMail'],
+    quotesNothing: true,
+    judge: ({ journal, onlyLocalMail }) => {
+      if (!onlyLocalMail) return [];
+      return [...journal].flatMap(([node, { stuckMail }]) => {
+        if (stuckMail === undefined) return [];
+        const { from, to, status } = stuckMail;
+        if (to - from < STUCK_MAIL_S) return [];
+        return { on: onNode(node), evidence: `mail is ${status}, and none has left for at least ${formatDuration(to - from)}` };
+      });
+    },
+  }),
+];
+
+interface Failure extends Omit<FailingJob, 'schedule'> {
+  readonly fault: string;
+  readonly what: string;
+}
+
+type FailureSources = { readonly [K in 'jobs' | 'replication' | 'guests']: FactData[K] | undefined };
+
+/** The failures that this cluster can have, and would hand to the matchers. */
+function failuresIn({ jobs = [], replication, guests = [] }: FailureSources): readonly Failure[] {
+  const failures = jobs.filter((job) => job.enabled && routeOf(job) === 'matchers').map(backupFailure);
+  for (const { job } of replication?.jobs ?? [])
+    if (!job.disabled) failures.push({ type: 'replication', id: job.id, fault: 'replication', what: 'failed replication' });
+  if (guests.some(({ haState }) => haState !== undefined))
+    failures.push({ type: 'fencing', id: undefined, fault: 'fencing', what: 'fencing' });
+  return failures;
+}
+
+function backupFailure(job: BackupJob): Failure {
+  return { type: 'vzdump', id: job.id, fault: `backup ${job.id}`, what: `failures of backup job ${backupJobTitle(job)}` };
+}
+
+function unreported({ fault, what }: Failure, why: string): Finding {
+  return { on: CLUSTER, fault, faultTitle: what, evidence: `nobody is notified of: ${what}; ${why}` };
+}
+
+function withUnknownMode(jobs: readonly BackupJob[], nameOf: (job: BackupJob) => string): readonly Undecided[] {
+  return jobs
+    .filter((job) => job.enabled && routeOf(job) === 'unknown')
+    .map((job) => ({
+      on: onObject(nameOf(job)),
+      why: unknownText(`backup job ${job.id}`, [`notification-mode=${job.notifies}`]),
+    }));
+}
+
+/** Nothing is lost while the matcher has another target, or another matcher passes on everything. */
+function lostTarget(matcher: NotificationMatcher, target: string, how: string, notifications: Notifications): readonly Finding[] {
+  const finding = { on: onMatcher(matcher), fault: target, evidence: `target ${target} ${how}` };
+  const working = workingMatchers(notifications);
+  const isDelivered = working.includes(matcher) || working.some(({ when }) => when.kind === 'constant' && when.matches);
+  if (isDelivered) return [{ ...finding, evidence: `${finding.evidence}; another target gets them`, severity: 'info' }];
+  return unknownFallbacks(matcher, notifications).length > 0 ? [] : [finding];
+}
+
+/** The matchers that may pass on everything in place of one that has no working target. */
+function unknownFallbacks(matcher: NotificationMatcher, notifications: Notifications): readonly Undecided[] {
+  const working = workingMatchers(notifications);
+  if (!matcher.enabled || working.includes(matcher)) return [];
+  return working.flatMap(({ name, when }) =>
+    when.kind === 'unknown' ? { on: onMatcher(matcher), why: unknownText(`matcher ${name}`, when.settings) } : [],
+  );
+}
+
+/** The findings about the enabled matchers that have no working target. */
+function strandedMatchers(notifications: Notifications): readonly Cause[] {
+  const working = workingMatchers(notifications);
+  return notifications.matchers
+    .filter((matcher) => matcher.enabled && !working.includes(matcher))
+    .flatMap((matcher): Cause[] => [
+      { check: 'PVE-M01', name: onMatcher(matcher).name },
+      { check: 'PVE-M02', name: onMatcher(matcher).name },
+    ]);
+}
+
+/** E.g. `matcher backups takes only severity error and type=vzdump; default-matcher is disabled`. */
+function describeMatchers(notifications: Notifications): string {
+  const narrow = workingMatchers(notifications).map((matcher) => `matcher ${matcher.name} takes ${takenBy(matcher)}`);
+  const off = notifications.matchers.filter(({ enabled }) => !enabled).map(({ name }) => `${name} is disabled`);
+  return [...narrow, ...off].join('; ');
+}
+
+function takenBy({ when }: NotificationMatcher): string {
+  if (when.kind === 'constant') return expressionText(when);
+  const wordsFor = (condition: Condition): string =>
+    condition.kind === 'field' ? plainValue(condition) : conditionText(condition);
+  return when.kind === 'not' ? `all but ${expressionText(when.part, wordsFor)}` : `only ${expressionText(when, wordsFor)}`;
+}
+
+function onMatcher({ name }: { readonly name: string }): FindingTarget {
+  return { name: `matcher ${name}`, object: name };
+}

@@ -1,0 +1,62 @@
+/** The notifications that the nodes could not send. */
+
+import { atLeast, parseRelease } from '../../api/release.ts';
+import { type Undelivered, undeliveredIn } from '../../pve/backups/undelivered.ts';
+import type { NodeDigest } from '../../pve/logs/read-digest.ts';
+import type { Fact, Facts, ReadContext } from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+import { journalFacts, readLastDay } from '../journal/facts.ts';
+import { nodeFacts } from '../nodes/facts.ts';
+import { lastRuns } from '../tasks/facts.ts';
+
+interface Deliveries {
+  readonly failures: readonly Undelivered[];
+  /** False if nothing was sent, or a journal wasn't read. An earlier failure may then still stand. */
+  readonly isConclusive: boolean;
+}
+
+/** From this version on, pve-notify-worker sends a node's notifications, and only the journal has the result. */
+const WITH_WORKER = '9.2.32';
+
+export const deliveryFacts = {
+  undelivered: { what: 'delivery of notifications', from: [lastRuns, nodeFacts.nodeStatus], isLast: true, read: readDeliveries },
+} as const satisfies Facts;
+
+async function readDeliveries(context: ReadContext): Promise<Fact<Deliveries>> {
+  const [runs, statuses] = await Promise.all([context.once(lastRuns.read), context.once(nodeFacts.nodeStatus.read)]);
+  const updated = [...(statuses.data ?? [])].filter(([, { manager }]) => hasWorker(manager)).map(([node]) => node);
+  const journals = await readJournals(context, updated);
+  const digests = journals.data ?? [];
+  const attempts = digests.flatMap(({ node, deliveries }) => deliveries.map((delivery) => ({ ...delivery, node })));
+  // Just after its update, a node's latest backup still has the last word.
+  const logs = runs.data?.logs.filter(({ task }) => attempts.every(({ node }) => node !== task.node)) ?? [];
+  const failures = [...undeliveredIn(logs), ...attempts.filter((attempt): attempt is Undelivered => attempt.error !== undefined)];
+  const hasOlderNodes = (statuses.data?.size ?? 0) > updated.length;
+  const omissions = [...(hasOlderNodes ? runs.omissions : []), ...statuses.omissions, ...journals.omissions];
+  const hasSource = digests.length > 0 || (hasOlderNodes && runs.data !== undefined);
+  // A closed journal is a choice, so only a call about notifications counts it as a gap.
+  const isAsked = context.areas?.size === 1;
+  if (!hasSource && failures.length === 0) return { data: undefined, omissions: isAsked ? omissions.map(asGap) : omissions };
+  const hasSent = attempts.length > 0 || logs.some(({ task }) => !updated.includes(task.node));
+  return { data: { failures, isConclusive: hasSent && digests.length === updated.length }, omissions: omissions.map(asGap) };
+}
+
+function hasWorker(version = ''): boolean {
+  const release = parseRelease(version);
+  return release !== undefined && atLeast(release, WITH_WORKER);
+}
+
+/** It shares the journals with the fact `journal`. */
+async function readJournals(context: ReadContext, nodes: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
+  if (nodes.length === 0) return { data: [], omissions: [] };
+  const why = await journalFacts.journal.whyAbsent(context.call);
+  if (why !== undefined)
+    return { data: [], omissions: [{ why: `only the journal shows it, and ${why}`, nodes, skipped: 'absent' }] };
+  const { data, omissions } = await readLastDay(context, nodes);
+  return { data, omissions: omissions.map((omission) => ({ ...omission, what: journalFacts.journal.what })) };
+}
+
+/** A check whose fact is absent is neither run nor counted. */
+function asGap(omission: Omission): Omission {
+  return omission.skipped === 'absent' ? { ...omission, skipped: 'unable' } : omission;
+}

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { finds } from '../../../test/support/findings.ts';
+import type { Unchecked } from '../engine/missing-data.ts';
+import { hiddenData, missingData } from './data-names.ts';
+
+const check = finds('D01', 'disks', 'warning');
+const gap = (part: Partial<Unchecked>): Unchecked => ({ check, why: '', whole: false, what: 'disks', isUnread: false, ...part });
+const datastore = (name: string, server = 'a') => [{ server, datastore: name }];
+
+test.each<[Partial<Unchecked>[], string[]]>([
+  [[{ isUnread: true, nodes: ['n1'] }], ['disks']],
+  [[{ nodes: ['n1'] }, { nodes: ['n2', 'n1'] }], ['disks (n1, n2)']],
+  [[{ nodes: ['n1'], places: [{ node: 'n1', storage: 'nas' }] }], ['disks (nas)']],
+  [[{ needs: { privilege: 'VM.Audit', path: '/vms/200' } }], ['disks (guest 200)']],
+  [[{ places: datastore('cold') }, { places: datastore('usb'), what: 'snapshots' }], ['2 datastores (cold, usb)']],
+  [[{ places: datastore('main') }, { places: datastore('main', 'b') }], ['2 datastores (main on a, main on b)']],
+])('data that is missing in %j is named with its places', (gaps, names) => {
+  expect(missingData(gaps.map(gap))).toEqual(names);
+});
+
+test.each<Partial<Unchecked>>([{}, { needs: { privilege: 'VM.Audit', path: '/vms' } }])(
+  'no places are named if the data may be missing elsewhere too: %j',
+  (anywhere) => {
+    expect(missingData([gap({ nodes: ['n1'] }), gap(anywhere)])).toEqual(['disks (partly)']);
+  },
+);
+
+test('hidden data is named once, however many checks need it', () => {
+  expect(hiddenData([gap({}), gap({}), gap({ what: 'updates' })])).toBe('disks, updates');
+});

@@ -1,0 +1,61 @@
+/** Names the data that a health check had to do without, and where it is missing. */
+
+import { counted, shortList } from '../../answer/units.ts';
+import type { Where } from '../../api/reading.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import type { Unchecked } from '../engine/missing-data.ts';
+
+const MAX_NAMED = 3;
+
+/** For a `Hidden:` line, which goes on with the privilege and its paths. */
+export function hiddenData(hidden: readonly Unchecked[]): string {
+  // Only the list of nodes, guests and storages has no name of its own.
+  return shortList(unique(hidden.map(({ what = 'nodes, guests or storages' }) => what)), MAX_NAMED);
+}
+
+/** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */
+export function missingData(unchecked: readonly Unchecked[]): readonly string[] {
+  // All kinds of data are missing from a datastore that can't be read, so it stands for them.
+  const kinds = groupBy(unchecked, (gap) => (isInDatastores(gap) ? DATASTORES : gap.what));
+  return [...kinds].flatMap(([what, same]) => {
+    if (what === undefined) return [];
+    return what === DATASTORES ? datastoresOf(same) : withPlaces(what, same);
+  });
+}
+
+const DATASTORES = Symbol('datastores');
+
+function isInDatastores({ places }: Unchecked): boolean {
+  return places?.every(({ datastore }) => datastore !== undefined) === true;
+}
+
+function datastoresOf(gaps: readonly Unchecked[]): string {
+  const places = gaps.flatMap(({ places = [] }) => places);
+  const isOneServer = unique(places.map(({ server }) => server)).length === 1;
+  const names = unique(places.map(({ server, datastore }) => (isOneServer ? datastore : `${datastore} on ${server}`) ?? ''));
+  return names.length === 1
+    ? `datastore ${names.join()}`
+    : `${counted(names.length, 'datastore')} (${shortList(names, MAX_NAMED)})`;
+}
+
+function withPlaces(what: string, gaps: readonly Unchecked[]): string {
+  if (gaps.every(({ isUnread }) => isUnread)) return what;
+  const places = gaps.map(placesOf);
+  if (places.some(({ length }) => length === 0)) return `${what} (partly)`;
+  return `${what} (${shortList(unique(places.flat()), MAX_NAMED)})`;
+}
+
+/** Empty if it can't be told where the data is missing. */
+function placesOf({ places, nodes = [], needs }: Unchecked): readonly string[] {
+  const named = places?.flatMap(placeName) ?? [];
+  if (named.length > 0) return named;
+  const [, kind, id] = needs?.path.split('/') ?? [];
+  if (id === undefined || !['vms', 'storage', 'nodes'].includes(kind ?? '')) return nodes;
+  return [kind === 'vms' ? `guest ${id}` : id];
+}
+
+function placeName({ vmid, storage, server, node }: Where): readonly string[] {
+  const name = vmid === undefined ? (storage ?? server ?? node) : `guest ${vmid}`;
+  return name === undefined ? [] : [name];
+}

@@ -1,0 +1,108 @@
+/** Examines a cluster. check_health, the overview, the report and the page all show the result of this one function. */
+
+import { brokenIn, type Outage } from '../../api/outage.ts';
+import { attempt, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { allEntries } from '../../findings/accepting.ts';
+import { checkContext } from '../../findings/check.ts';
+import { bySeverity } from '../../findings/priority.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
+import { outageOf } from '../../pve/inventory/outage.ts';
+import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
+import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import type { FactName, HealthFacts } from '../all-facts.ts';
+import { budgetFor, NO_BUDGET } from '../engine/budget.ts';
+import type { Check } from '../engine/define-check.ts';
+import { type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
+import { absencesAmong, type ReusedData, readHealthFacts } from '../engine/read-facts.ts';
+import { type GuestScan, guestsToScan } from '../engine/read-guests.ts';
+import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
+import { readAcceptedEntries, shownTo } from './read-accepted.ts';
+import { compareAdvice } from './select-checks.ts';
+
+interface Request extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'brief' | 'after' | 'upTo'>> {
+  readonly checks: readonly Check[];
+  /** The only node to query: the one in focus, or the one that hosts the guest in focus. */
+  readonly host?: string | undefined;
+  /** True if the checks cover the whole cluster, so that every outage is worth mentioning. */
+  readonly isAboutAll: boolean;
+}
+
+export interface Examination {
+  readonly base: HealthBase;
+  /** The inventory, with guests as they were read live, and `reportedAgo` set on nodes whose data is stale. */
+  readonly inventory: Inventory;
+  readonly facts: HealthFacts;
+  readonly scan: GuestScan | undefined;
+  readonly remembered: readonly ReusedData[];
+  readonly verdict: HealthVerdict;
+  /** What is missing from the inventory. What the checks lack is in the verdict. */
+  readonly gaps: Gaps;
+  readonly outages: readonly Outage[];
+  /** The name that the cluster gives itself. */
+  readonly cluster: string | undefined;
+  /** What is wrong with the file of accepted findings. */
+  readonly acceptedFault: string | undefined;
+}
+
+export async function examine(call: Call, base: HealthBase, request: Request): Promise<Examination> {
+  const { checks, host, node, vmid, after, upTo, brief, deep = false } = request;
+  const place = { base, node: host, vmid };
+  const { health } = call.session;
+  const causes = causeChecksOf(checks, (await allEntries(health)).entries);
+  const budget = deep
+    ? undefined
+    : (await lacksQuorum(call, base))
+      ? NO_BUDGET
+      : budgetFor([...checks, ...causes], guestsToScan(place), nodesInScope(place).length);
+  const areas = new Set(checks.map(({ area }) => area));
+  const absent = await absencesAmong(call, factsOf(checks));
+  const possible = checks.filter(({ needs }) => !needs.some((name) => absent.has(name)));
+  const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
+  const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
+    readAcceptedEntries(call, base.inventory),
+    readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, areas, advice: compareAdvice(checks, node) }),
+  ]);
+  const { inventory } = current;
+  const by = checkContext(call.now(), health.thresholds);
+  const judged = judgeHealth(checks, facts, {
+    by,
+    focus: { node, vmid },
+    guests: inventory.guests,
+    acceptances,
+    unsure,
+    skipped,
+  });
+  const { verdict, acceptedFault } = shownTo(call, { verdict: judged, acceptedFault: fault });
+  const gaps = mergeGaps(base.guests, base.storages, reportGaps(inventory));
+  const observed = brokenIn([...Object.values(facts).flatMap(({ omissions }) => omissions), ...gaps.problems]);
+  const inFocus = { ...inventory, nodes: inventory.nodes.filter((n) => n.node === host || n.lacksCorosync) };
+  const blind = (await lacksPrivileges(call, base)) ? [NO_PRIVILEGES] : [];
+  const outages = request.isAboutAll
+    ? outageOf(inventory, facts.membership.data?.quorate, observed)
+    : [...outageOf(inFocus, undefined, []), ...observed];
+  return {
+    base: current,
+    inventory,
+    facts,
+    scan,
+    remembered,
+    verdict,
+    gaps,
+    outages: [...blind, ...outages],
+    acceptedFault,
+    cluster: facts.membership.data?.name,
+  };
+}
+
+async function lacksPrivileges(call: Call, { seesCluster }: HealthBase): Promise<boolean> {
+  // If the privileges couldn't be read, `seesCluster` is true.
+  return !seesCluster && !(await call.rights.holdsAny());
+}
+
+/** A cluster without quorum has one trouble that matters, and its nodes are better left alone. */
+async function lacksQuorum(call: Call, { inventory, seesCluster }: HealthBase): Promise<boolean> {
+  if (!seesCluster || inventory.nodes.every(({ status }) => status === 'online')) return false;
+  // If this fails, so does the check of the quorum, which reports it.
+  return (await attempt({}, () => readClusterStatus(call))).data?.quorate === false;
+}

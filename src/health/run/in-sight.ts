@@ -1,0 +1,75 @@
+/** What a health check saw besides its findings. The report needs it to tell what was fixed from what has vanished. */
+
+import type { BackupCount, RunResults } from '../../findings/health-run.ts';
+import { hasFinished } from '../../models/backup-server/group-verdict.ts';
+import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import { isKnownAt } from '../../models/backup-server/read-servers.ts';
+import { aclPathOf } from '../../pbs/datastores/place.ts';
+import { placesOf } from '../../pbs/datastores/read-datastores.ts';
+import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import { isReachable } from '../../pve/inventory/node-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import { findingName, placeName } from '../backup-server/check.ts';
+
+export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting'>;
+
+export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
+  const reports = facts.serverSnapshots.data ?? [];
+  return {
+    counted: [...reports.flatMap(listedPlaces).map(placeName), ...countedStorages(facts)],
+    uncounted: reports.flatMap(uncountedOn),
+    backups: [...reports.flatMap((report) => countsOn(report, guests)), ...countsOnStorages(facts, guests)],
+    notReporting: facts.nodes.data?.filter((node) => !isReachable(node) || !node.reports).map(({ node }) => node),
+  };
+}
+
+function listedPlaces({ survey }: ServerReport): readonly ServerPlace[] {
+  const places = placesOf(survey.stores.filter(({ namespaces }) => namespaces !== undefined));
+  return places.map((place) => ({ ...place, server: survey.server }));
+}
+
+/** The server leaves a namespace that the token can't see out of its list, just like one that was removed. */
+function uncountedOn(report: ServerReport): readonly string[] {
+  const { survey } = report;
+  return listedPlaces(report).flatMap((place) => {
+    if (!isKnownAt(survey, place)) return [placeName(place)];
+    const { hidden } = survey.rights.canSeeAll('backups', 'Datastore.Audit', aclPathOf(place));
+    return hidden.map(({ path }) => findingName(survey.server, path.replace('/datastore/', '')));
+  });
+}
+
+function countsOn({ groups }: ServerReport, guests: readonly Guest[]): readonly BackupCount[] {
+  const ids = new Set(guests.map(({ vmid }) => String(vmid)));
+  const finished = groups.filter(({ group }) => hasFinished(group));
+  return finished.map(({ group, state }) => {
+    const hasNoGuest = ids.size > 0 && group.type !== 'host' && !ids.has(group.id);
+    const isUnused = state === 'dormant' || (state === 'stale' && hasNoGuest);
+    return { place: placeName(group), owner: groupName(group), count: group.count, isUnused };
+  });
+}
+
+/** A configured backup server counts its own. Any other may have been asked guest by guest. */
+function countedStorages({ backups: { data } }: HealthFacts): readonly string[] {
+  if (data === undefined) return [];
+  const ofServers = new Set(data.listing?.joined.map(({ storage }) => storage));
+  const storages = [...groupBy(data.places, ({ storage }) => storage)];
+  const whole = storages.filter(([storage, parts]) => !ofServers.has(storage) && parts.every(({ state }) => state === 'read'));
+  const answered = [...data.server.asked].filter((vmid) => !data.server.failed.has(vmid));
+  return [
+    ...whole.map(([storage]) => `storage ${storage}`),
+    ...data.byGuest.flatMap(({ storage }) => answered.map((vmid) => `storage ${storage}/guest ${vmid}`)),
+  ];
+}
+
+function countsOnStorages({ backups: { data } }: HealthFacts, guests: readonly Guest[]): readonly BackupCount[] {
+  const vmids = new Set<number | undefined>(guests.map(({ vmid }) => vmid));
+  const all = data === undefined ? [] : [...data.backups, ...data.server.backups];
+  const listed = all.filter(({ source }) => source !== 'log');
+  return [...groupBy(listed, ({ storage, vmid }) => `${storage} ${vmid}`).values()].map((copies) => {
+    const [{ storage, vmid }] = copies;
+    return { place: `storage ${storage}`, owner: `guest ${vmid}`, count: copies.length, isUnused: !vmids.has(vmid) };
+  });
+}

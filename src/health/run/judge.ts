@@ -1,0 +1,121 @@
+/** Runs the checks on a cluster's facts, and records what they had to do without. */
+
+import type { Acceptance } from '../../config/settings.ts';
+import type { ClusterObjects, TaggedGuest } from '../../findings/accepting.ts';
+import { type FindingTarget, vmidsOf } from '../../findings/finding.ts';
+import type { HealthRun } from '../../findings/health-run.ts';
+import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
+import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { healthChecks } from '../all-checks.ts';
+import type { FactName, HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+import type { Unchecked } from '../engine/missing-data.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+import { watchOf } from '../journal/journal-states.ts';
+import { type InSight, inSightOf } from './in-sight.ts';
+import { loggedBackupsOf } from './logged-backups.ts';
+import { readingsOf } from './readings.ts';
+import { uncheckedOf, undecidedOf, unsureOf, withheldFrom } from './unchecked.ts';
+
+/** What the findings are limited to. */
+export interface Focus {
+  readonly node: string | undefined;
+  readonly vmid: number | undefined;
+}
+
+export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
+  readonly unchecked: readonly Unchecked[];
+  readonly around: ClusterObjects;
+  /** Only a report needs these. */
+  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged'> & {
+    readonly inSight: InSight;
+    readonly unsure: readonly Unchecked[];
+  };
+  /** Number of checks that should have run. */
+  readonly total: number;
+}
+
+/** Returns the names of all facts that these checks use, whether required or optional. */
+export function factsOf(checks: readonly Check[]): ReadonlySet<FactName> {
+  return new Set(checks.flatMap((c) => [...c.needs, ...c.also, ...c.uses]));
+}
+
+/** The other checks that must run too, to see whether the accepted causes of these checks' findings still stand. */
+export function causeChecksOf(checks: readonly Check[], entries: readonly Acceptance[]): readonly Check[] {
+  const ids = new Set(checks.map(({ id }) => id));
+  const causes = new Set(entries.filter(({ id }) => ids.has(id)).map(({ cause }) => cause?.id));
+  return healthChecks.filter(({ id }) => causes.has(id) && !ids.has(id));
+}
+
+interface HealthOptions extends Omit<JudgeOptions, 'isInFocus' | 'idle' | 'around'> {
+  readonly focus: Focus;
+  readonly guests: readonly Guest[];
+}
+
+export function judgeHealth(
+  asked: readonly Check[],
+  facts: HealthFacts,
+  { focus, guests, ...options }: HealthOptions,
+): HealthVerdict {
+  const checks = asked.filter(({ needs }) => !needs.some((name) => facts[name].omissions.some((o) => o.skipped === 'absent')));
+  const isOff = (guest: Guest): boolean => usageOf(guest, facts.details.data?.get(guest.vmid)?.config) === 'off';
+  const idle = new Set(guests.filter(isOff).map(({ vmid }) => vmid));
+  const around = objectsIn(facts, guests);
+  const { failed, lapsed, ...judgement } = runChecks(
+    checks,
+    facts,
+    {
+      ...options,
+      allChecks: healthChecks,
+      around,
+      idle,
+      isInFocus: (on) => isInFocus(on, focus),
+    },
+    causeChecksOf(checks, options.acceptances),
+  );
+  const tripped = failed.map(
+    ({ check, error }): Unchecked => ({
+      check,
+      whole: true,
+      what: `check ${check.id}`,
+      isUnread: true,
+      kind: error.kind,
+      why: error.message,
+    }),
+  );
+  const unchecked = [
+    ...tripped,
+    ...uncheckedOf(checks, facts),
+    ...undecidedOf(judgement.run, facts, (on) => isInFocus(on, focus)),
+  ];
+  // An entry's finding may be among what this call didn't read.
+  const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
+  const isWhole = focus.node === undefined && focus.vmid === undefined;
+  const certain = lapsed.filter(({ entry, lapse }) => isWhole && (lapse !== 'unmatched' || !cutShort.has(entry.id)));
+  const forReport = () => ({
+    inSight: inSightOf(facts, guests),
+    readings: readingsOf(judgement.run, { facts, guests }, options.by),
+    watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
+    unsure: unsureOf(judgement.run, facts),
+    logged: loggedBackupsOf(judgement.run, facts, options.by),
+    withheld: withheldFrom(judgement.run, facts),
+  });
+  return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };
+}
+
+function objectsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): ClusterObjects {
+  const configs = new Map([...(details.data?.values() ?? [])].map(({ guest, config }) => [guest.vmid, config]));
+  const known = guests.map(({ vmid, type, name, node, tags }): [number, TaggedGuest] => [
+    vmid,
+    { type, name, node, tags, created: creationTimeOf(configs.get(vmid), []) },
+  ]);
+  const names = (nodes.data ?? []).map(({ node }) => node);
+  const places = [...names, ...(storages.data ?? []).map(({ storage }) => storage)];
+  return { guests: new Map(known), nodes: names, places: new Set(places) };
+}
+
+function isInFocus(on: FindingTarget, { node, vmid }: Focus): boolean {
+  const here = node === undefined || on.node === node || on.nodes?.includes(node) === true;
+  return here && (vmid === undefined || vmidsOf(on).includes(vmid));
+}

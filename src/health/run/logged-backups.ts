@@ -1,0 +1,46 @@
+/** What the report must know about the backups that are judged by task logs. */
+
+import type { CheckContext } from '../../findings/check.ts';
+import type { LoggedBackups } from '../../findings/health-run.ts';
+import { restsOnLogs } from '../../models/backups/coverage.ts';
+import { unlistedPlace } from '../../models/backups/logs/logged-copies.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import { coverageByVmid } from '../backups/judged-backups.ts';
+import type { Check } from '../engine/define-check.ts';
+
+export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by: CheckContext): LoggedBackups | undefined {
+  const { data: backups } = facts.backups;
+  if (backups === undefined) return undefined;
+  const { data: guests = [] } = facts.guests;
+  const refused = backups.places.filter(({ state }) => state === 'logs');
+  const unlisted = refused.filter((place) =>
+    guests.some((guest) => !guest.template && unlistedPlace([place], place.storage, guest)),
+  );
+  const given = {
+    jobs: facts.jobs.data,
+    nodes: facts.nodes.data,
+    definitions: facts.definitions.data,
+    allStorages: facts.allStorages.data,
+  };
+  const coverage = unlisted.length === 0 ? [] : [...coverageByVmid({ ...given, backups, guests }, by).values()];
+  const targets = coverage.flatMap(({ targets = [] }) => targets);
+  const inUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
+  const whole = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>
+    parts.every((part) => part.state !== 'unreachable' && !unlisted.includes(part)),
+  );
+  // Sizes, verification and a backup server's copies never come from logs.
+  const onLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));
+  return {
+    places: unlisted.map(({ storage }) => ({ storage, isInUse: inUse.has(storage) })),
+    listed: whole.map(([storage]) => storage),
+    finds: onLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
+    grades: onLogs.filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-')).map(({ id }) => id),
+    guests: coverage.map((one) => ({
+      vmid: one.guest.vmid,
+      isByLogs: one.source === undefined || restsOnLogs(one),
+      hasVerdict: one.state !== 'hidden',
+      newest: [...groupBy(one.good, ({ storage }) => storage)].map(([storage, [{ time = 0 }]]) => ({ storage, time })),
+    })),
+  };
+}

@@ -1,0 +1,67 @@
+/** Reads what tells one cluster from another. What can't be read proves nothing, either way. */
+
+import { attempt } from '../../api/reading.ts';
+import type { GuestIdentity } from '../../config/settings.ts';
+import type { ClusterMarks } from '../../findings/accepted-cluster.ts';
+import { isOtherGuest } from '../../findings/accepting.ts';
+import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
+import { type Call, remembering } from '../../pve/api/call.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { parseClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readCertificates } from '../../pve/maintenance/read-certificates.ts';
+import { HOUR } from '../../util/time/durations.ts';
+
+const CA_DIGITS = 16;
+const MAX_DATED = 3;
+
+/**
+ * Source: GET /cluster/status, one node's /certificates/info, and the configurations of a few of the guests in `meant`.
+ *
+ * @param meant the guests that entries under an unknown address were written for
+ */
+export async function readClusterMarks(
+  call: Call,
+  inventory: Inventory,
+  meant: ReadonlyMap<number, GuestIdentity> = new Map(),
+): Promise<ClusterMarks> {
+  const lasting = remembering(call, HOUR * 1000);
+  const [{ identity, addresses }, guests] = await Promise.all([
+    readNames(lasting, inventory),
+    readGuests(lasting, inventory, meant),
+  ]);
+  return { identity, addresses, guests };
+}
+
+async function readNames(call: Call, { nodes }: Inventory): Promise<Omit<ClusterMarks, 'guests'>> {
+  const { data: status } = await attempt({}, async () => parseClusterStatus((await call.get('/cluster/status', {})).data));
+  const members = status?.members ?? [];
+  // The node that takes our requests is the one that is known to answer.
+  const node = (members.find(({ local }) => local) ?? nodes.find(({ status }) => status === 'online'))?.node;
+  const { data: certificates = [] } = await attempt({ node }, async () =>
+    node === undefined ? [] : readCertificates(call, node),
+  );
+  const ca = certificates
+    .find(({ use }) => use === 'ca')
+    ?.fingerprint?.replaceAll(':', '')
+    .slice(0, CA_DIGITS);
+  const certified = certificates.flatMap(({ san }) => san);
+  const domains = certified.filter((name) => name.startsWith(`${node}.`)).map((name) => name.slice(name.indexOf('.')));
+  const named = nodes.flatMap((other) => ['', ...domains].map((domain) => other.node + domain));
+  const addresses = [...certified, ...named, ...members.flatMap(({ ip }) => ip ?? [])];
+  return { identity: { name: status?.name, ca }, addresses: new Set(addresses.map((address) => address.toLowerCase())) };
+}
+
+async function readGuests(
+  call: Call,
+  { guests, nodes }: Inventory,
+  meant: ReadonlyMap<number, GuestIdentity>,
+): Promise<ClusterMarks['guests']> {
+  const dated = guests
+    .filter((guest) => meant.get(guest.vmid)?.created !== undefined && !isOtherGuest(meant.get(guest.vmid), guest))
+    .filter(({ node }) => isOnline(nodes, node))
+    .slice(0, MAX_DATED);
+  const configs = await Promise.all(dated.map((guest) => attempt({}, () => readGuestConfig(call, guest))));
+  const created = new Map(dated.map(({ vmid }, index) => [vmid, creationTimeOf(configs[index]?.data, [])]));
+  return new Map(guests.map(({ vmid, type, name }) => [vmid, { type, name, created: created.get(vmid) }]));
+}

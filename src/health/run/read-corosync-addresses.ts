@@ -1,0 +1,53 @@
+/** The addresses that corosync uses, beside those that the nodes have. It judges nothing. */
+
+import { list, table, text } from '../../answer/spec.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { attempt, deniedAsHidden, NOT_ASKED, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readClusterStatus, readCorosyncNodes } from '../../pve/inventory/read-cluster-status.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+export const corosyncTable = table(
+  {
+    node: text(),
+    corosync_links: list('from corosync.conf'),
+    node_address: text("what the node's name resolved to when it last joined"),
+    interfaces: list('configured addresses; only of nodes that were asked'),
+  },
+  'only without quorum, or for a node that is out of the cluster',
+);
+
+/** A few rows show whether the addresses agree. */
+const MAX_ROWS = 6;
+
+/**
+ * Reads nothing more, and returns no rows, while the cluster has quorum and the node in focus is in it.
+ *
+ * Source: GET /cluster/status, /cluster/config/nodes (Sys.Audit on /), /nodes/{node}/network.
+ */
+export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, focus?: string) {
+  if (nodes.length > 1 && nodes.every(({ status }) => status === 'online')) return NOT_ASKED;
+  // The checks of the quorum report it if the status can't be read.
+  const { data: status } = await attempt({}, () => readClusterStatus(call));
+  const isOut = nodes.some(({ node, status }) => node === focus && status !== 'online');
+  if (status === undefined || (status.quorate !== false && !isOut)) return NOT_ASKED;
+  const { data: configured = [], ...unread } = await attempt({}, () => readCorosyncNodes(call));
+  const memberOf = (name: string) => status.members.find(({ node }) => node === name);
+  const comesFirst = (name: string): number => Number(name === focus || memberOf(name)?.local === true);
+  const shown = configured.toSorted((a, b) => comesFirst(b.node) - comesFirst(a.node)).slice(0, MAX_ROWS);
+  const asked = shown.map(({ node }) => node).filter((node) => isOnline(nodes, node));
+  const { results, gaps } = await eachNode(call, asked, readNodeNetwork);
+  const networks = new Map(results.map(({ item, data }) => [item, data]));
+  const rows = shown.map(({ node, links }) => ({
+    node,
+    corosync_links: [...links].sort(([a], [b]) => a - b).map(([link, address]) => `link${link} ${address}`),
+    node_address: memberOf(node)?.ip,
+    interfaces: networks
+      .get(node)
+      ?.data.interfaces.flatMap(({ name, addresses }) => addresses.map((address) => `${name} ${address}`)),
+  }));
+  const cut = truncationGaps(shown.length < configured.length, `corosync's addresses are shown for ${MAX_ROWS} nodes`);
+  return withGaps(nonEmpty(rows), unread, cut, deniedAsHidden(gaps, "the nodes' addresses"), ...networks.values());
+}

@@ -1,0 +1,51 @@
+/** Collects the evidence for a pass: which objects the checks' facts list, and which of their readings are missing. */
+
+import type { CheckContext } from '../../findings/check.ts';
+import {
+  EVERY_OBJECT,
+  type FactReadings,
+  type ListedObject,
+  type ObjectReadings,
+  READING_NAMES,
+} from '../../findings/readings.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { FactName, HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+import { type Around, READINGS } from './fact-readings.ts';
+
+export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactReadings[] {
+  // A check's findings are about the objects of its first fact.
+  const needs = checks.flatMap(({ id, needs, mustList }) =>
+    needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? READINGS[fact]?.mustList) : undefined })),
+  );
+  const ofFacts = [...groupBy(needs, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((same) => {
+    const [{ fact, mustList }] = same;
+    const all = objectsIn(fact, around).map(withMissing);
+    const objects = all.filter(({ missing, faults }) => mustList !== undefined || faults !== undefined || missing.length > 0);
+    return { checks: same.map(({ id }) => id), mustList, objects };
+  });
+  return [...ofFacts, ...checks.flatMap((check) => unknownTo(check, around.facts, by))];
+}
+
+function objectsIn<K extends FactName>(fact: K, around: Around): readonly ObjectReadings[] {
+  const { data } = around.facts[fact];
+  const source = READINGS[fact];
+  if (data === undefined || source === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
+  return source.objects(data, around);
+}
+
+function withMissing(object: ObjectReadings): ListedObject {
+  const { name, device, faults } = object;
+  return { name, device, faults, missing: READING_NAMES.filter((reading) => reading in object && isMissing(object[reading])) };
+}
+
+function isMissing(value: unknown): boolean {
+  if (Array.isArray(value)) return value.some(isMissing);
+  return value === undefined || value === false || value === 'unknown';
+}
+
+function unknownTo(check: Check, facts: HealthFacts, by: CheckContext): readonly FactReadings[] {
+  const targets = [...check.unknown(facts, by), ...check.undecided(facts).map(({ on }) => on)];
+  const objects = targets.map(({ name, device }): ListedObject => ({ name, device, missing: ['state'] }));
+  return objects.length === 0 ? [] : [{ checks: [check.id], objects }];
+}

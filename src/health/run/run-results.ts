@@ -1,0 +1,84 @@
+/** What the report keeps of a verdict. */
+
+import { brokenIn } from '../../api/outage.ts';
+import type { Gaps, Where } from '../../api/reading.ts';
+import { type Requirement, requirementText } from '../../api/requirement.ts';
+import { currentFindingsOf, noticesOf, savedEntriesOf } from '../../findings/current-findings.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
+import type { GapReason, IncompleteCheck, RunResults } from '../../findings/health-run.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { Unchecked } from '../engine/missing-data.ts';
+import type { HealthVerdict } from './judge.ts';
+import { hidesTrouble } from './unchecked.ts';
+
+interface Result {
+  readonly verdict: HealthVerdict;
+  readonly gaps: Gaps;
+  readonly acceptedFault: string | undefined;
+}
+
+export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): RunResults {
+  const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);
+  const { inSight, unsure, ...evidence } = verdict.forReport();
+  return {
+    findings: currentFindingsOf(verdict, labelOf),
+    judged: verdict.run.map(({ id }) => id),
+    incomplete: incompleteChecksOf(verdict),
+    unsure: incompleteChecksOf({ unchecked: unsure }),
+    unanswered: silentNodesIn(verdict),
+    denied: uniqueBy(denied, requirementText),
+    ...inSight,
+    ...evidence,
+    entries: savedEntriesOf(verdict.entries),
+    notices: noticesOf(verdict, acceptedFault),
+  };
+}
+
+/** A node that is known to be down has a finding, which can be accepted. */
+function silentNodesIn({ unchecked }: HealthVerdict): readonly string[] {
+  const down = new Set(unchecked.flatMap(({ isDown, nodes = [] }) => (isDown === true ? nodes : [])));
+  return brokenIn(unchecked).flatMap(({ node = '', what }) => (down.has(node) ? [] : what));
+}
+
+export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked'>): readonly IncompleteCheck[] {
+  // A guest without an agent is unchecked in every run, so it says nothing about the findings of the others.
+  const open = unchecked.filter((u) => u.whole || (hidesTrouble(u) && u.skipped !== 'unable'));
+  return [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => {
+    const isAnywhere = same.some(({ whole, nodes }) => whole || nodes === undefined);
+    // A budget leaves out other guests tomorrow, for the same reason.
+    const isChanging = same.some(({ skipped }) => skipped === 'budget');
+    return {
+      check,
+      nodes: isAnywhere ? [] : [...new Set(same.flatMap(({ nodes = [] }) => nodes))],
+      reasons: isChanging ? [] : uniqueBy(same.flatMap(reasonsOf), ({ id, words }) => id + words),
+    };
+  });
+}
+
+function reasonsOf({ why, what = 'data', needs, nodes, places, skipped }: Unchecked): readonly GapReason[] {
+  const words = String(why);
+  if (needs !== undefined)
+    return [{ id: `${what} needs ${requirementText(needs)}`, isExact: true, words, needs: requirementIn(needs) }];
+  const wheres = places ?? nodes?.map((node) => ({ node }));
+  if (wheres !== undefined)
+    return wheres.map((where) => ({ id: `${what} @ ${placeKey(where)}`, isExact: true, words, ...hostOf(where) }));
+  return [{ id: skipped === undefined ? what : `${what} (${skipped})`, isExact: skipped !== undefined, words }];
+}
+
+function placeKey({ node, storage, vmid, server, datastore }: Where): string {
+  return [node, storage, vmid, server, datastore].join('/');
+}
+
+function hostOf({ node, server, storage, vmid, datastore }: Where): Pick<GapReason, 'host' | 'isWholeHost'> {
+  const host = node ?? server;
+  return { host, isWholeHost: host !== undefined && (storage ?? vmid ?? datastore) === undefined };
+}
+
+/** Leaves out the other fields of what extends a requirement. */
+function requirementIn({ privilege, path, or, and }: Requirement): Requirement {
+  return { privilege, path, or, and };
+}
+
+function uniqueBy<T>(items: readonly T[], keyOf: (item: T) => string): readonly T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()];
+}

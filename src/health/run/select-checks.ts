@@ -1,0 +1,110 @@
+import { counted } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { closest } from '../../config/suggest.ts';
+import type { Area } from '../../findings/check.ts';
+import { shortId } from '../../findings/check.ts';
+import { healthChecks } from '../all-checks.ts';
+import { requestsPerGuest } from '../engine/budget.ts';
+import type { Check } from '../engine/define-check.ts';
+import type { HealthScope } from '../engine/define-fact.ts';
+import { isPerGuestFact } from '../engine/read-facts.ts';
+
+/** The check_health arguments that select what to check. */
+export interface CheckSelection {
+  readonly area?: readonly Area[] | undefined;
+  readonly check?: readonly string[] | undefined;
+  readonly node?: string | undefined;
+  readonly vmid?: number | undefined;
+}
+
+/** Returns the requested checks. Throws if a check doesn't exist or the arguments conflict. */
+export function selectChecks(args: CheckSelection): readonly Check[] {
+  const { node, vmid } = args;
+  const chosen = chosenChecks(args);
+  if (node === undefined && vmid === undefined) return chosen;
+  const narrow = chosen.filter((c) => c.about !== 'cluster');
+  if (narrow.length > 0) return narrow;
+  throw new ApiError('bad-argument', `${idList(chosen)}: only available for the whole cluster, not for one node or guest.`, {
+    hint: 'Leave out node= and vmid=.',
+  });
+}
+
+function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
+  const named = check.map(checkOf);
+  if (named.length > 0) {
+    if (area.length > 0)
+      throw new ApiError('bad-argument', "area= and check= can't be combined.", { hint: 'Use only one of them.' });
+    return healthChecks.filter((c) => named.includes(c));
+  }
+  if (area.length > 0) return healthChecks.filter((c) => area.includes(c.area));
+  return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest');
+}
+
+/** Finds a check by id, with or without the `PVE-` prefix. */
+export function checkOf(given: string): Check {
+  const id = given.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
+  const found = healthChecks.find((c) => c.id === id);
+  if (found !== undefined) return found;
+  const ids = healthChecks.map((c) => c.id);
+  throw new ApiError('bad-argument', `check: ${JSON.stringify(given)} is not a check.`, {
+    hint: `For example ${closest(id, ids) ?? ids[0]}; check_health without check= shows the id of each finding.`,
+  });
+}
+
+/** Whether the caller requested specific checks, which implies `deep`. */
+export function namesChecks({ check }: CheckSelection): boolean {
+  return check !== undefined && check.length > 0;
+}
+
+/** The health checks that need data from every guest, grouped by what they read: configurations or firewall rules. */
+const BY_CONFIG = healthChecks.filter((c) => c.needs.includes('fullScan') || c.needs.includes('peers'));
+const BY_RULES = healthChecks.filter((c) => c.needs.includes('everyFirewall') || c.also.includes('everyFirewall'));
+
+function compares(check: Check): boolean {
+  return BY_CONFIG.includes(check) || BY_RULES.includes(check);
+}
+
+/** Whether a check evaluates each guest independently, so that it can be split across pages. */
+export function isPerGuestCheck(check: Check): boolean {
+  return check.needs.some(isPerGuestFact) && !compares(check);
+}
+
+/** Formats the IDs of the cross-guest checks as a `check` argument, e.g. `S07,G20`. */
+export function comparingIds(checks: readonly Check[]): string {
+  return idList(checks.filter(compares));
+}
+
+/**
+ * Suggests the arguments that run the cross-guest checks, grouped by cost, e.g. `check=S07,G20 (1 request per guest) or
+ * check=F01,F10 (2 requests per guest)`.
+ */
+export function howToCompare(checks: readonly Check[]): string {
+  return [BY_CONFIG, BY_RULES]
+    .map((group) => group.filter((c) => checks.includes(c)))
+    .filter((group) => group.length > 0)
+    .map((group) => `check=${idList(group)} (${counted(requestsPerGuest(group), 'request')} per guest)`)
+    .join(' or ');
+}
+
+/**
+ * Builds the advice to show if there isn't time to compare all guests in one call. The usual advice is to run just those checks; if
+ * the caller has already tried that, it suggests a workaround.
+ */
+export function compareAdvice(checks: readonly Check[], node: string | undefined): HealthScope['advice'] {
+  const alone = (group: readonly Check[]): string | undefined =>
+    checks.every((c) => group.includes(c)) ? undefined : `ask for ${howToCompare(group.filter((c) => checks.includes(c)))}`;
+  return {
+    fullScan:
+      alone(BY_CONFIG) ??
+      (node === undefined
+        ? 'the cluster is too large for one call; node= compares the guests of one node'
+        : 'the node has too many guests for one call'),
+    everyFirewall:
+      alone(BY_RULES) ??
+      "the cluster is too large for one call; to see where a security group is used, run on a node: grep -rl 'GROUP NAME' /etc/pve --include='*.fw'",
+  };
+}
+
+function idList(checks: readonly Check[]): string {
+  return checks.map(shortId).join(',');
+}

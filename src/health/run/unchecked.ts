@@ -1,0 +1,160 @@
+/** Collects what the checks couldn't look at, and why. */
+
+import { type Gaps, type Hidden, NO_GAPS, type Problem } from '../../api/reading.ts';
+import { privilegesText, requirementText } from '../../api/requirement.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
+import type { WithheldData } from '../../findings/health-run.ts';
+import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+import { withSources } from '../engine/define-fact.ts';
+import { hasFailed, type Omission, type Unchecked } from '../engine/missing-data.ts';
+import { idRanges } from './id-ranges.ts';
+
+export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+  const down = new Map((facts.nodes.data ?? []).filter((n) => !isReachable(n)).map((n) => [n.node, stateText(n)]));
+  // All errors from a node that is down have the same cause.
+  const blamed = (omission: Omission): Omission => {
+    const [node = '', another] = omission.nodes ?? [];
+    const status = another === undefined && omission.needs === undefined ? down.get(node) : undefined;
+    return status === undefined ? omission : { why: `${node} is ${status}`, nodes: [node], isDown: true };
+  };
+  const read = new Set(FACT_NAMES.filter((name) => facts[name].data !== undefined).map(nameOf));
+  return checks.flatMap((check) => {
+    const missing = check.needs.filter((name) => facts[name].data === undefined);
+    // A check that wasn't run at all must not also be listed as partly run.
+    return (missing.length > 0 ? missing : [...check.needs, ...check.also]).flatMap((name) => {
+      const { data, omissions } = facts[name];
+      return (data === undefined && omissions.length === 0 ? [{ why: 'not reported' }] : omissions)
+        .map(blamed)
+        .filter(({ skipped }) => skipped !== 'absent')
+        .map(({ what = nameOf(name), ...omission }) => ({
+          ...omission,
+          check,
+          whole: missing.length > 0,
+          what,
+          isUnread: !read.has(what),
+        }));
+    });
+  });
+}
+
+/** The administrator can't fix these, so a report doesn't take them for lost visibility. */
+export function undecidedOf(
+  checks: readonly Check[],
+  facts: HealthFacts,
+  isInFocus: (on: FindingTarget) => boolean,
+): readonly Unchecked[] {
+  return checks.flatMap((check) => {
+    const reasons = check.undecided(facts).flatMap(({ on, why }) => (isInFocus(on) ? why : []));
+    return unique(reasons).map(
+      (why): Unchecked => ({ check, why, what: 'rules with unknown settings', skipped: 'unable', whole: false, isUnread: true }),
+    );
+  });
+}
+
+/** The failed reads of data that the checks can do without. It can still decide a finding's name or grade. */
+export function unsureOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+  const failed = optionalGapsOf(checks, facts).filter((omission) => hasFailed(omission) || omission.isDown === true);
+  return [...failed, ...unsureOfFailover(checks, facts)];
+}
+
+/** The refused reads of such data. */
+export function withheldFrom(checks: readonly Check[], facts: HealthFacts): readonly WithheldData[] {
+  const refused = optionalGapsOf(checks, facts).filter(({ needs, kind }) => needs !== undefined || kind === 'forbidden');
+  const byData = groupBy(refused, ({ what, needs }) => `${what} without ${needs?.privilege ?? 'permission'}`);
+  return [...byData].map(([id, same]) => ({ id, checks: unique(same.map(({ check }) => check.id)) }));
+}
+
+function optionalGapsOf(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+  const optional = checks.map((check) => ({ ...check, needs: [], also: check.uses }));
+  return uncheckedOf(optional, facts);
+}
+
+/** While a node is down, where HA could start a guest is judged without it, also for the guests of the other nodes. */
+function unsureOfFailover(checks: readonly Check[], facts: HealthFacts): readonly Unchecked[] {
+  const ofSetUp = checks.filter(({ needs, isTransient }) => needs.includes('placement') && isTransient !== true);
+  const down = (facts.nodes.data ?? []).filter((node) => !isReachable(node));
+  return ofSetUp.flatMap((check) =>
+    down.map(({ node }) => ({ check, what: `failover to ${node}`, why: `${node} is down`, whole: false, isUnread: true })),
+  );
+}
+
+function nameOf(name: FactName): string | undefined {
+  return withSources(entryOf(name)).findLast(({ what }) => what !== undefined)?.what;
+}
+
+/** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
+export function hidesTrouble({ skipped, whole }: Unchecked): boolean {
+  return skipped !== 'asked' || whole;
+}
+
+/** Names the data that the same missing privileges hide. */
+type Label = (hidden: readonly Unchecked[]) => string;
+
+/**
+ * Reports missing privileges as `hidden` and failed reads as `problems`.
+ *
+ * @param told the missing privileges that the answer names already
+ */
+export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
+  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, problem }): Problem[] => {
+    if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
+    if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
+    return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why }));
+  });
+  const hidden = hiddenOf(unchecked, label, told);
+  const isPartial = unchecked.some(({ skipped }) => skipped !== 'unable' && skipped !== 'asked');
+  return { ...NO_GAPS, problems, hidden, coverage: isPartial ? 'partial' : 'complete' };
+}
+
+/** Each kind of data is named once, together with those that need the same privileges. */
+function hiddenOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[]): readonly Hidden[] {
+  const known = new Set(told.map(requirementText));
+  const denied = unchecked.flatMap(({ needs, ...gap }) => (needs === undefined ? [] : [{ ...gap, needs }]));
+  const unlisted = denied.filter(({ needs }) => !known.has(requirementText(needs)));
+  const kinds = [...groupBy(unlisted, ({ what }) => what).values()];
+  const alike = groupBy(kinds, (kind) =>
+    unique(kind.map(({ needs }) => privilegesText(needs)))
+      .toSorted()
+      .join(),
+  );
+  return [...alike.values()].flatMap((same) => {
+    const gaps = same.flat();
+    const what = label(gaps);
+    return [...groupBy(gaps, ({ needs }) => requirementText(needs)).values()].map(([{ needs }]) => ({ ...needs, what }));
+  });
+}
+
+/** Gives incomplete coverage a reason, if no problem or missing privilege does. */
+export function explainedBy(clause: string, gaps: Gaps): Gaps {
+  const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
+  return isExplained ? gaps : { ...gaps, why: [clause] };
+}
+
+/** Whether the answer's outages, problems or missing privileges already give the reason. */
+export function isReportedElsewhere({ needs, kind, isDown }: Unchecked): boolean {
+  return isDown === true || needs !== undefined || kind !== undefined;
+}
+
+/** Builds one row for each reason. */
+export function uncheckedRows(unchecked: readonly Unchecked[]) {
+  // The same privilege missing on several nodes is one reason.
+  const reasonOf = ({ needs, nodes, why }: Unchecked): string =>
+    needs !== undefined && nodes !== undefined ? `needs ${privilegesText(needs)}` : String(why);
+  const rows = [...groupBy(unchecked, (u) => `${u.whole} ${reasonOf(u)}`).values()].map((same) => {
+    const nodes = [...new Set(same.flatMap(({ nodes = [] }) => nodes))].sort();
+    const paths = [...new Set(same.flatMap(({ needs }) => needs?.path ?? []))];
+    const [first] = same;
+    return {
+      checks: idRanges(same.map(({ check }) => check)),
+      nodes: nonEmpty(nodes),
+      run: first.whole ? 'no' : 'partly',
+      why: nodes.length > 1 && paths.length > 1 ? `${reasonOf(first)} on ${paths.join(', ')}` : String(first.why),
+    };
+  });
+  return nonEmpty(rows);
+}

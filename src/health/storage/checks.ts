@@ -1,0 +1,340 @@
+/** Whether storages can be reached, and whether they are what their definitions say. */
+
+import { formatBytes, shortList } from '../../answer/units.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { type Cause, type Change, type Finding, onPart, onStorage, type StateAdvice } from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { isOftenAway } from '../../models/metrics/read-absences.ts';
+import { sizeChangeText } from '../../models/metrics/size-change.ts';
+import { isNeeded } from '../../models/placement/guest-dependencies.ts';
+import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import {
+  isDetachable,
+  nodesWithItOnRoot,
+  nodesWithoutMount,
+  sharedInNameOnly,
+  zfsPoolOf,
+} from '../../pve/storage/storage-health.ts';
+import { describeServer } from '../../pve/storage-map/map-text.ts';
+import { namedPool } from '../../pve/storage-map/storage-map.ts';
+import { type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+import type { FactData } from '../all-facts.ts';
+import { cephCauses } from '../ceph/ceph-parts.ts';
+import { type Check, defineCheck, whenFull } from '../engine/define-check.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+import { outlookOf } from './storage-space.ts';
+import { type StorageUsers, usersOf } from './storage-users.ts';
+
+/** The checks that say why a guest is down. */
+const GUEST_DOWN: readonly CheckId[] = ['PVE-G37', 'PVE-G02', 'PVE-G30', 'PVE-H01'];
+
+const MAX_USERS = 8;
+
+/** The kinds of content that a guest's configuration can name. */
+const OF_GUESTS: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'iso', 'snippets']);
+
+const NOT_ACTIVATED: StateAdvice = {
+  headline: "Storage <label> can't be activated",
+  remark: "read in the node's journal why it can't be activated, and don't remove or recreate its pool",
+};
+
+const THIN_POOL_INACTIVE: StateAdvice = {
+  ...NOT_ACTIVATED,
+  remark:
+    "read the reason in the node's journal; repair the thin pool only if LVM asks for that, and don't recreate it; if it was removed on purpose, disable the storage",
+};
+
+export const storageChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-S01',
+    area: 'storage',
+    severity: 'critical',
+    isTransient: true,
+    mayPass: true,
+    shortTitle: "Can't be reached",
+    what: 'Storage not reachable',
+    headline: "Storage <label> can't be reached",
+    why: 'guests and jobs that use it stop or fail',
+    remark: 'check that its server or disk is on and connected; if it is no longer used, disable the storage',
+    // Not `pvesm status`, which activates every storage, and hangs on any that is dead.
+    command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
+    needs: ['storages'],
+    uses: ['allGuests', 'storageMap', 'jobs', 'workingJobs', 'absences'],
+    quotesNothing: true,
+    reads: [],
+    judge: (facts) => {
+      const { storages, storageMap } = facts;
+      const served = storageMap === undefined ? [] : servedStorages(storageMap);
+      return storages
+        .filter(({ state }) => state === 'inactive')
+        .map((inactive): Finding => {
+          const { storage, plugin, shared, nodes } = inactive;
+          const node = shared ? undefined : nodes[0];
+          const users = usersOf(storage, nodes, facts);
+          const server = served.find((one) => one.storage === storage);
+          const { severity, because } = gradeOutage(inactive, users, facts);
+          const { lacks, ...advice } = baseOf(inactive, storageMap);
+          const evidence = [
+            `${plugin}, inactive on ${node ?? 'all nodes'}`,
+            server && serverText(server),
+            lacks,
+            usersText(inactive, users),
+            because,
+          ];
+          return {
+            // Earlier releases made one finding of a local storage that was away on several nodes.
+            on: { ...onStorage(storage, node), nodes, formerNames: shared ? undefined : [storage] },
+            ...advice,
+            severity,
+            evidence: evidence.filter(Boolean).join(', '),
+            lasted: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
+            causedBy: [
+              ...datastoreCauses(storage, storageMap),
+              ...cephCauses(storage, storageMap?.definitions),
+              ...(server === undefined ? poolCauses(inactive, storageMap) : serverCauses(server)),
+            ],
+          };
+        });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-S02',
+    area: 'storage',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: 'Shared storage unreachable from some nodes',
+    why: "guests that use it stop on those nodes, and can't start there or migrate to them",
+    remark: "check the network from that node to the storage's server, and that the server lets the node in",
+    command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
+    needs: ['storages'],
+    uses: ['allGuests', 'storageMap', 'jobs'],
+    reads: ['health'],
+    judge: (facts) =>
+      facts.storages.flatMap((s) =>
+        s.unreachableFrom.map((node): Finding => {
+          const users = usersOf(s.storage, [node], facts);
+          const isIdle = isUnused(s, usersOf(s.storage, s.nodes, facts), facts.jobs);
+          const ifHarmless = isIdle ? 'info' : 'warning';
+          return {
+            on: { ...onStorage(s.storage), node },
+            fault: node,
+            severity: stopsGuests(s, users) ? 'critical' : ifHarmless,
+            evidence: [`unreachable from ${node}`, usersText(s, users)].filter(Boolean).join(', '),
+            causedBy: cephCauses(s.storage, facts.storageMap?.definitions),
+          };
+        }),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-S04',
+    area: 'storage',
+    about: 'cluster',
+    severity: 'warning',
+    what: 'Storage restricted to a node that does not exist',
+    why: "the node was removed, or its name is misspelt and it can't use the storage",
+    remark: "correct the storage's list of nodes under Datacenter > Storage",
+    command: 'pvesh get /storage/<storage>',
+    needs: ['definitions', 'nodes'],
+    judge: ({ definitions, nodes }) => {
+      const known = new Set(nodes.map((n) => n.node));
+      return definitions.flatMap((d): Finding[] => {
+        const gone = d.nodes.filter((n) => !known.has(n));
+        if (gone.length === 0) return [];
+        const found = { on: onStorage(d.storage), evidence: `there is no node ${shortList(gone)}` };
+        const left = d.nodes.filter((n) => known.has(n));
+        if (left.length === 0) return [{ ...found, severity: d.enabled ? 'warning' : 'info' }];
+        const change: Change = {
+          steps: [`pvesm set <storage> --nodes ${shellWord(left.join())}`],
+          risk: "A node that joins under the old name won't have the storage. If the name is only misspelt, correct it instead",
+        };
+        return [{ ...found, severity: 'info', change }];
+      });
+    },
+  }),
+  defineCheck({
+    id: 'PVE-S09',
+    area: 'storage',
+    severity: 'critical',
+    what: "Storage's disk seems not to be mounted",
+    why: "what is written to it lands on the node's root file system, fills it and is lost with it",
+    command: 'ssh <node> findmnt --real',
+    remark:
+      'move away what was written there, as mounting hides it, then mount the disk and set is_mountpoint on the storage, so that it goes offline without its disk',
+    needs: ['storages', 'nodes'],
+    uses: ['fillings', 'zfsPools'],
+    judge: ({ storages, nodes, fillings, zfsPools }, by) =>
+      storages.flatMap((s) => {
+        // The history of a shared storage comes from only one of its nodes.
+        const outlook = s.shared ? undefined : outlookOf(s, fillings);
+        const proof = outlook?.resized?.replaced === true ? outlook.resized : undefined;
+        const affected =
+          proof === undefined ? nodesWithoutMount(s, poolNames(storages, zfsPools), nodes) : nodesWithItOnRoot(s, nodes);
+        const isMountedElsewhere = s.shared && affected.length < (s.reports?.length ?? 0);
+        const holdsBackups = s.content.includes('backup');
+        const isCritical = (proof !== undefined || isMountedElsewhere) && (holdsBackups || holdsDisks(s));
+        // Images and templates can be downloaded again.
+        const isHarmless = proof === undefined && !holdsBackups && !holdsDisks(s);
+        const severity = isCritical ? 'critical' : 'warning';
+        const verb = proof === undefined ? 'has the size and usage of' : 'is on';
+        const where = [`${s.place ?? 'it'} ${verb} the root file system`, ...whenFull(outlook, by)].join(', ');
+        return affected.map(
+          (node): Finding => ({
+            on: onStorage(s.storage, node),
+            severity: isHarmless ? 'info' : severity,
+            stake: holdsBackups ? 'copy' : 'service',
+            evidence: proof === undefined ? where : `${where}; ${sizeChangeText(proof)}`,
+          }),
+        );
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-S10',
+    area: 'storage',
+    severity: 'warning',
+    what: 'Storage marked as shared, but not the same on all nodes',
+    why: "the flag shares nothing; it only stops migration from copying disks, so a guest that moves won't find them",
+    remark: "mount the same share on every node, or clear the storage's Shared flag",
+    command: 'pvesh get /storage/<storage>',
+    change: {
+      steps: ['pvesm set <storage> --shared 0'],
+      risk: "Migrations then copy its disks, and HA can't recover the guests on it. If it should be one share, mount that on every node instead",
+    },
+    needs: ['storages', 'nodes'],
+    uses: ['zfsPools'],
+    unknown: ({ storages }) =>
+      storages.flatMap((s) => (s.shared && (s.reports?.length ?? 0) < s.nodes.length ? onStorage(s.storage) : [])),
+    judge: ({ storages, nodes, zfsPools }) =>
+      storages.flatMap((s): Finding[] => {
+        const pair = sharedInNameOnly(s, nodes);
+        if (pair === undefined || nodesWithoutMount(s, poolNames(storages, zfsPools), nodes).length > 0) return [];
+        const on = { ...onStorage(s.storage), nodes: s.nodes };
+        const onRoot = pair.every(({ node }) => nodesWithItOnRoot(s, nodes).includes(node));
+        const evidence = onRoot ? "it is on each node's own root file system" : pair.map(figuresText).join(', but ');
+        return [{ on, severity: holdsDisks(s) ? 'warning' : 'info', evidence }];
+      }),
+  }),
+];
+
+function poolNames(storages: readonly Storage[], imported: FactData['zfsPools'] | undefined): readonly string[] {
+  return [...storages.flatMap((s) => zfsPoolOf(s) ?? []), ...[...(imported?.values() ?? [])].flat().map(({ name }) => name)];
+}
+
+interface OutageFacts {
+  readonly storages: FactData['storages'];
+  readonly jobs: FactData['jobs'] | undefined;
+  readonly workingJobs: FactData['workingJobs'] | undefined;
+  readonly absences: FactData['absences'] | undefined;
+}
+
+/** How much an inactive storage is missed, and what shows that. The first case that fits decides. */
+function gradeOutage(
+  inactive: Storage,
+  users: StorageUsers,
+  { storages, jobs, workingJobs, absences }: OutageFacts,
+): { readonly severity: Severity; readonly because?: string } {
+  const { storage, shared, nodes } = inactive;
+  if (stopsGuests(inactive, users)) return { severity: 'critical' };
+  if (inUse(users).length > 0 || jobs === undefined) return { severity: 'warning' };
+  // A new storage is defined for all nodes, whether or not they have its pool.
+  const isOtherNodes = !shared && storages.some((s) => s.storage === storage && s.state === 'available');
+  const because = isOtherNodes ? 'so restrict it to the nodes that have it' : 'in no backup job';
+  if (isUnused(inactive, users, jobs)) return { severity: 'info', because };
+  const sleeps = isOftenAway(absences, storage, nodes);
+  if (sleeps === false) return { severity: 'warning', because: 'not usually away this long' };
+  const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
+  if (writers.length > 0) {
+    // The last backup to a storage that has just died worked too.
+    const isMeant = sleeps === true && writers.every(({ id }) => workingJobs?.has(id));
+    return isMeant
+      ? { severity: 'info', because: 'but it is often away, and the last backup to it worked' }
+      : { severity: 'warning' };
+  }
+  return isDetachable(inactive) || hasNoGuests(inactive, users) ? { severity: 'info', because } : { severity: 'warning' };
+}
+
+function inUse({ known }: StorageUsers): StorageUsers['known'] {
+  return known.filter(({ config, guest }) => usageOf(guest, config) !== 'off');
+}
+
+/** Whether a guest in use can't run without the storage, or one that wasn't read may have a disk on it. */
+function stopsGuests(storage: Storage, users: StorageUsers): boolean {
+  const needsIt = inUse(users).some(({ disks }) => disks.some((disk) => isNeeded(disk) || disk.kind === 'bind'));
+  return needsIt || (holdsDisks(storage) && !users.isWhole);
+}
+
+function hasNoGuests({ content }: Storage, { known, isWhole }: StorageUsers): boolean {
+  // An iSCSI target without content is there for another storage, such as LVM, to rest on.
+  if (content.includes('none')) return false;
+  return known.length === 0 && (isWhole || !content.some((kind) => OF_GUESTS.has(kind)));
+}
+
+/** Whether no guest and no job uses a storage. Where there is no job at all, a script may write its backups there. */
+function isUnused(storage: Storage, users: StorageUsers, jobs: OutageFacts['jobs']): boolean {
+  if (jobs === undefined || !hasNoGuests(storage, users)) return false;
+  const written = jobs.filter(({ enabled }) => enabled).flatMap(targetsOf);
+  return written.length === 0 ? !storage.content.includes('backup') : !written.includes(storage.storage);
+}
+
+function serverText(server: ServedStorage): string {
+  const status = server.guest?.status ?? 'running';
+  return status === 'running' ? describeServer(server) : `${describeServer(server)}, which is ${status}`;
+}
+
+function serverCauses({ node, guest }: ServedStorage): readonly Cause[] {
+  const ofGuest = guest === undefined ? [] : GUEST_DOWN.map((check) => ({ check, vmid: guest.vmid }));
+  return [{ check: 'PVE-Q02', node }, ...ofGuest];
+}
+
+function datastoreCauses(storage: string, map: FactData['storageMap'] | undefined): readonly Cause[] {
+  const datastore = map?.definitions.find((d) => d.storage === storage)?.backupServer?.datastore;
+  return datastore === undefined ? [] : [{ check: 'PBS-D01', object: datastore }];
+}
+
+function poolOf(storage: string, map: FactData['storageMap'] | undefined) {
+  const definition = map?.definitions.find((d) => d.storage === storage);
+  return definition && namedPool(definition);
+}
+
+/** A broken pool on one node doesn't explain an outage on several. */
+function poolCauses({ storage, nodes: [node, another] }: Storage, map: FactData['storageMap'] | undefined): readonly Cause[] {
+  const pool = poolOf(storage, map);
+  if (pool === undefined || node === undefined || another !== undefined) return [];
+  return [{ check: pool.kind === 'ZFS pool' ? 'PVE-D03' : 'PVE-D13', name: onPart(node, pool.name).name }];
+}
+
+/** Says what an inactive storage lacks on all its nodes, as far as the cluster shows it. With its pool there, no cable is to blame. */
+function baseOf(
+  { storage, plugin, mountPoint, nodes }: Storage,
+  map: FactData['storageMap'] | undefined,
+): StateAdvice & { readonly lacks?: string | undefined } {
+  const pool = poolOf(storage, map);
+  if (pool === undefined) return { lacks: mountPoint && `needs a mount at ${mountPoint}` };
+  const isZfs = pool.kind === 'ZFS pool';
+  const byNode = isZfs ? map?.zfsPools : map?.volumeGroups;
+  const listed = nodes.map((node) => byNode?.get(node)?.some(({ name }) => name === pool.name));
+  const named = `${pool.kind} ${pool.name}`;
+  if (listed.every((isListed) => isListed === false)) return { lacks: `${named} isn't ${isZfs ? 'imported' : 'there'}` };
+  if (!listed.every((isListed) => isListed === true)) return {};
+  if (plugin !== 'lvmthin') return { ...NOT_ACTIVATED, lacks: `although ${named} is there` };
+  return { ...THIN_POOL_INACTIVE, lacks: `${named} is there, but its thin pool can't be activated` };
+}
+
+function holdsDisks({ content }: Storage): boolean {
+  return content.includes('images') || content.includes('rootdir');
+}
+
+function usersText(storage: Storage, { known, isWhole }: StorageUsers): string | undefined {
+  const vmids = known.map(({ guest }) => guest.vmid);
+  if (vmids.length > 0) return `used by ${shortList(vmids, MAX_USERS)}${isWhole ? '' : ' and perhaps others'}`;
+  if (!holdsDisks(storage)) return undefined;
+  return isWhole ? 'no guest there uses it' : 'may hold guest disks';
+}
+
+function figuresText({ node, used = 0, total = 0 }: StorageRow): string {
+  return `${formatBytes(used)} of ${formatBytes(total)} on ${node}`;
+}

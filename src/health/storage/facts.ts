@@ -1,0 +1,133 @@
+/** Facts about storages and what is on them. */
+
+import { shareOf } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { type Absence, MAX_ABSENCES, readAbsences } from '../../models/metrics/read-absences.ts';
+import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
+import { readSpaceOutlooks } from '../../models/metrics/read-space-outlooks.ts';
+import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import { readReplication } from '../../pve/ha/read-replication.ts';
+import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
+import { readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
+import { hasDeadStorage, readVerifiedState, type SilentStorage } from '../../pve/storage/read-space.ts';
+import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
+import { isDetachable } from '../../pve/storage/storage-health.ts';
+import { backupFacts } from '../backups/facts.ts';
+import {
+  clusterFact,
+  completeOnly,
+  detailOnly,
+  type Facts,
+  onlineOnly,
+  RECENT_S,
+  type ReadContext,
+} from '../engine/define-fact.ts';
+
+/** How long forecasts, and the free space that they rest on, are reused, in seconds. */
+const FORECAST_S = 300;
+
+const { jobs } = backupFacts;
+const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), { quotesNothing: true });
+
+/** One history per storage, and the free space from the nodes on which a storage is filling. */
+const fillings = clusterFact(
+  'storage forecasts',
+  4,
+  async ({ call, base, node, subject, once }) => {
+    const { storages = 'all' } = subject ?? {};
+    const merged = mergeStorages(base.inventory, (await once(definitions.read)).data ?? []);
+    const rootLimit = thresholdOf(call.session.health.thresholds, 'root-warning') / 100;
+    // A full root file system concerns all that is on its node, and takes its date from the storages on it.
+    const fullRoots = base.inventory.nodes.filter(({ disk, maxDisk }) => (shareOf(disk, maxDisk) ?? 0) >= rootLimit);
+    const isNeeded = (one: Storage): boolean => storages === 'all' || storages.includes(one.storage) || isOnRoot(one, fullRoots);
+    // Storages on one file system share their forecast.
+    const related = new Set(byFileSystem(merged).flatMap((group) => (group.some(isNeeded) ? group : [])));
+    const all = merged.filter((one) => isNeeded(one) || related.has(one));
+    const { data, ...gaps } = await readSpaceOutlooks(call, node === undefined ? all : storagesOf(node, all), base.inventory);
+    return withGaps(data, gaps, base.storages);
+  },
+  { node: 4, from: [definitions], keep: FORECAST_S, quotesNothing: true },
+);
+
+export const storageFacts = {
+  /** The inventory's storages plus the disabled ones, which appear only in the storage definitions. */
+  storages: onlineOnly({
+    from: [definitions],
+    quotesNothing: true,
+    async read(context: ReadContext) {
+      const { data, omissions } = await context.once(definitions.read);
+      return { data: mergeStorages(context.base.inventory, data ?? []), omissions };
+    },
+  }),
+  definitions,
+  /** Only set if the token is known to see every storage. */
+  allStorages: completeOnly(definitions),
+  /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
+  silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages),
+  /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
+  absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
+    from: [definitions, jobs],
+    keep: FORECAST_S,
+  }),
+  fillings,
+  storageOutlooks: detailOnly(fillings),
+  containerOutlooks: detailOnly(
+    clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
+      keep: FORECAST_S,
+      quotesNothing: true,
+    }),
+  ),
+  /**
+   * Only set if the token can see the disks of every guest. Kept no longer than the configurations that it is compared with, or a
+   * new disk would look missing.
+   */
+  volumes: clusterFact('disks on storages', 4, ({ call, base }) => readGuestVolumes(call, base.inventory), {
+    node: 4,
+    disturbs: 'storages',
+    keep: RECENT_S,
+    quotesNothing: true,
+  }),
+  /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
+  replicas: completeOnly(
+    clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
+      node: 1,
+      quotesNothing: true,
+    }),
+  ),
+} as const satisfies Facts;
+
+async function readStorageAbsences({ call, base, once }: ReadContext): Promise<Reading<readonly Absence[]>> {
+  const [defined, planned] = await Promise.all([once(definitions.read), once(jobs.read)]);
+  const written = new Set(planned.data?.filter(({ enabled }) => enabled).flatMap(targetsOf));
+  const all = mergeStorages(base.inventory, defined.data ?? []);
+  const ofJobs = all.filter(({ storage, state }) => written.has(storage) && (state === 'inactive' || state === 'disabled'));
+  const inNoJob = all.filter(({ storage, state }) => !written.has(storage) && state === 'inactive');
+  const others = inNoJob.filter((one) => isDetachable(one) || one.content.includes('backup'));
+  return readAbsences(call, [...ofJobs, ...others], base.inventory);
+}
+
+async function readSilentStorages({ call, base, node }: ReadContext): Promise<Reading<readonly SilentStorage[]>> {
+  const { inventory } = base;
+  // A node with a storage that is known to be dead would only wait for it again, and another check reports that one.
+  const rows = inventory.storages.filter((row) => (node ?? row.node) === row.node && !hasDeadStorage(row.node, inventory));
+  const shared = mergeStorages({ ...inventory, storages: rows }, []).filter((storage) => storage.shared);
+  const { data, ...gaps } = await readVerifiedState(call, shared, inventory);
+  return withGaps(
+    data.silent.filter(({ how }) => how !== 'unasked'),
+    gaps,
+    base.storages,
+  );
+}
+
+/** It costs nothing while no container is full enough for a finding. */
+function readFullContainers({ call, base, node, vmid }: ReadContext): ReturnType<typeof readContainerOutlooks> {
+  const limit = thresholdOf(call.session.health.thresholds, 'guest-disk-warning') / 100;
+  const inScope = base.inventory.guests.filter(
+    (guest) => (node ?? guest.node) === guest.node && (vmid ?? guest.vmid) === guest.vmid,
+  );
+  return readContainerOutlooks(
+    call,
+    inScope.filter(({ type, disk, maxDisk }) => type === 'lxc' && (shareOf(disk, maxDisk) ?? 0) >= limit),
+  );
+}

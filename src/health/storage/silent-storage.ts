@@ -1,0 +1,42 @@
+import { inSentence } from '../../answer/units.ts';
+import { type Finding, onNode, onStorage } from '../../findings/finding.ts';
+import type { SilentStorage } from '../../pve/storage/read-space.ts';
+import type { FactData } from '../all-facts.ts';
+import { cephCauses } from '../ceph/ceph-parts.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+
+const MAX_NAMED = 6;
+
+export const silentStorageChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-S20',
+    area: 'storage',
+    severity: 'critical',
+    hasSeveralFaults: true,
+    isTransient: true,
+    mayPass: true,
+    what: "Storage doesn't answer",
+    why: 'guests and jobs that use it hang; the cluster goes on calling it available for about five minutes',
+    remark: "check the storage's server and the network to it, and start nothing that uses it until it answers",
+    command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager',
+    needs: ['silentStorages'],
+    uses: ['definitions'],
+    quotesNothing: true,
+    judge: ({ silentStorages, definitions }) => silentStorages.map((silent) => findingFor(silent, definitions)),
+  }),
+];
+
+function findingFor({ node, how, suspects }: SilentStorage, definitions: FactData['definitions'] | undefined): Finding {
+  const [only, another] = suspects;
+  const holdDisks = suspects.every(({ content }) => content.includes('images') || content.includes('rootdir'));
+  const isCeph = suspects.every(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  const names = suspects.map(({ storage, plugin }) => `${storage} (${plugin})`);
+  const hangs = `${node} didn't report the state of its storages in time; the cause can be ${inSentence(names, 'or', MAX_NAMED)}`;
+  return {
+    on: only === undefined || another !== undefined ? onNode(node) : { ...onStorage(only.storage), node },
+    fault: node,
+    severity: holdDisks ? 'critical' : 'warning',
+    evidence: how === 'hangs' ? hangs : `${node} can't reach ${names.join()} now`,
+    causedBy: isCeph ? suspects.flatMap(({ storage }) => cephCauses(storage, definitions)) : undefined,
+  };
+}

@@ -1,0 +1,49 @@
+/** The states that a full storage or thin pool can be in, each with its advice. */
+
+import type { Change, StateAdvice } from '../../findings/finding.ts';
+import { isUsedUp, type ThinPool } from '../../pve/nodes/read-lvm.ts';
+
+const GIB = 2 ** 30;
+/** LVM can't use more metadata than about this. */
+const MAX_METADATA = 15.8 * GIB;
+
+const GROW_METADATA: Change = {
+  steps: ['ssh <node> lvextend --poolmetadatasize +1G <name>'],
+  risk: "This takes up to 2 GiB of the volume group's free space for good",
+};
+
+export const ALL_ALLOCATED: StateAdvice = {
+  why: 'its guests have their space already, but there is little left for new disks and snapshots',
+};
+
+export const THIN_POOL_FULL: StateAdvice = {
+  why: 'writes to the pool fail, so its guests pause or get I/O errors',
+  remark:
+    'extend the pool, or delete snapshots and disks that you no longer need; then resume paused guests, and check their file systems',
+  stopsWrites: 'all',
+};
+
+export const DATASTORE_FILLING: StateAdvice = {
+  remark:
+    'prune on the backup server, which deletes older backups for good, then run its garbage collection, which frees the space',
+};
+
+/** @param groupFree the free bytes of the pool's volume group */
+export function metadataAdvice({ metadataUsed, metadataSize = 0 }: ThinPool, groupFree = 0): StateAdvice {
+  const isLargest = metadataSize >= MAX_METADATA;
+  // LVM keeps a spare copy of the same size.
+  const change = groupFree >= 2 * GIB && metadataSize + GIB <= MAX_METADATA ? GROW_METADATA : undefined;
+  if (!isUsedUp(metadataUsed, metadataSize)) {
+    const remark = "the metadata can't grow any further, so trim, delete snapshots, or move disks to another storage";
+    return isLargest ? { remark } : { change };
+  }
+  return {
+    headline: 'Thin pool <name> is read-only, as its metadata is full',
+    why: "writes to its volumes fail although there may be room for data, and LVM can't delete any of them",
+    remark: isLargest
+      ? "the metadata can't grow any further, so copy the disks to another storage before you repair or recreate the pool"
+      : "extend the metadata, after adding a disk if the volume group has no room, and delete nothing; repair the pool only if it then still needs a check or won't activate",
+    change,
+    stopsWrites: 'all',
+  };
+}

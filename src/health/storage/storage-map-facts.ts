@@ -1,0 +1,66 @@
+/** Facts about what rests on what. */
+
+import type { Reading } from '../../api/reading.ts';
+import { jobCoverage } from '../../pve/backups/job-coverage.ts';
+import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../pve/storage-map/read-guest-addresses.ts';
+import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
+import { addressesByNode } from '../../pve/storage-map/storage-servers.ts';
+import { backupFacts } from '../backups/facts.ts';
+import { membership } from '../cluster/facts.ts';
+import { diskFacts } from '../disks/facts.ts';
+import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+import { configsOf, details } from '../guests/facts.ts';
+import { networkFacts } from '../network/facts.ts';
+import { storageFacts } from './facts.ts';
+
+const { jobs } = backupFacts;
+const { definitions } = storageFacts;
+const { zfsPools, volumeGroups } = diskFacts;
+const { networks } = networkFacts;
+
+export const storageMapFacts = {
+  /** A part that couldn't be read is left out, so the map is for `uses`: it adds to a finding, and proves no absence. */
+  storageMap: { from: [definitions, zfsPools, volumeGroups, details, membership, networks], quotesNothing: true, read: readMap },
+  /** The live addresses of guests that backups leave out, wholly or in part, as far as it takes to find a backup server among them. */
+  guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
+    from: [definitions, jobs, details],
+    disturbs: 'guests',
+    keep: 300,
+  }),
+} as const satisfies Facts;
+
+async function readMap(context: ReadContext): Promise<Fact<StorageMap>> {
+  const { base, once } = context;
+  const [defined, pools, groups, configs, members, links] = await Promise.all([
+    once(definitions.read),
+    once(zfsPools.read),
+    once(volumeGroups.read),
+    configsOf(context),
+    once(membership.read),
+    once(networks.read),
+  ]);
+  const interfaces = new Map([...(links.data ?? [])].map(([node, network]) => [node, network.interfaces]));
+  const data = {
+    inventory: base.inventory,
+    definitions: defined.data ?? [],
+    configs,
+    zfsPools: pools.data,
+    volumeGroups: groups.data,
+    addresses: addressesByNode(members.data?.members, interfaces),
+  };
+  return { data, omissions: defined.omissions };
+}
+
+async function readAddresses(context: ReadContext): Promise<Reading<GuestAddresses>> {
+  const { call, base, once } = context;
+  const [defined, planned, configs] = await Promise.all([once(definitions.read), once(jobs.read), configsOf(context)]);
+  const enabled = planned.data?.filter((job) => job.enabled) ?? [];
+  // Without a job, serving a backup storage excuses nothing.
+  const forBackups = enabled.length === 0 ? [] : (defined.data ?? []).filter(({ content }) => content.includes('backup'));
+  const inNoJob = new Set(jobCoverage(enabled, base.inventory.guests).uncovered.map(({ vmid }) => vmid));
+  const leftOut = configs.filter(
+    ({ guest, config }) => inNoJob.has(guest.vmid) || config.disks.some(({ backup, storage }) => backup === false && storage),
+  );
+  const askable = leftOut.filter(({ agent }) => agent !== 'silent');
+  return readGuestAddresses(call, { inventory: base.inventory, definitions: forBackups, configs }, askable);
+}

@@ -1,0 +1,57 @@
+/** Backups that would be lost together with their guests. */
+
+import { type Finding, onStorage } from '../../findings/finding.ts';
+import type { BackupCopy } from '../../models/backups/copy.ts';
+import { keptDisks } from '../../models/backups/left-out.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { sharesDisk } from '../../pve/storage-map/storage-map.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { coverageByVmid } from '../backups/judged-backups.ts';
+import { defineCheck } from '../engine/define-check.ts';
+import { usageOf } from '../guests/guest-intent.ts';
+
+export const sameDisksCheck = defineCheck({
+  id: 'PVE-B16',
+  area: 'backups',
+  severity: 'warning',
+  hasSeveralFaults: true,
+  what: 'Backups on the same disks as their guests',
+  why: 'if those disks or their node are lost, so are the backups, unless something else copies them',
+  command: 'pvesh get /cluster/backup --output-format yaml',
+  remark: 'add a second job that writes to another machine or disk',
+  needs: ['jobs', 'details', 'definitions'],
+  uses: ['guests', 'nodes', 'backups', 'allStorages', 'storageMap'],
+  quotesNothing: true,
+  judge: (facts, by) => {
+    const { jobs, details, definitions } = facts;
+    const map = facts.storageMap ?? { inventory: { nodes: [], guests: [], storages: [] }, definitions, configs: [] };
+    const coverage = coverageByVmid(facts, by);
+    return [...details.values()].flatMap(({ guest, config }): Finding[] => {
+      const { vmid, node } = guest;
+      const targets = jobs.filter((job) => job.enabled && jobSelects(job, guest)).map((job) => targetOf(job, node));
+      const [target] = targets;
+      if (config === undefined || target === undefined) return [];
+      const homes = keptDisks(config).map(({ storage }) => storage);
+      const home = homes.find((storage) => targets.every((each) => sharesDisk(map, node, each, storage)));
+      if (home === undefined) return [];
+      const recent = coverage.get(vmid)?.good.filter((copy) => isRecent(copy, guest, jobs, by.now)) ?? [];
+      const hasOtherCopy = recent.some(({ storage }) => !sharesDisk(map, node, storage, home));
+      return [
+        {
+          on: { ...onStorage(target), vmids: [vmid] },
+          fault: String(vmid),
+          evidence: `no job saves these guests away from the disks of ${home}: ${vmid}`,
+          severity: hasOtherCopy || usageOf(guest, config) === 'off' ? 'info' : 'warning',
+        },
+      ];
+    });
+  },
+});
+
+/** What a disabled job has left is as recent as its schedule allows. A script's schedule isn't known. */
+function isRecent({ storage, time = 0 }: BackupCopy, guest: Guest, jobs: readonly BackupJob[], now: number): boolean {
+  const makers = jobs.filter((job) => targetOf(job, guest.node) === storage && jobSelects({ ...job, node: undefined }, guest));
+  return now - time <= Math.min(UNKNOWN_SCHEDULE, ...makers.map(allowedAge));
+}

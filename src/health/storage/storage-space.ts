@@ -1,0 +1,331 @@
+/** Whether storages and thin pools have room, and what wastes it. */
+
+import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
+import type { CheckContext } from '../../findings/check.ts';
+import {
+  type Cause,
+  type Finding,
+  type FindingTarget,
+  onPart,
+  onStorage,
+  related,
+  type StateAdvice,
+  sameFault,
+} from '../../findings/finding.ts';
+import type { Severity } from '../../findings/severity.ts';
+import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
+import { provisionedSize, storagesOn } from '../../models/metrics/read-thin-pool-use.ts';
+import { isOrphan, useText, volumeJudge } from '../../models/placement/volume-use.ts';
+import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
+import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
+import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
+import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { fullnessOf, isThick, zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { poolUnder } from '../../pve/storage-map/storage-map.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { bytesUsed, type Check, defineCheck, limitCheck, whenFull } from '../engine/define-check.ts';
+import { disksOf } from '../guests/each-guest.ts';
+import { withAmpleRoom } from './ample-room.ts';
+import { ALL_ALLOCATED, DATASTORE_FILLING, metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
+import { type StorageUsers, usersOf } from './storage-users.ts';
+import { wasteOn } from './storage-waste.ts';
+
+const GIB = 2 ** 30;
+/** Leftover disks are worth the trouble on a tight storage if they take up this share of it. */
+const WORTH_DELETING = 0.05;
+
+/** A ZFS pool's own slack makes its storage look a little fuller than the pool. */
+const MIN_RESERVED = 0.1;
+
+/** Guests can fill a thin pool that is far overcommitted at any time, so it warns this many percentage points earlier. */
+const EARLIER_BY = 5;
+
+/** With this much room and no forecast against it, a high percentage is less urgent. */
+const AMPLE = 1024 * GIB;
+/** The kinds of content that guests and jobs write. The others are uploaded by hand. */
+const WRITTEN: ReadonlySet<string> = new Set(['images', 'rootdir', 'vm-state', 'backup']);
+
+export const storageSpaceChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-S03',
+    area: 'storage',
+    severity: 'critical',
+    gauge: 'space',
+    shortTitle: 'Nearly full',
+    what: 'Storage full or nearly full',
+    headline: 'Storage <label> is running out of space',
+    why: 'guests on a full storage stop at their next write, and backups fail',
+    remark: 'delete backups, snapshots or disks that you no longer need, move some elsewhere, or enlarge the storage',
+    command: 'ssh <node> pvesm list <storage>',
+    needs: ['storages', 'nodes'],
+    uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems'],
+    thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
+    judge: ({ storages, nodes, fillings, fileSystems, ...facts }, by) =>
+      storages.flatMap((s): Finding[] => {
+        const outlook = outlookOf(s, fillings);
+        const severity = fullnessOf(s, outlook?.free, by.threshold);
+        // The root file system has its own check.
+        if (severity === undefined || isOnRoot(s, nodes)) return [];
+        const on = targetOf(s, nodes);
+        const users = usersOf(s.storage, s.nodes, facts);
+        const usage = `${wholePercent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
+        const isReserved = isMostlyReserved(s, users, facts.storageMap);
+        if (isThick(s) || (isReserved && hasOnlyVmDisks(users)))
+          return [
+            {
+              on,
+              severity: 'info',
+              evidence: `${usage} allocated; that stops new disks and snapshots, but no guest`,
+              ...ALL_ALLOCATED,
+            },
+          ];
+        const filling = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
+        const waste = wasteOn(s, users, fileSystems);
+        return [
+          {
+            on,
+            severity: gradeFullness(s, severity, outlook, users, by),
+            evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
+            remark: waste?.remark,
+            ...fullStorageAdvice(s, isReserved),
+            causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
+          },
+        ];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-S08',
+    area: 'storage',
+    severity: 'critical',
+    isTransient: true,
+    gauge: 'space',
+    forecasts: 'PVE-S03',
+    what: 'Storage will soon be full',
+    headline: 'Storage <label> will soon be full',
+    why: "at the last month's rate it runs out of space; guests on it then stop, and backups fail",
+    remark: 'find out what is growing, and free or add space before that date',
+    next: see('check_capacity', 'storage=<storage>'),
+    needs: ['fillings', 'nodes'],
+    uses: ['definitions'],
+    thresholds: ['forecast-warning', 'forecast-critical'],
+    judge: ({ fillings, nodes, definitions }, by) => {
+      // A storage that is nearly full already has its forecast in that finding.
+      const isReported = ({ storage: s, free }: StorageForecast) =>
+        fullnessOf(s, free, by.threshold) !== undefined && !isOnRoot(s, nodes);
+      const filling = fillings.filter((f) => urgencyOf(f, by) !== undefined && !isReported(f) && !isThick(f.storage));
+      return byFileSystem(filling.map(({ storage }) => storage)).map(([s]): Finding => {
+        const outlook = outlookOf(s, filling);
+        const onRoot = isOnRoot(s, nodes);
+        const growth = `${formatBytes(outlook?.free ?? 0)} left, ${formatBytes(outlook?.forecast?.perDay ?? 0)} more a day`;
+        return {
+          on: targetOf(s, nodes),
+          severity: urgencyOf(outlook, by),
+          evidence: [
+            ...(onRoot ? ['on the root file system'] : []),
+            ...whenFull(outlook, by),
+            ...(outlook?.free === 0 ? [] : [growth]),
+          ].join(', '),
+          causedBy: onRoot
+            ? [{ check: 'PVE-S09', node: s.nodes[0] }, ...sameFault({ check: 'PVE-N02', node: s.nodes[0] })]
+            : fullBase(s, definitions),
+        };
+      });
+    },
+  }),
+  limitCheck({
+    id: 'PVE-S05',
+    area: 'storage',
+    severity: 'critical',
+    what: 'Thin pool metadata nearly full',
+    why: 'once it is full, writes to the pool fail even if there is still room for data, and repairing it requires downtime',
+    command: 'ssh <node> lvs -o +lv_metadata_size,vg_free <name>',
+    remark: 'extend the metadata if the volume group has room; trimming and deleting snapshots free some',
+    needs: ['thinPools'],
+    uses: ['volumeGroups'],
+    limits: ['metadata-warning', 'metadata-critical'],
+    measure: ({ thinPools, volumeGroups }) =>
+      [...thinPools].flatMap(([node, pools]) =>
+        pools.map((pool) => {
+          const group = volumeGroups?.get(node)?.find(({ name }) => pool.name.startsWith(`${name}/`));
+          const usage = bytesUsed(onPart(node, pool.name), pool.metadataUsed, pool.metadataSize);
+          const advice = metadataAdvice(pool, group?.free);
+          return { ...usage, ...advice, of: advice.stopsWrites === undefined ? usage.of : `${usage.of}, so writes fail` };
+        }),
+      ),
+  }),
+  limitCheck({
+    id: 'PVE-S06',
+    area: 'storage',
+    severity: 'critical',
+    what: 'Thin pool nearly full (not configured as a storage)',
+    why: 'once it is full, writes to its volumes fail',
+    remark: 'trim or delete volumes and snapshots in the pool, or extend it',
+    command: 'ssh <node> lvs -a',
+    needs: ['thinPools', 'allStorages'],
+    limits: ['storage-warning', 'storage-critical'],
+    measure: ({ thinPools, allStorages }) => {
+      // Skip thin pools that back a storage: their usage is already reported for the storage.
+      const behind = new Set(allStorages.map((d) => `${d.vgname ?? ''}/${d.thinpool ?? ''}`));
+      return [...thinPools].flatMap(([node, pools]) =>
+        pools
+          .filter((p) => !behind.has(p.name))
+          .map(({ name, used, size }) => ({
+            ...bytesUsed(onPart(node, name), used, size),
+            ...(isUsedUp(used, size) ? THIN_POOL_FULL : {}),
+          })),
+      );
+    },
+  }),
+  defineCheck({
+    id: 'PVE-S07',
+    area: 'storage',
+    severity: 'warning',
+    what: 'Thin pool overcommitted',
+    why: 'guest disks on it can outgrow the pool, and snapshots take up extra space',
+    remark: "trim the guests' disks, delete old snapshots, or extend the pool before it fills",
+    command: 'ssh <node> lvs -a',
+    needs: ['thinPools', 'details', 'fullScan', 'definitions'],
+    also: ['volumes'],
+    thresholds: ['thin-overcommit', 'storage-warning'],
+    judge: ({ details, thinPools, definitions, volumes }, by) =>
+      [...thinPools].flatMap(([node, pools]) => {
+        // Without the storages' content, only the disks that have a size in a configuration can be counted.
+        const configured = [...details.values()]
+          .flatMap(({ guest, config }) => (guest.node === node ? (config?.disks ?? []) : []))
+          .map(({ volume, storage, size }) => ({ volid: volume, storage, size }));
+        return pools.flatMap((pool): Finding[] => {
+          const storages = storagesOn(pool, node, definitions);
+          const inPool = ({ storage = '' }: { readonly storage?: string | undefined }): boolean => storages.includes(storage);
+          const listed = volumes?.all.filter((volume) => volume.node === node && inPool(volume)) ?? [];
+          const provisioned = provisionedSize(listed.length > 0 ? listed : configured.filter(inPool));
+          const share = shareOf(provisioned, pool.size) ?? 0;
+          // Once the pool is nearly full, any overcommitment is a danger.
+          const used = shareOf(pool.used, pool.size) ?? 0;
+          const isFarOver = share * 100 >= by.threshold('thin-overcommit');
+          const isTight = used * 100 >= by.threshold('storage-warning') - (isFarOver ? EARLIER_BY : 0);
+          if (!isFarOver && !(isTight && share > 1)) return [];
+          const sizes = `${formatBytes(provisioned)} of disks in a pool of ${formatBytes(pool.size ?? 0)} (${wholePercent(share)})`;
+          const evidence = `${wholePercent(used)} full, with ${listed.length > 0 ? sizes : `at least ${sizes}`}`;
+          const causedBy = related(...storages.map((storage): Cause => ({ check: 'PVE-S03', storage, node })));
+          // Overcommitting is what thin pools are for, so it is no work for this week while the pool has room.
+          return [{ on: onPart(node, pool.name), evidence, severity: isTight ? 'warning' : 'info', causedBy }];
+        });
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-S11',
+    area: 'storage',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Disks that no guest uses',
+    why: 'they take up space, and a leftover copy makes a migration to its node fail',
+    next: see('list_storage_content', 'storage=<storage>'),
+    remark: "delete those that you don't need, after making sure that no snapshot and no other cluster uses them",
+    stake: 'other',
+    needs: ['volumes', 'details', 'fullScan', 'allGuests', 'definitions', 'storages'],
+    also: ['replicas'],
+    thresholds: ['storage-warning'],
+    judge: ({ volumes, details, allGuests, definitions, storages, replicas }, by) => {
+      const useOf = volumeJudge({
+        guests: allGuests,
+        seesAll: true,
+        disks: new Map(
+          [...details].flatMap(([vmid, detail]) => (detail.config === undefined ? [] : [[vmid, disksOf(detail)] as const])),
+        ),
+        replication: replicas?.jobs.map(({ job }) => job),
+        definitions,
+      });
+      const orphans = volumes.all.map((volume) => ({ ...volume, use: useOf(volume) })).filter(({ use }) => isOrphan(use));
+      return [...groupBy(orphans, ({ storage, node }) => `${storage} ${node}`).values()].flatMap((group) => {
+        const [{ storage, node }] = group;
+        const home = storages.find((s) => s.storage === storage && (node === undefined || s.nodes.includes(node)));
+        const isTight = home !== undefined && fullnessOf(home, undefined, by.threshold) !== undefined;
+        const wasted = group.reduce((sum, { size = 0 }) => sum + size, 0);
+        const severity = isTight && wasted >= (home.total ?? 0) * WORTH_DELETING ? 'warning' : 'info';
+        return group
+          .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0))
+          .map((one): Finding => {
+            const name = volumeName(one.volid);
+            const evidence = `${name} (${formatBytes(one.size ?? 0)}, ${useText(one.use, one)})`;
+            return { on: onStorage(storage, node), fault: name, severity, evidence };
+          });
+      });
+    },
+  }),
+];
+
+/** Finds a storage's forecast. Facts are read separately, so the same storage is a different object in each. */
+export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[] = []): StorageForecast | undefined {
+  return outlooks.find((f) => f.storage.storage === storage.storage && f.storage.nodes[0] === storage.nodes[0]);
+}
+
+/** @param isReserved whether VM disks have their space set aside, and so can still be written */
+function fullStorageAdvice({ plugin, used, total }: Storage, isReserved: boolean): StateAdvice {
+  const byKind = plugin === 'pbs' ? DATASTORE_FILLING : {};
+  if (!isUsedUp(used, total)) return byKind;
+  return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...byKind, stopsWrites: isReserved ? 'some' : 'all' };
+}
+
+/** @param byShare what the percentage alone would make it */
+function gradeFullness(
+  { content, used = 0, total = 0 }: Storage,
+  byShare: 'critical' | 'warning',
+  outlook: StorageForecast | undefined,
+  { known }: StorageUsers,
+  by: CheckContext,
+): Severity {
+  const isBound = known.some(({ disks }) => disks.some(({ kind }) => kind === 'bind'));
+  if (content.length > 0 && !content.some((kind) => WRITTEN.has(kind)) && !isBound) return 'info';
+  const urgency = urgencyOf(outlook, by);
+  if (urgency === 'critical') return 'critical';
+  if (urgency !== undefined || (outlook?.free ?? total - used) < AMPLE) return byShare;
+  return withAmpleRoom(byShare, 'storage', by);
+}
+
+/** Unless it is sparse, a ZFS storage reserves a VM's disk in full, so it can be full while its pool has room. */
+function isMostlyReserved(s: Storage, { known }: StorageUsers, map: FactData['storageMap'] | undefined): boolean {
+  if (s.sparse === true || !known.some(({ guest }) => guest.type === 'qemu')) return false;
+  const pool = map?.zfsPools?.get(s.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(s));
+  const written = shareOf(pool?.used, pool?.size);
+  return written !== undefined && (shareOf(s.used, s.total) ?? 0) - written >= MIN_RESERVED;
+}
+
+/** Nothing is reserved for a container, so it gets only what is left. */
+function hasOnlyVmDisks({ known, isWhole }: StorageUsers): boolean {
+  return isWhole && known.every(({ guest }) => guest.type === 'qemu');
+}
+
+/** The findings about what a storage takes its space from. */
+function fullBase(s: Storage, definitions: FactData['definitions'] = [], map?: FactData['storageMap']): readonly Cause[] {
+  const definition = definitions.find(({ storage }) => storage === s.storage);
+  if (definition?.backupServer !== undefined) return [{ check: 'PBS-D03', object: definition.backupServer.datastore }];
+  const isExternal = definition?.externalMonitors !== undefined;
+  if (s.plugin === 'rbd' || s.plugin === 'cephfs')
+    return isExternal
+      ? []
+      : [
+          { check: 'PVE-E07', storage: s.storage },
+          ...[`Ceph pool ${s.place}`, 'Ceph'].map((name): Cause => ({ check: 'PVE-E07', name })),
+        ];
+  const [node = ''] = s.nodes;
+  const under = map && definition && poolUnder(map, node, definition);
+  const pool = under?.kind === 'ZFS pool' ? under.name : zfsPoolOf(s);
+  return pool === undefined ? [] : [{ check: 'PVE-D04', name: onPart(node, pool).name }];
+}
+
+function urgencyOf(outlook: StorageForecast | undefined, by: CheckContext): 'critical' | 'warning' | undefined {
+  const seconds = outlook === undefined ? undefined : reliablyFullIn(outlook);
+  if (seconds === undefined || seconds > by.threshold('forecast-warning') * DAY) return undefined;
+  return seconds <= by.threshold('forecast-critical') * DAY ? 'critical' : 'warning';
+}
+
+function targetOf(s: Storage, nodes: readonly Node[]): FindingTarget {
+  return {
+    ...onStorage(s.storage, s.shared ? undefined : s.nodes[0]),
+    nodes: s.nodes.filter((n) => isOnline(nodes, n) && !s.unreachableFrom.includes(n)),
+  };
+}

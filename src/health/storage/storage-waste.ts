@@ -1,0 +1,42 @@
+/** Explains a thin storage that holds far more than its guests use. */
+
+import { formatBytes, shortList, sum } from '../../answer/units.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import type { GuestUse } from '../../pve/storage-map/storage-map.ts';
+import type { FactData } from '../all-facts.ts';
+import type { StorageUsers } from './storage-users.ts';
+
+/** Swap, metadata and what was deleted since the last weekly trim explain a smaller share. */
+const MIN_WASTE = 0.25;
+
+/** Undefined unless every user is known, and they can't account for what the storage holds. */
+export function wasteOn(
+  { plugin, sparse, used = 0 }: Storage,
+  { known, isWhole }: StorageUsers,
+  inside: FactData['fileSystems'] | undefined,
+): { readonly evidence: string; readonly remark: string } | undefined {
+  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true;
+  if (!isThin || !isWhole || known.length === 0) return undefined;
+  const needed = sum(known.map((use) => mostUsedBy(use, inside)));
+  if (needed > used * (1 - MIN_WASTE)) return undefined;
+  const withoutDiscard = known.flatMap(({ guest, disks }) =>
+    disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
+  );
+  const trim =
+    "trim the guests' disks, so that freed blocks return to the storage: inside a VM, or from the node for a container";
+  return {
+    evidence: `its guests use at most ${formatBytes(needed)}: the rest is untrimmed free space, snapshots or other volumes`,
+    remark: withoutDiscard.length === 0 ? trim : `${trim}; first switch on Discard for the disks of ${shortList(withoutDiscard)}`,
+  };
+}
+
+/** A disk counts in full unless the guest says how much it uses. */
+function mostUsedBy({ guest, config, disks }: GuestUse, inside: FactData['fileSystems'] | undefined): number {
+  const here = sum(disks.map(({ kind, size }) => (kind === 'root' ? (guest.disk ?? size) : size)));
+  const systems = inside?.get(guest.vmid)?.fileSystems ?? [];
+  if (systems.length === 0) return here;
+  // What the agent doesn't list, such as a raw disk or a ZFS pool, may be full.
+  const all = sum(config.disks.filter(({ kind }) => kind === 'disk').map(({ size }) => size));
+  const unlisted = Math.max(0, all - sum(systems.map(({ total }) => total)));
+  return Math.min(here, sum(systems.map(({ used }) => used)) + unlisted);
+}

@@ -1,0 +1,95 @@
+/** Runs the health checks on what a task, a replication job or HA uses, which can be on several nodes. */
+
+import { mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
+import { groupsOf } from '../../findings/groups.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Needs, needsOfGuest } from '../../pve/needs/needs.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { Examined } from './examine-subject.ts';
+import { examineSubject, type SubjectExamination } from './examine-subject.ts';
+import { uncheckedGaps } from './unchecked-gaps.ts';
+
+const MAX_GUESTS = 8;
+const MAX_NODES = 3;
+
+/** Something that is done on a node, with a guest or with storages. */
+export interface Operation {
+  readonly node: string;
+  readonly guest?: Guest | undefined;
+  /** The storages that it uses besides the guest's. Their settings and the route to their servers are shown. */
+  readonly storages?: readonly string[] | undefined;
+  /** Whether it needs the guest's bridges too, as a start does and a copy of its disks doesn't. */
+  readonly usesNetwork?: boolean | undefined;
+  /** True for replication, which copies only the guest's volumes on ZFS. */
+  readonly isZfsOnly?: boolean | undefined;
+}
+
+interface Options extends Pick<Needs, 'withoutNode'> {
+  /** The node that the answer is about. What is on another is shown with that node's name. */
+  readonly home?: string | undefined;
+}
+
+/** @param operations those that are in trouble, the most important first */
+export async function examineOperations(
+  call: Call,
+  inventory: Inventory,
+  operations: readonly Operation[],
+  { home = '', withoutNode = false }: Options = {},
+): Promise<Reading<Examined>> {
+  const needs = await readNeedsByNode(call, inventory, operations);
+  const readings = await Promise.all(
+    needs.data.map((ofNode) => examineSubject(call, inventory, { needs: { ...ofNode, withoutNode }, symptoms: ['unexplained'] })),
+  );
+  const examinations = readings.map(({ data }) => data);
+  const gaps = mergeGaps(needs, ...readings);
+  const unchecked = examinations.flatMap((one) => one.unchecked);
+  return withGaps(joined(examinations, home), gaps, uncheckedGaps(unchecked, gaps));
+}
+
+function joined(examinations: readonly SubjectExamination[], home: string): Examined {
+  const dependencies = examinations.flatMap((one) => one.dependencies);
+  const distinct = groupBy(dependencies, ({ kind, name, node }) => `${kind} ${name} ${node}`);
+  return {
+    subject: { needs: { node: home, storages: [] } },
+    dependencies: [...distinct.values()].map(([first]) => first),
+    findings: distinctFindings(examinations.flatMap((one) => one.findings)),
+    isWrong: examinations.length > 0,
+  };
+}
+
+/** Worst first. A finding about a shared storage or the cluster is made for each node. */
+export function distinctFindings(findings: readonly Judged[]): readonly Judged[] {
+  const same = groupBy(findings, ({ check, finding }) => `${check.id} ${finding.on.name} ${finding.fault}`);
+  return groupsOf([...same.values()].map(([first]) => first)).flatMap(({ members }) => members);
+}
+
+async function readNeedsByNode(
+  call: Call,
+  inventory: Inventory,
+  operations: readonly Operation[],
+): Promise<Reading<readonly Needs[]>> {
+  const named = new Set(operations.flatMap(({ guest }) => guest ?? []));
+  const guests = [...named].filter(({ node }) => isOnline(inventory.nodes, node));
+  const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });
+  const isZfs = (id: string): boolean => inventory.storages.some((row) => row.storage === id && row.plugin === 'zfspool');
+  const needsOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
+    const own = needsOfGuest({ node }, configs.find((one) => one.guest === guest)?.config);
+    const used = isZfsOnly === true ? own.storages.filter(isZfs) : own.storages;
+    return { node, storages: [...storages, ...used], withWayTo: storages, bridges: usesNetwork === true ? own.bridges : [] };
+  };
+  const byNode = [...groupBy(operations.map(needsOf), ({ node }) => node)].map(([node, all]) => ({
+    node,
+    storages: [...new Set(all.flatMap(({ storages }) => storages))],
+    withWayTo: all.flatMap(({ withWayTo }) => withWayTo),
+    bridges: all.flatMap(({ bridges }) => bridges),
+  }));
+  return withGaps(
+    byNode.slice(0, MAX_NODES),
+    gaps,
+    truncationGaps(guests.length > MAX_GUESTS, `the storages of only ${MAX_GUESTS} of the guests were checked`),
+    truncationGaps(byNode.length > MAX_NODES, `only ${MAX_NODES} of the ${byNode.length} nodes concerned were checked`),
+  );
+}

@@ -1,0 +1,143 @@
+/** Runs the health checks on a list of storages. While their figures show nothing wrong, only the pools under them are read. */
+
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { checkContext, type Judged } from '../../findings/check.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { assumingFullView } from '../../pve/api/full-view.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type Dependencies, readDependencies } from '../../pve/needs/read-dependencies.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import type { SilentStorage } from '../../pve/storage/read-space.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { healthChecks } from '../all-checks.ts';
+import type { FactName } from '../all-facts.ts';
+import { NO_BUDGET } from '../engine/budget.ts';
+import { readHealthFacts } from '../engine/read-facts.ts';
+import { type HealthVerdict, judgeHealth } from '../run/judge.ts';
+import { readAcceptedEntries } from '../run/read-accepted.ts';
+import { compareAdvice } from '../run/select-checks.ts';
+import { distinctFindings, examineOperations } from './examine-operations.ts';
+import type { Examined } from './examine-subject.ts';
+import { poolFacts } from './examine-subject.ts';
+import { readWithLoggedStates } from './logged-states.ts';
+import { isAbout } from './subject.ts';
+import { type JudgedDependency, storagesAffectedBy, withWriteStops } from './write-stops.ts';
+
+const OF_CEPH: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
+/** What a list of storages has read already. */
+const AT_HAND: ReadonlySet<FactName> = new Set([
+  'nodes',
+  'figures',
+  'storages',
+  'definitions',
+  'silentStorages',
+  'zfsPools',
+  'thinPools',
+  'volumeGroups',
+  ...OF_CEPH,
+]);
+const SCREENING = healthChecks.filter(({ needs }) => needs.every((name) => AT_HAND.has(name)));
+/** These grade their findings without further facts. */
+const CONCLUSIVE: ReadonlySet<string> = new Set(
+  SCREENING.filter(({ uses, also }) => [...uses, ...also].every((name) => AT_HAND.has(name))).map(({ id }) => id),
+);
+
+interface StorageList {
+  readonly storages: readonly Storage[];
+  readonly silent: readonly SilentStorage[];
+  /** The only node to look from. */
+  readonly node: string | undefined;
+}
+
+interface ExaminedStorages extends Examined {
+  /** The storages whose writes fail, also on the nodes that weren't examined in full. */
+  readonly stopped: readonly JudgedDependency[];
+}
+
+/** A storage with a finding, or with an alarm about its pool, is examined in full, from one node. */
+export async function examineStorages(
+  call: Call,
+  inventory: Inventory,
+  { storages, silent, node }: StorageList,
+): Promise<Reading<ExaminedStorages>> {
+  const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
+  const concerns = (found: Judged, storage: Storage, from: string): boolean =>
+    isAbout(found, { kind: 'storage', name: storage.storage, node: from, isOnRoot: isOnRoot(storage, inventory.nodes) });
+  // A node that hangs on a storage has few workers left.
+  const canBeAsked = (name: string): boolean =>
+    isOnline(inventory.nodes, name) && silent.every((one) => one.node !== name || one.how !== 'hangs');
+
+  const available = storages.filter(({ state }) => state === 'available');
+  const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
+  const [verdict, logged] = await Promise.all([
+    screen(call, inventory, silent, pools.data),
+    readWithLoggedStates(call, pools.data),
+  ]);
+  const screened = distinctFindings(verdict.findings);
+  const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
+  const operations = findings.flatMap((found) =>
+    storages.flatMap((storage) => {
+      const from = nodesOf(storage).find((name) => canBeAsked(name) && concerns(found, storage, name));
+      return from === undefined ? [] : [{ node: from, storages: [storage.storage] }];
+    }),
+  );
+  const ofPools = screened.filter((found) => found.severity !== 'info' && !findings.includes(found));
+  const onBadPools = ofPools.flatMap((found) =>
+    [...pools.data].flatMap(([from, ofNode]) => {
+      const affected = storagesAffectedBy(found, ofNode);
+      return affected.length === 0 ? [] : [{ node: from, storages: affected }];
+    }),
+  );
+  const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
+  const examined = await examineOperations(call, inventory, [...onBadPools, ...logged.data, ...operations], {
+    home,
+    withoutNode: true,
+  });
+  const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
+  const all = distinctFindings([...examined.data.findings, ...conclusive]);
+  const judged = [...pools.data.values()].flatMap((ofNode) =>
+    withWriteStops(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
+  );
+  const stopped = [...judged, ...examined.data.dependencies].filter(({ writeStop }) => writeStop !== undefined);
+  return withGaps({ ...examined.data, findings: all, stopped }, examined, pools, logged);
+}
+
+/** What the storages rest on, node by node. */
+async function readPools(
+  call: Call,
+  inventory: Inventory,
+  storages: readonly Storage[],
+  nodes: readonly string[],
+): Promise<Reading<ReadonlyMap<string, Dependencies>>> {
+  const readings = await Promise.all(
+    nodes.map(async (node) => {
+      const here = storages.filter((one) => one.nodes.includes(node)).map(({ storage }) => storage);
+      return {
+        node,
+        ...(await readDependencies(assumingFullView(call), inventory, { node, storages: here, withoutNode: true })),
+      };
+    }),
+  );
+  return withGaps(new Map(readings.map(({ node, data }) => [node, data])), ...readings);
+}
+
+async function screen(
+  call: Call,
+  inventory: Inventory,
+  silent: readonly SilentStorage[],
+  pools: ReadonlyMap<string, Dependencies>,
+): Promise<HealthVerdict> {
+  const focus = { node: undefined, vmid: undefined };
+  const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: true };
+  const subject = { storages: 'all', isFirstLook: true } as const;
+  const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
+  const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
+  const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
+  const [{ facts }, { entries: acceptances }] = await Promise.all([
+    readHealthFacts(call, needed, scope, { ...poolFacts(pools), silentStorages: { data: silent, omissions: [] } }),
+    readAcceptedEntries(call, inventory),
+  ]);
+  const by = checkContext(call.now(), call.session.health.thresholds);
+  return judgeHealth(SCREENING, facts, { by, focus, guests: inventory.guests, acceptances });
+}

@@ -1,0 +1,72 @@
+/** Once something is wrong, the other guests' configurations show who else it hurts, and who has the same address or disk. */
+
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+import { FULLY_CHECKED, omissionsOf } from '../engine/define-fact.ts';
+import { factsOf } from '../run/judge.ts';
+import { isFault, type Subject } from './subject.ts';
+
+/** Of a cluster that is too large to be read in full, this many guests are. */
+export const MAX_OTHER_GUESTS = 30;
+
+type Configs = ConfigScan['configs'];
+
+/** The guests whose configurations these checks need, if any. */
+export function otherGuestsFor(checks: readonly Check[], findings: readonly Judged[], inventory: Inventory) {
+  const guests = readableGuests(inventory);
+  if (factsOf(checks).has('peers')) return guests;
+  const graded = findings.filter((found) => checks.some((check) => check === found.check && gradesByUsers(check)));
+  if (!graded.some(isFault)) return undefined;
+  return guests.filter((guest) => graded.some((found) => canUse(guest, found, inventory)));
+}
+
+/** The grade of a fault in a storage, a pool or a bridge depends on the guests that use it. */
+function gradesByUsers(check: Check): boolean {
+  if (check.about === 'guest' && check.area !== 'nodes') return false;
+  const facts = factsOf([check]);
+  return facts.has('details') || facts.has('storageMap');
+}
+
+/** A node's disks, pools and local space serve only its own guests. */
+function canUse({ node }: Guest, { check, finding: { on } }: Judged, { storages }: Inventory): boolean {
+  const isShared = storages.some(({ storage, shared }) => shared && storage === on.storage);
+  const isLocal = check.area === 'disks' || (check.gauge === 'space' && !isShared);
+  return !isLocal || (on.node ?? node) === node;
+}
+
+/** Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/config. */
+export async function readOtherGuests(call: Call, guests: readonly Guest[], subject: Subject): Promise<Reading<Configs>> {
+  const others = guests.filter(({ vmid, template }) => !template && vmid !== subject.guest?.vmid);
+  const likeliest = others.toSorted((a, b) => nearness(b, subject) - nearness(a, subject)).slice(0, MAX_OTHER_GUESTS);
+  const asked = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
+  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, asked, { current: true });
+  const why = `the configurations of only ${asked.length} of ${others.length} other guests were read`;
+  return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, asked), truncationGaps(asked.length < others.length, why));
+}
+
+/** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */
+function nearness({ name, node, status }: Guest, { guest, needs }: Subject): number {
+  if (guest !== undefined && name === guest.name) return 3;
+  if (guest === undefined && status !== 'running') return 2;
+  return Number(node === needs.node);
+}
+
+/** Returns the facts as a health check of all these guests would have them. */
+export function withOtherGuests(facts: HealthFacts, others: Reading<Configs>): HealthFacts {
+  const { details, storageMap } = facts;
+  const inOrder = <T extends { readonly guest: Guest }>(all: readonly T[]) => all.toSorted((a, b) => a.guest.vmid - b.guest.vmid);
+  const all = inOrder([...(details.data?.values() ?? []), ...others.data]);
+  const map = storageMap.data && { ...storageMap.data, configs: inOrder([...storageMap.data.configs, ...others.data]) };
+  return {
+    ...facts,
+    details: { ...details, data: new Map(all.map((detail) => [detail.guest.vmid, detail])) },
+    storageMap: { ...storageMap, data: map },
+    peers: { data: [], omissions: omissionsOf(others) },
+  };
+}

@@ -1,0 +1,127 @@
+/** The one thing that an answer is about, and which checks and findings concern it. */
+
+import type { Area, CheckInfo, Found } from '../../findings/check.ts';
+import type { CheckId } from '../../findings/check-ids.ts';
+import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
+import type { Needs } from '../../pve/needs/needs.ts';
+import { healthChecks } from '../all-checks.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import type { Check } from '../engine/define-check.ts';
+
+/**
+ * What is wrong, going by where its cause can lie.
+ * - `self-evident`: in what was read already, as with a wrong setting or a limit that was reached
+ * - `clock`: in its node's clock
+ * - `infrastructure`: in its node or its storages
+ * - `unexplained`: anywhere, also in another guest
+ */
+export type Symptom = 'self-evident' | 'clock' | 'infrastructure' | 'unexplained';
+
+export interface Subject {
+  /** What it rests on. A task or a storage has nothing else. */
+  readonly needs: Needs;
+  /** Set if it is a guest. */
+  readonly guest?: Guest | undefined;
+  /** True if it is the node itself. */
+  readonly isNode?: boolean | undefined;
+  /** What the answer has seen besides the checks' findings, such as a failed task. */
+  readonly symptoms?: readonly Symptom[] | undefined;
+  /** The facts that the answer has read in its own way. It reports their gaps itself. */
+  readonly known?: Partial<HealthFacts> | undefined;
+}
+
+/** The areas of what guests, tasks and storages rest on. */
+const INFRASTRUCTURE: ReadonlySet<Area> = new Set(['cluster', 'nodes', 'storage', 'disks', 'network', 'ceph', 'ha']);
+
+/** These say what would happen if a node failed, not what is wrong now. */
+const FAILOVER: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs }) => needs.includes('placement')));
+
+/** A guest's full file systems and wrong settings. */
+const SELF_EVIDENT: ReadonlySet<string> = new Set<CheckId>(['PVE-G03', 'PVE-G28', 'PVE-G21', 'PVE-G27', 'PVE-G36', 'PVE-G39']);
+
+/** The checks whose findings can concern the subject or what it rests on. */
+export function checksFor({ guest, isNode = false }: Subject): readonly Check[] {
+  return healthChecks.filter((check) => {
+    const { area, about } = check;
+    if (about === 'guest' && area !== 'nodes') return guest !== undefined;
+    if (FAILOVER.has(check) || area === 'backups' || area === 'notifications') return false;
+    return INFRASTRUCTURE.has(area) || (isNode && about === 'node');
+  });
+}
+
+/** Whether something is broken or about to break, as opposed to a missing backup or another safeguard. */
+export function isFault({ finding, check, severity }: Found): boolean {
+  const stake = finding.stake ?? check.stake;
+  return severity !== 'info' && !FAILOVER.has(check) && (stake === 'service' || stake === 'data');
+}
+
+/** Whether the subject can feel a fault now. A storage that is filling up, for one, leaves its guests healthy. */
+export function isPressing(found: Found, subject: Subject): boolean {
+  if (!isFault(found)) return false;
+  return (
+    subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || found.check.bearsOnRunning === true
+  );
+}
+
+/** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
+function isOverdue({ check, severity }: Found): boolean {
+  return severity !== 'info' && check.stake === 'copy' && check.isTransient === true;
+}
+
+/** Undefined if the finding is no reason to read further. */
+export function symptomOf(found: Found, subject: Subject): Symptom | undefined {
+  if (isOverdue(found)) return 'infrastructure';
+  if (!isPressing(found, subject)) return undefined;
+  const { id, area, gauge } = found.check;
+  if (SELF_EVIDENT.has(id) || gauge === 'cpu' || gauge === 'memory') return 'self-evident';
+  const isOfGuest = found.finding.on.vmid !== undefined;
+  return INFRASTRUCTURE.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
+}
+
+/** Whether a finding is about the subject itself. One about a pool also names the guests on it, but isn't theirs. */
+export function isOwn({ finding: { on }, check }: Found, { guest, isNode = false, needs }: Subject): boolean {
+  if (guest === undefined) return isNode && on.name === needs.node;
+  return on.vmid === guest.vmid || (!INFRASTRUCTURE.has(check.area) && vmidsOf(on).includes(guest.vmid));
+}
+
+export function concerns(found: Found, { guest, isNode = false, needs }: Subject, dependencies: readonly Dependency[]): boolean {
+  const { on } = found.finding;
+  if (guest !== undefined && vmidsOf(on).includes(guest.vmid)) return true;
+  if (isNode && (on.node !== undefined || on.nodes !== undefined)) return isOn(on, needs.node);
+  if (isNode && on.runsOn === needs.node) return true;
+  return dependencies.some((dependency) => isAbout(found, dependency));
+}
+
+/** Whether a finding is about one of the things that the subject rests on. */
+export function isAbout(found: Found, { kind, name, node = '', devices = [], isOnRoot, storage }: Dependency): boolean {
+  const { on, fault } = found.finding;
+  const { area } = found.check;
+  if (kind === 'Ceph')
+    return area === 'ceph' && (storage === undefined ? on.storages === undefined : on.storages?.includes(storage) === true);
+  if (area === 'ceph') return false;
+  if (!isOn(on, node)) return false;
+  const object = on.object ?? on.name;
+  switch (kind) {
+    case 'node':
+      if (on.name === CLUSTER.name) return found.severity === 'critical' && isFault(found);
+      // A node's network matters only through the interfaces that the subject uses.
+      return on.name === name && found.severity !== 'info' && area !== 'network';
+    case 'storage':
+      if (on.storages?.includes(name) === true) return true;
+      // The root file system's check stands for the storages on it.
+      if (isOnRoot === true && found.check.id === 'PVE-N02') return true;
+      // Nothing shows which of its storages a node hangs on.
+      return on.storage === name || (on.storage === undefined && found.check.id === 'PVE-S20');
+    case 'interface':
+      return area === 'network' && devices.some((device) => device === object || device === fault);
+    default:
+      return on.storage === undefined && on.name !== node && object === name;
+  }
+}
+
+/** What names no node is on all of them. */
+function isOn({ node, nodes }: FindingTarget, name: string): boolean {
+  return node === undefined ? (nodes?.includes(name) ?? true) : node === name;
+}

@@ -1,0 +1,34 @@
+import { inSentence } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, truncationGaps } from '../../api/reading.ts';
+import { unique } from '../../util/collections/unique.ts';
+import type { Unchecked } from '../engine/missing-data.ts';
+import { hiddenData, missingData } from '../run/data-names.ts';
+import { gapsOf, isReportedElsewhere } from '../run/unchecked.ts';
+
+/** What the checks couldn't read, besides what the answer reports already. */
+export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps {
+  const lacking = new Set(
+    [...told.hidden, ...told.problems.flatMap(({ needs }) => needs ?? [])].map(({ privilege }) => privilege),
+  );
+  const isTold = ({ places = [], broken, needs, kind, nodes = [] }: Unchecked): boolean =>
+    (needs !== undefined && lacking.has(needs.privilege)) ||
+    told.problems.some(
+      (problem) =>
+        (broken !== undefined && problem.broken !== undefined) ||
+        (kind === 'timeout' && problem.kind === kind && nodes.length === 1 && nodes[0] === problem.where.node) ||
+        places.some(({ storage }) => storage !== undefined && storage === problem.where.storage),
+    );
+  const untold = unchecked.filter(
+    (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
+  );
+  const unexplained = untold.filter((one) => !isReportedElsewhere(one));
+  const unread = missingData(unexplained);
+  const reasons = unique(unexplained.map(({ why }) => String(why)));
+  return mergeGaps(
+    gapsOf(untold, hiddenData, told.hidden),
+    truncationGaps(
+      unexplained.length > 0,
+      unread.length > 0 ? `not checked: ${inSentence(unread)}` : `not all checks ran: ${inSentence(reasons)}`,
+    ),
+  );
+}

@@ -1,0 +1,222 @@
+import { formatDuration } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import { type Cause, type Finding, onNode, onObject, related, sameFault } from '../../findings/finding.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { refusedPlace } from '../../pve/backups/read-elsewhere.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { type Streak, streaksOf } from '../../pve/tasks/streaks.ts';
+import { failedAsOne, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
+import { actionName, does, isBackupJob, locksOf, movesData } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
+import { backupErrorsCheck } from '../backups/backup-errors.ts';
+import { onJob } from '../backups/judged-backups.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { START_OBSTACLES } from '../guests/guest-starts.ts';
+import { outcomeOf } from './task-aftermath.ts';
+
+const REASON_CHARS = 120;
+const ENDINGS: Partial<Record<Task['state'], string>> = { unknown: 'was interrupted', warning: 'ended with warnings' };
+
+/** What went wrong in a streak of tasks. */
+interface TaskFault {
+  readonly streak: Streak;
+  /** The task's type and what it was about, e.g. `qmigrate 100`. */
+  readonly fault: string;
+  /** What to call it, if `fault` holds a job's id. */
+  readonly title?: string | undefined;
+  readonly reason: string | undefined;
+  /** Why it needs no action any more. */
+  readonly outcome?: string | undefined;
+  readonly causedBy?: readonly Cause[] | undefined;
+}
+
+export const taskChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-T01',
+    area: 'tasks',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    resolves: 'silently',
+    what: 'Tasks failed in the last 24 h',
+    why: 'a backup, start or migration may not have happened',
+    remark: "read why in the task's log, remove the cause, and run the task again if it is still needed",
+    next: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
+    needs: ['ended'],
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'savedElsewhere'],
+    judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
+      findingsOf(
+        streaksOf(ended, since.latestTasks ?? [], 'failed')
+          .flatMap((streak) => failuresIn(faultOf(streak, taskCauses), since.failedRuns, guestOutcomes))
+          .map((failure) => ({ ...failure, outcome: outcomeOf(failure.streak, since) })),
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-T02',
+    area: 'tasks',
+    about: 'node',
+    severity: 'info',
+    hasSeveralFaults: true,
+    resolves: 'silently',
+    what: 'Tasks ended with warnings in the last 24 h',
+    why: 'they finished, but reported problems',
+    next: see('list_recent_tasks', 'node=<node> state=warning since=24h'),
+    needs: ['ended'],
+    judge: ({ ended }) => findingsOf(streaksOf(ended, [], 'warning').map((streak) => faultOf(streak))),
+  }),
+  defineCheck({
+    id: 'PVE-T03',
+    area: 'tasks',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Task running unusually long',
+    why: 'it may be stuck, and its guest stays locked until it ends',
+    remark: 'see in its log whether it still makes progress, and check its storage before you stop it',
+    needs: ['running'],
+    thresholds: ['task-hours'],
+    quotesNothing: true,
+    judge: ({ running }, by) => {
+      const ageOf = ({ start = by.now }: Task): number => by.now - start;
+      const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !does(task, 'console'));
+      const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
+      return [...namesakes.values()].flatMap((tasks) =>
+        tasks.map((task, earlier) => ({
+          on: onObject(nameOf(task), { node: task.node, vmid: taskVmid(task) }),
+          fault: earlier === 0 ? task.node : `${task.node}/${earlier + 1}`,
+          evidence: `on ${task.node} for ${formatDuration(ageOf(task))}`,
+          command: overSsh(task.node, 'pvenode', 'task', 'log', task.upid),
+        })),
+      );
+    },
+  }),
+  defineCheck({
+    id: 'PVE-T04',
+    area: 'tasks',
+    about: 'node',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    resolves: 'silently',
+    what: 'Backup, migration or other copy died in the last 24 h',
+    why: 'it did not finish, sent no notification, and may have left its guest locked',
+    remark: 'see whether it left its guest locked or a partial copy behind, then run it again',
+    next: see('list_recent_tasks', 'node=<node> state=unknown since=24h'),
+    needs: ['ended'],
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes'],
+    judge: ({ ended, latestTasks = [], taskCauses, guestOutcomes }) => {
+      const died = streaksOf(ended, latestTasks, 'unknown').filter(
+        // A later backup of a guest may have gone to another storage.
+        ({ last, recovery }) => movesData(last) && (recovery === undefined || does(last, 'backup')),
+      );
+      const faults = died.flatMap((streak) => byGuest(faultOf(streak, taskCauses), guestOutcomes));
+      return findingsOf(faults.map((fault) => ({ ...fault, causedBy: locksLeftBy(fault.streak.last) })));
+    },
+  }),
+  backupErrorsCheck,
+];
+
+/** A node runs one backup at a time, so one that hangs holds up all others. */
+export function hangingBackup(node: string): Cause {
+  return { check: 'PVE-T03', name: 'vzdump', node };
+}
+
+function faultOf(streak: Streak, causes?: FactData['taskCauses']): TaskFault {
+  const { last } = streak;
+  return { streak, fault: nameOf(last), reason: causes?.get(last.upid) ?? last.status };
+}
+
+/** A backup task of several guests names none. Its job tells it from the others, and PVE-B14 reports that job's guests. */
+function failuresIn(
+  failure: TaskFault,
+  failedRuns: FactData['failedRuns'] | undefined,
+  outcomes: FactData['guestOutcomes'] | undefined,
+): readonly TaskFault[] {
+  const { upid, id, node } = failure.streak.last;
+  const job = failedRuns?.find((run) => run.last.upid === upid)?.job;
+  if (job === undefined) return byGuest(failure, outcomes).map((each) => ({ ...each, causedBy: causesOf(each) }));
+  const causedBy = [...sameFault({ check: 'PVE-B14', name: onJob(job).name, node }), ...causesOf(failure)];
+  return [
+    {
+      ...failure,
+      fault: `vzdump ${id ?? job.id}`,
+      title: id === undefined ? `vzdump of job ${backupJobTitle(job)}` : undefined,
+      causedBy,
+    },
+  ];
+}
+
+/** One fault for each guest that a backup task of several guests missed. */
+function byGuest(whole: TaskFault, outcomes: FactData['guestOutcomes'] | undefined): readonly TaskFault[] {
+  const { last } = whole.streak;
+  const { upid, id, type } = last;
+  const all = outcomes?.get(upid) ?? [];
+  const missed = all.filter(({ result }) => result !== 'ok');
+  if (!isBackupJob({ type, id })) return [whole];
+  if (missed.length === 0 || failedAsOne(all)) return [{ ...whole, fault: nameOfRun(last, all) }];
+  return missed.map(({ vmid, why }) => ({ ...whole, fault: `vzdump ${vmid}`, reason: why ?? whole.reason }));
+}
+
+/** Tells the scripts on a node apart: by the first of a run's guests, or by the place that it couldn't write to. */
+function nameOfRun(task: Task, [first]: readonly GuestOutcome[]): string {
+  if (first !== undefined) return `vzdump from ${first.vmid}`;
+  const place = refusedPlace(task);
+  return place === undefined ? 'vzdump' : `vzdump to ${place}`;
+}
+
+/** The findings that say more about a failed task. */
+function causesOf({ streak: { last }, reason = '' }: TaskFault): readonly Cause[] {
+  const { type, node, status = '' } = last;
+  const vmid = taskVmid(last);
+  if (does(last, 'backup') && status.includes('vzdump.lock')) return [hangingBackup(node)];
+  if (vmid !== undefined && /\bis locked\b/.test(status)) return [{ check: 'PVE-G01', vmid }];
+  if (does(last, 'start'))
+    return [...sameFault({ check: 'PVE-G37', vmid }), ...START_OBSTACLES.map((check) => ({ check, vmid }))];
+  if (type === 'acmerenew') return related({ check: 'PVE-C01', node });
+  if (does(last, 'update-packages') && /enterprise\.proxmox\.com.* 401 /.test(reason)) return [{ check: 'PVE-U07', node }];
+  return locksLeftBy(last);
+}
+
+/** A task and the lock that it left are one problem. The lock leads, because it lasts, and it says what to do. */
+function locksLeftBy(task: Task): readonly Cause[] {
+  const vmid = taskVmid(task);
+  if (vmid !== undefined) return related(...locksOf(task).map((fault): Cause => ({ check: 'PVE-G01', vmid, fault })));
+  // A backup of several guests unlocks each of them, unless it dies.
+  const isDeadJob = isBackupJob(task) && task.state === 'unknown';
+  return isDeadJob ? related<Cause>({ check: 'PVE-G01', node: task.node, fault: 'backup' }) : [];
+}
+
+/** One finding for each fault on a node. If it has several streaks, the newest that still needs action speaks for them. */
+function findingsOf(faults: readonly TaskFault[]): readonly Finding[] {
+  return [...groupBy(faults, ({ streak, fault }) => `${streak.last.node} ${fault}`).values()].map((alike) => {
+    const { streak, fault, title, reason, outcome, causedBy } = alike.find((each) => each.outcome === undefined) ?? alike[0];
+    const { type, node } = streak.last;
+    const count = alike.reduce((sum, each) => sum + each.streak.count, 0);
+    const details = [count > 1 && `${count} times`, outcome];
+    return {
+      on: { ...onNode(node), formerNames: [`${type} on ${node}`] },
+      fault,
+      faultTitle: title,
+      happened: `${capitalise(actionName(streak.last))} ${ENDINGS[streak.last.state] ?? 'failed'}`,
+      evidence: withDetails(title ?? fault, [...details, reason && shortenError(reason, REASON_CHARS)]),
+      figures: withDetails(title ?? fault, details),
+      reason,
+      ...(outcome === undefined ? { causedBy } : { severity: 'info' }),
+    };
+  });
+}
+
+function withDetails(name: string, details: readonly (string | false | undefined)[]): string {
+  const given = details.filter(Boolean);
+  return given.length === 0 ? name : `${name} (${given.join('; ')})`;
+}
+
+function nameOf({ type, id }: Task): string {
+  return id === undefined ? type : `${type} ${id}`;
+}

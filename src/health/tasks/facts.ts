@@ -1,0 +1,146 @@
+/** Facts about recent tasks and notifications. */
+
+import { attempt, complete, type Reading, withGaps } from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
+import { readSavedElsewhere } from '../../pve/backups/read-elsewhere.ts';
+import { type LastRuns, readLastRunOf, readLastRuns } from '../../pve/backups/read-last-runs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { readMetricServers } from '../../pve/maintenance/read-cluster-config.ts';
+import { reliesOnLocalMail } from '../../pve/tasks/failure-recipients.ts';
+import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
+import { readEvidence } from '../../pve/tasks/read-causes.ts';
+import { readCrashes } from '../../pve/tasks/read-crashes.ts';
+import { readLastDayTasks } from '../../pve/tasks/read-last-day-tasks.ts';
+import { readNotifications } from '../../pve/tasks/read-notifications.ts';
+import { FAILURES, newestTaskFirst, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { streaksOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { DAY } from '../../util/time/durations.ts';
+import {
+  audited,
+  clusterFact,
+  derivedFact,
+  type Fact,
+  type Facts,
+  nodesInScope,
+  onlineOnly,
+  type ReadContext,
+} from '../engine/define-fact.ts';
+import type { Omission } from '../engine/missing-data.ts';
+
+/** Maximum number of logs that are read to explain failed tasks. */
+const MAX_CAUSES = 6;
+
+/** Maximum number of repeated backups whose two logs are compared. */
+const MAX_REPEATED = 3;
+
+/** Maximum number of a node's backup runs whose logs are searched for errors. */
+const MAX_RUNS = 3;
+
+/** A lock is dated on this many nodes, by the tasks that died in this period. An older one may have nothing to do with it. */
+const MAX_LOCKED_NODES = 3;
+const LOCK_SPAN = 30 * DAY;
+const MAX_DEAD_TASKS = 50;
+
+const tasks = onlineOnly(
+  audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1 }),
+);
+
+const failureLogs = audited(
+  'logs of failed tasks',
+  MAX_CAUSES,
+  async ({ call, base, once }) => {
+    const explain = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
+    return readEvidence(call, base.inventory.guests, { explain, max: MAX_CAUSES });
+  },
+  { from: [tasks] },
+);
+
+export const lastRuns = onlineOnly(
+  audited(
+    'logs of the latest backups',
+    0,
+    ({ call, base, node, vmid }) => {
+      const guest = base.inventory.guests.find((one) => one.vmid === vmid);
+      if (guest !== undefined) return readLastRunOf(call, base.inventory, guest, MAX_RUNS);
+      return readLastRuns(call, base.inventory, { nodes: nodesInScope({ base, node }), logs: MAX_RUNS });
+    },
+    { node: 1 + MAX_RUNS },
+  ),
+);
+
+/** The errors that matter come from freezing a guest or from copying its files while it runs. */
+function unsearchedOmissions(unsearched: readonly Guest[], vmid: number | undefined): readonly Omission[] {
+  const guests = unsearched.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && guest.status !== 'stopped');
+  if (guests.length === 0) return [];
+  const why = `only ${MAX_RUNS} backup logs per node were searched for errors`;
+  return [{ why, nodes: [...new Set(guests.map(({ node }) => node))], isByDesign: true }];
+}
+
+async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: ReadContext): Promise<Reading<readonly Task[]>> {
+  const { running = [] } = (await once(tasks.read)).data ?? {};
+  const inScope = inventory.guests.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && (node ?? guest.node) === guest.node);
+  const nodes = unique(inScope.filter((guest) => hasLeftOverLock(guest, running)).map((guest) => guest.node));
+  const query = { states: ['unknown'], since: call.now() / 1000 - LOCK_SPAN, perNode: MAX_DEAD_TASKS } as const;
+  const readings = await Promise.all(
+    nodes.slice(0, MAX_LOCKED_NODES).map((name) => readTasks(call, inventory, { ...query, node: name })),
+  );
+  return withGaps(readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst), ...readings);
+}
+
+const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
+  quotesNothing: true,
+});
+const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail);
+
+export const taskFacts = {
+  running: derivedFact(tasks, (day) => day.running),
+  /** Tasks from the last day that didn't finish cleanly. */
+  ended: derivedFact(tasks, (day) => day.trouble),
+  latestTasks: derivedFact(tasks, (day) => day.latest),
+  /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
+  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks] }),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes),
+  /** The failed backups whose later success went to another place. It costs nothing until a guest's backup has been repeated. */
+  savedElsewhere: audited(
+    'logs of repeated backups',
+    0,
+    async ({ call, once }) => {
+      const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
+      return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), MAX_REPEATED);
+    },
+    { from: [tasks] },
+  ),
+  /** The last run of each backup job, with what its log says. */
+  lastRuns: {
+    from: [lastRuns],
+    async read(context: ReadContext): Promise<Fact<LastRuns>> {
+      const { data, omissions } = await context.once(lastRuns.read);
+      const nodes = data?.logs.flatMap(({ task, isWhole }) => (isWhole ? [] : [task.node])) ?? [];
+      const why = "a backup's log is long, and only part of it was read";
+      const cut: readonly Omission[] = nodes.length === 0 ? [] : [{ why, nodes, isByDesign: true }];
+      return { data, omissions: [...omissions, ...cut, ...unsearchedOmissions(data?.unsearched ?? [], context.vmid)] };
+    },
+  },
+  /** When each node booted after a crash, newest first. */
+  crashes: onlineOnly(
+    audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
+      node: 1,
+      quotesNothing: true,
+    }),
+  ),
+  notifications,
+  onlyLocalMail: {
+    ...onlyLocalMail,
+    async read(context: ReadContext): Promise<Fact<boolean>> {
+      const { data: release } = await attempt({}, () => context.call.release());
+      // Before 8.1, there are no targets, and all notifications go through Postfix.
+      if (release !== undefined && !atLeast(release, '8.1')) return { data: true, omissions: [] };
+      return onlyLocalMail.read(context);
+    },
+  },
+  metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
+    quotesNothing: true,
+  }),
+} as const satisfies Facts;

@@ -1,0 +1,60 @@
+/** Whether what has happened since a task failed shows that it needs no action. */
+
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import type { Streak } from '../../pve/tasks/streaks.ts';
+import { type Action, does, isHaRequest } from '../../pve/tasks/task-types.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { FactData } from '../all-facts.ts';
+
+/** Tasks that bring a guest into a state, with that state. */
+const AIMS: readonly (readonly [readonly Action[], string])[] = [
+  [['start', 'resume', 'ha-start'], 'running'],
+  [['shutdown', 'stop', 'ha-stop'], 'stopped'],
+];
+
+/** The status of a task that was stopped from outside. */
+const INTERRUPTED = /interrupted by signal|received interrupt/;
+
+/** A node that shuts down ends its tasks within this time of stopping its guests. */
+const SHUTDOWN_S = 5 * MINUTE;
+
+export interface Aftermath {
+  readonly allGuests: FactData['allGuests'] | undefined;
+  readonly guests: FactData['guests'] | undefined;
+  readonly latestTasks: FactData['latestTasks'] | undefined;
+  readonly failedRuns: FactData['failedRuns'] | undefined;
+  readonly savedElsewhere: FactData['savedElsewhere'] | undefined;
+}
+
+/** Says why a failure needs no action any more; undefined if it may. */
+export function outcomeOf(
+  { last, recovery }: Streak,
+  { guests, allGuests, latestTasks = [], failedRuns, savedElsewhere }: Aftermath,
+): string | undefined {
+  if (does(last, 'backup')) {
+    // The later backup may be another job's or a script's, on another storage.
+    if (savedElsewhere?.has(last.upid) === true) return undefined;
+    const hasJobRecovered = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
+    return recovery !== undefined && hasJobRecovered ? 'succeeded later' : undefined;
+  }
+  if (recovery !== undefined) return 'succeeded later';
+  if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
+  if (does(last, 'transfer')) return 'only a file transfer';
+  const vmid = taskVmid(last);
+  if (vmid === undefined) return undefined;
+  const isThis = (guest: Guest): boolean => guest.vmid === vmid;
+  const later = latestTasks.filter((task) => taskVmid(task) === vmid && task.state === 'ok' && newestTaskFirst(task, last) < 0);
+  if (allGuests?.some(isThis) === false && later.some((task) => does(task, 'destroy'))) return 'removed since';
+  const [alike, aim] = AIMS.find(([actions]) => does(last, ...actions)) ?? [];
+  if (alike === undefined) return undefined;
+  if (guests?.find(isThis)?.status === aim) return `${aim} now`;
+  // HA's own task only leaves a request, so its success proves nothing.
+  return later.some((next) => does(next, ...alike) && !isHaRequest(next)) ? 'succeeded later' : undefined;
+}
+
+/** A task that its node's shutdown cut off has the same status as one that its user stopped. */
+function endedInShutdown({ upid, node, end = 0 }: Task, latest: readonly Task[]): boolean {
+  const shutdowns = latest.filter((task) => does(task, 'stop-all') && task.node === node && task.upid !== upid);
+  return shutdowns.some(({ start = 0, end: done = start }) => end >= start - SHUTDOWN_S && end <= done + SHUTDOWN_S);
+}

@@ -1,0 +1,204 @@
+import { counted, shortList } from '../../answer/units.ts';
+import { type Cause, type Finding, onNode, related } from '../../findings/finding.ts';
+import { coreUpdates, isDebianFix, type Repository } from '../../pve/maintenance/read-updates.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { BACKLOG } from './facts.ts';
+import { isPastFirstMaintenance, overdueUptime, upgradeOf } from './upgrading.ts';
+
+/** This many show that a node goes without updates, however often it is rebooted. */
+const NEGLECTED = 50;
+
+/** Its suite, such as `trixie-security`, or its host. A third party's address can have the word in it too. */
+const DEBIAN_SECURITY = / [a-z]+-security\b|\/\/security\.debian\.org\b/;
+
+/** Updates, subscriptions and package sources. */
+export const updateChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-U01',
+    area: 'updates',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Debian updates not installed',
+    why: 'they fix security holes or serious bugs, so the node may be vulnerable without them',
+    remark: "install the updates under the node's Updates, one node at a time",
+    command: 'ssh <node> apt list --upgradable',
+    needs: ['updates'],
+    uses: ['nodes', 'certificates', 'recentUpgrades'],
+    judge: ({ updates, nodes, certificates, recentUpgrades }, { now }) =>
+      [...updates].flatMap(([node, list]): Finding[] => {
+        const fixes = list.filter(isDebianFix).map((u) => u.name);
+        if (fixes.length === 0) return [];
+        const isBacklog = fixes.length >= BACKLOG && overdueUptime(node, nodes) !== undefined;
+        const isNeglected = fixes.length >= NEGLECTED && isPastFirstMaintenance(certificates?.get(node), now);
+        // A point release of Debian brings dozens at once, also to a node that is updated every week.
+        const isKeptUp = (recentUpgrades?.get(node) ?? 0) >= BACKLOG;
+        const severity = (isBacklog || isNeglected) && !isKeptUp ? 'warning' : 'info';
+        return [{ on: onNode(node), evidence: shortList(fixes), severity, change: upgradeOf(node) }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U02',
+    area: 'updates',
+    severity: 'info',
+    what: 'Updates available',
+    why: 'the node is missing fixes; there may be more updates than shown if its package lists are out of date',
+    command: 'ssh <node> apt list --upgradable',
+    needs: ['updates'],
+    judge: ({ updates }) =>
+      [...updates].flatMap(([node, list]): Finding[] => {
+        if (list.length === 0) return [];
+        const evidence = counted(list.length, 'package');
+        return [{ on: onNode(node), evidence, change: upgradeOf(node), causedBy: related({ check: 'PVE-U01', node }) }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U03',
+    area: 'updates',
+    severity: 'info',
+    what: 'Proxmox package updates available',
+    why: "this token can't see the full list of updates, so there may be more",
+    command: 'ssh <node> apt list --upgradable',
+    needs: ['versions'],
+    uses: ['updates'],
+    judge: ({ versions, updates }) =>
+      [...versions].flatMap(([node, v]) => {
+        // Skip nodes whose full update list is available, because PVE-U01 and PVE-U02 already cover them.
+        const core = updates?.has(node) === true ? [] : coreUpdates(v).map((u) => u.name);
+        return core.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(core), change: upgradeOf(node) }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U04',
+    area: 'updates',
+    severity: 'info',
+    what: 'No subscription',
+    why: 'no enterprise packages and no support',
+    command: 'ssh <node> pvesubscription get',
+    needs: ['subscriptions'],
+    judge: ({ subscriptions }) =>
+      [...subscriptions].flatMap(([node, s]) =>
+        s.status === 'notfound' ? [{ on: onNode(node), evidence: 'no subscription key' }] : [],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-U05',
+    area: 'updates',
+    severity: 'warning',
+    what: 'Subscription not valid',
+    why: "the node can't use the enterprise repository without a valid subscription",
+    command: 'ssh <node> pvesubscription get',
+    remark: "renew the subscription and press Check under the node's Subscription, or change to another repository",
+    needs: ['subscriptions'],
+    uses: ['repositories'],
+    judge: ({ subscriptions, repositories }) =>
+      [...subscriptions].flatMap(([node, { status, message }]): Finding[] => {
+        if (!['expired', 'invalid', 'suspended'].includes(status)) return [];
+        const sources = repositories?.get(node)?.repositories;
+        const hasMovedOn = sources !== undefined && enterpriseSources(sources).length === 0;
+        const evidence = message === undefined ? status : `${status}: ${message}`;
+        return [{ on: onNode(node), evidence, severity: hasMovedOn ? 'info' : 'warning' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U06',
+    area: 'updates',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Package repositories with errors or warnings',
+    why: 'updates may be missed',
+    command: 'ssh <node> apt-cache policy',
+    remark: "correct the entries that are marked under the node's Updates > Repositories",
+    needs: ['repositories'],
+    judge: ({ repositories }) =>
+      [...repositories].flatMap(([node, { remarks }]): Finding[] => {
+        const serious = remarks.filter(({ isMinor }) => !isMinor);
+        return [...groupBy(serious.length > 0 ? serious : remarks, ({ about }) => about)].map(([fault, same]) => ({
+          on: onNode(node),
+          fault,
+          evidence: [...new Set(same.map(({ remark }) => remark))].join('; '),
+          severity: serious.length > 0 ? 'warning' : 'info',
+        }));
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U07',
+    area: 'updates',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Enterprise repository without a subscription',
+    why: 'apt update fails with error 401 for that repository',
+    remark: "add a subscription, or change to the no-subscription repository under the node's Updates > Repositories",
+    needs: ['repositories', 'subscriptions'],
+    judge: ({ repositories, subscriptions }) =>
+      [...repositories].flatMap(([node, r]) => {
+        const status = subscriptions.get(node)?.status;
+        const enterprise = enterpriseSources(r.repositories);
+        if (status === undefined || status === 'active' || status === 'unknown') return [];
+        const subscription = status === 'notfound' ? 'no subscription' : `subscription ${status}`;
+        const causedBy: readonly Cause[] = [{ check: 'PVE-U05', node }];
+        return [...new Set(enterprise)].map((source) => ({
+          on: onNode(node),
+          fault: source,
+          evidence: `${source}; ${subscription}, so apt update fails`,
+          causedBy,
+        }));
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-U08',
+    area: 'updates',
+    severity: 'warning',
+    what: 'No Proxmox VE package repository',
+    why: 'the node gets no Proxmox VE updates',
+    remark: "add the enterprise or the no-subscription repository under the node's Updates > Repositories",
+    needs: ['repositories'],
+    judge: ({ repositories }) =>
+      [...repositories].flatMap(([node, r]) =>
+        r.repositories.length > 0 &&
+        !enabled(r.repositories).some((x) => /\bpve(?:-enterprise|-no-subscription|-test|test)\b/.test(x.source))
+          ? [{ on: onNode(node), evidence: `not among its ${counted(enabled(r.repositories).length, 'enabled source')}` }]
+          : [],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-U09',
+    area: 'updates',
+    severity: 'info',
+    what: 'Test repository in use',
+    why: 'its packages are not meant for production',
+    remark: 'web interface: node, Updates, Repositories',
+    needs: ['repositories'],
+    judge: ({ repositories }) =>
+      [...repositories].flatMap(([node, r]) =>
+        enabled(r.repositories).some((x) => /\bpve-?test\b/.test(x.source))
+          ? [{ on: onNode(node), evidence: 'test repository enabled' }]
+          : [],
+      ),
+  }),
+  defineCheck({
+    id: 'PVE-U10',
+    area: 'updates',
+    severity: 'warning',
+    what: 'No Debian security repository',
+    why: "the node gets security fixes only with Debian's point releases, months later",
+    remark: "add or enable Debian's security repository in the node's APT sources",
+    needs: ['repositories'],
+    judge: ({ repositories }) =>
+      [...repositories].flatMap(([node, r]) => {
+        const sources = enabled(r.repositories).map((x) => x.source);
+        // A private mirror can merge the security updates into any suite.
+        return sources.some((source) => /\.debian\.org\//.test(source)) && !sources.some((source) => DEBIAN_SECURITY.test(source))
+          ? [{ on: onNode(node), evidence: `not among its ${counted(sources.length, 'enabled source')}` }]
+          : [];
+      }),
+  }),
+];
+
+function enabled(repositories: readonly Repository[]): readonly Repository[] {
+  return repositories.filter((r) => r.enabled);
+}
+
+function enterpriseSources(repositories: readonly Repository[]): readonly string[] {
+  return enabled(repositories).flatMap(({ source }) => /enterprise\.proxmox\.com\S*/.exec(source)?.[0] ?? []);
+}

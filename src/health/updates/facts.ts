@@ -1,0 +1,34 @@
+/** Facts about subscriptions, repositories and updates. */
+
+import { readAptRuns } from '../../pve/maintenance/read-apt-history.ts';
+import { isDebianFix, readRepositories, readUpdates } from '../../pve/maintenance/read-updates.ts';
+import { readSubscription } from '../../pve/nodes/read-node-status.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { askNodes, type Fact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
+
+/** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */
+export const MAINTENANCE_INTERVAL = 45 * DAY;
+/** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
+export const BACKLOG = 10;
+
+const updates = nodeFact('available updates', readUpdates, { quotesNothing: true });
+
+export const updateFacts = {
+  subscriptions: nodeFact('subscriptions', readSubscription, { quotesNothing: true }),
+  repositories: nodeFact('package sources', readRepositories, { quotesNothing: true }),
+  updates,
+  /** How many packages were upgraded within the maintenance interval, on the nodes that have a backlog. */
+  recentUpgrades: { what: 'past package updates', node: 2, from: [updates], quotesNothing: true, read: readRecentUpgrades },
+} as const satisfies Facts;
+
+async function readRecentUpgrades(context: ReadContext): Promise<Fact<PerNode<number>>> {
+  const { data = [] } = await context.once(updates.read);
+  const behind = [...data].filter(([, list]) => list.filter(isDebianFix).length >= BACKLOG).map(([node]) => node);
+  if (behind.length === 0) return { data: new Map(), omissions: [] };
+  const to = context.base.inventory.readAt;
+  return askNodes(context, behind, async (node) => {
+    const runs = await readAptRuns(context.call, node, { from: to - MAINTENANCE_INTERVAL, to });
+    const changes = runs.filter(({ state }) => state === 'done').flatMap((run) => run.changes);
+    return new Set(changes.filter(({ action }) => action === 'upgrade').map(({ name }) => name)).size;
+  });
+}

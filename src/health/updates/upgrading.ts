@@ -1,0 +1,30 @@
+/** What the checks of versions and of updates share. */
+
+import { overSsh } from '../../findings/advice.ts';
+import type { Change } from '../../findings/finding.ts';
+import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Certificate } from '../../pve/maintenance/read-certificates.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+import { MAINTENANCE_INTERVAL } from './facts.ts';
+
+/** The node's uptime, if it is so long that the node has probably missed its maintenance. */
+export function overdueUptime(node: string, nodes: readonly Node[] | undefined): number | undefined {
+  const uptime = nodes?.find((n) => n.node === node)?.uptime ?? 0;
+  return uptime > MAINTENANCE_INTERVAL ? uptime : undefined;
+}
+
+/** Whether the installation is too old for its updates to be those that follow any fresh one. The cluster's CA is made with it. */
+export function isPastFirstMaintenance(certificates: readonly Certificate[] = [], now: number): boolean {
+  return certificates.some(({ use, notBefore = now }) => use === 'ca' && now - notBefore > MAINTENANCE_INTERVAL);
+}
+
+export const KEEP_CONNECTED =
+  'A dropped SSH connection interrupts dpkg halfway, so rather run it at the console, or in tmux on the node';
+
+export function upgradeOf(node: string): Change {
+  return {
+    // Packages ask their questions on a terminal.
+    steps: [overSsh(node, 'apt', 'update'), `ssh -t ${shellWord(node)} apt dist-upgrade`],
+    risk: `This restarts services, so upgrade one node at a time. ${KEEP_CONNECTED}. Answer no if apt wants to remove proxmox-ve, or if the repositories name another Debian release`,
+  };
+}

@@ -1,0 +1,162 @@
+import { formatDuration, shortList } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
+import { CLUSTER, type Finding, onNode, onObject } from '../../findings/finding.ts';
+import { type Drift, findDrift } from '../../pve/maintenance/read-updates.ts';
+import { kernelPending } from '../../pve/nodes/read-node-versions.ts';
+import { see } from '../../util/words/phrase.ts';
+import { type Check, defineCheck } from '../engine/define-check.ts';
+import { KEEP_CONNECTED, overdueUptime, upgradeOf } from './upgrading.ts';
+
+/** End-of-support date of each major release, in seconds since the epoch. */
+const END_OF_SUPPORT: Readonly<Record<number, number>> = {
+  6: Date.UTC(2022, 8, 1) / 1000,
+  7: Date.UTC(2024, 6, 31) / 1000,
+  8: Date.UTC(2026, 7, 31) / 1000,
+};
+
+export const versionChecks: readonly Check[] = [
+  defineCheck({
+    id: 'PVE-V01',
+    area: 'versions',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    isTransient: true,
+    what: 'Nodes running different releases',
+    why: 'migration only works reliably from older to newer nodes',
+    remark: 'update the older nodes, one at a time',
+    needs: ['versions', 'everyNode'],
+    judge: ({ versions }) =>
+      driftOf(versions)
+        .filter((d) => d.name === 'pve-manager')
+        .flatMap(laggingNodes),
+  }),
+  defineCheck({
+    id: 'PVE-V02',
+    area: 'versions',
+    severity: 'info',
+    what: 'Packages differ between nodes',
+    why: 'guests may behave differently on each node',
+    command: 'pveversion -v',
+    needs: ['versions', 'everyNode'],
+    judge: ({ versions }) =>
+      driftOf(versions).flatMap((d) => (d.name === 'pve-manager' ? [] : [{ on: onObject(d.name), evidence: driftText(d) }])),
+  }),
+  defineCheck({
+    id: 'PVE-V03',
+    area: 'versions',
+    severity: 'warning',
+    isTransient: true,
+    what: 'Newer kernel installed but not running',
+    why: 'its fixes take effect only after a reboot',
+    remark: "move or shut down the node's guests at a quiet time, and reboot it",
+    command: 'ssh <node> proxmox-boot-tool kernel list',
+    next: see('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
+    needs: ['versions'],
+    uses: ['nodes'],
+    unknown: ({ versions }) => [...versions].flatMap(([node, v]) => (v.runningKernel && v.newestKernel ? [] : onNode(node))),
+    judge: ({ versions, nodes }) =>
+      [...versions].flatMap(([node, v]): Finding[] => {
+        if (kernelPending(v.runningKernel, v.newestKernel) !== true) return [];
+        const uptime = overdueUptime(node, nodes);
+        const since = uptime === undefined ? '' : ` for ${formatDuration(uptime)}`;
+        const evidence = `runs kernel ${v.runningKernel}${since}; a reboot starts ${v.newestKernel}, unless the kernel is pinned`;
+        return [{ on: onNode(node), evidence, severity: uptime === undefined ? 'info' : 'warning' }];
+      }),
+  }),
+  defineCheck({
+    id: 'PVE-V04',
+    area: 'versions',
+    about: 'cluster',
+    severity: 'warning',
+    hasSeveralFaults: true,
+    what: 'Release no longer supported',
+    why: 'it gets no more security fixes',
+    remark: "install the release's last updates, run its upgrade checker on every node, and follow Proxmox's upgrade guide",
+    needs: ['release'],
+    judge: ({ release }, by) => {
+      const end = END_OF_SUPPORT[release.major];
+      return end !== undefined && by.now > end
+        ? [
+            {
+              on: CLUSTER,
+              fault: `release ${release.major}`,
+              evidence: `Proxmox VE ${release.text}, support ended ${new Date(end * 1000).toISOString().slice(0, 7)}`,
+              command: `pve${release.major}to${release.major + 1} --full`,
+            },
+          ]
+        : [];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-V05',
+    area: 'versions',
+    severity: 'info',
+    what: 'Nodes running different kernels',
+    why: 'live migration and drivers may behave differently',
+    needs: ['versions', 'everyNode'],
+    unknown: ({ versions }) =>
+      [...versions.values()].every((v) => kernelPending(v.runningKernel, v.newestKernel) === false) ? [] : [CLUSTER],
+    judge: ({ versions }) => {
+      // Nodes that need a reboot into a newer kernel are reported by a separate check.
+      const settled = [...versions].filter(([, v]) => kernelPending(v.runningKernel, v.newestKernel) === false);
+      const kernels = new Set(settled.map(([, v]) => v.runningKernel));
+      return kernels.size < 2
+        ? []
+        : [{ on: CLUSTER, evidence: shortList(settled.map(([node, v]) => `${node} ${v.runningKernel}`)) }];
+    },
+  }),
+  defineCheck({
+    id: 'PVE-V06',
+    area: 'versions',
+    severity: 'warning',
+    isTransient: true,
+    atBoot: 'endangers the node',
+    stake: 'service',
+    what: 'Upgrade left unfinished',
+    why: 'services may run with mismatched parts, and the node may not boot',
+    remark: "make sure that no upgrade is still running, then finish it before the node's next reboot",
+    command: 'ssh <node> dpkg --audit',
+    change: {
+      steps: ['ssh -t <node> dpkg --configure -a', 'ssh -t <node> apt --fix-broken install'],
+      risk: `First make sure that no upgrade is still running. This restarts services; answer no if apt wants to remove proxmox-ve. ${KEEP_CONNECTED}`,
+    },
+    needs: ['versions'],
+    judge: ({ versions }) =>
+      [...versions].flatMap(([node, { packages }]) => {
+        const left = packages.flatMap(({ name, unfinished }) => (unfinished === undefined ? [] : [`${name} is ${unfinished}`]));
+        return left.length === 0 ? [] : [{ on: onNode(node), evidence: shortList(left) }];
+      }),
+  }),
+];
+
+function driftOf(versions: ReadonlyMap<string, Parameters<typeof findDrift>[0][number]['versions']>): readonly Drift[] {
+  return findDrift([...versions].map(([node, v]) => ({ node, versions: v })));
+}
+
+/** One finding for each node that is behind the newest. */
+function laggingNodes({ name, versions }: Drift): readonly Finding[] {
+  const oldestFirst = [...versions].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+  const [newest = '', leaders = []] = oldestFirst.at(-1) ?? [];
+  return oldestFirst.slice(0, -1).flatMap(([version, nodes]) =>
+    nodes.map((node) => ({
+      on: onObject(name),
+      fault: node,
+      evidence: `${version} on ${node}; ${newest} on ${shortList(leaders, 3)}`,
+      ...catchingUp(node, version, newest),
+    })),
+  );
+}
+
+/** How far a node is behind, and how it catches up. */
+function catchingUp(node: string, version: string, newest: string): Omit<Finding, 'on' | 'evidence'> {
+  const differsIn = (part: RegExp): boolean => part.exec(version)?.[0] !== part.exec(newest)?.[0];
+  const command = overSsh(node, 'pveversion');
+  if (differsIn(/^\d+/))
+    return { command, remark: "follow Proxmox's upgrade guide: apt alone doesn't lead to the next major release" };
+  // Nodes are updated one after the other, so patch levels such as 9.2.10 and 9.2.11 differ all the time.
+  return { command, change: upgradeOf(node), severity: differsIn(/^\d+\.\d+/) ? 'warning' : 'info' };
+}
+
+function driftText(drift: Drift): string {
+  return [...drift.versions].map(([version, nodes]) => `${version} on ${shortList(nodes, 3)}`).join('; ');
+}

@@ -1,0 +1,341 @@
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import type { Change } from '../../findings/finding.ts';
+import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { shellQuoted, shellWord } from '../../util/words/shell-word.ts';
+import type { AccessFinding } from './access-finding.ts';
+import { describeUseLevel, isRelevant, LEVEL_RANK, type Level, levelOf } from './access-verbs.ts';
+import { danglingEntries, type KnownObjects } from './dangling-entries.ts';
+import { type AccessFacts, blockedText, blockedToken, blockedUser, dayOf, isPast, personOf, resolutionOf } from './holders.ts';
+import { type Resolution, ROOT } from './permission-resolution.ts';
+
+/** Returns all findings, skipping rules whose data could not be read. */
+export function accessFindings(facts: AccessFacts, known: KnownObjects): readonly AccessFinding[] {
+  const resolution = resolutionOf(facts);
+  return [
+    ...danglingEntries(facts, known),
+    ...tokenFindings(facts, resolution),
+    ...userFindings(facts, resolution),
+    ...unusedFindings(facts),
+  ];
+}
+
+/**
+ * Returns the ACL paths to check for a user or token: `/`, plus every path with an entry for the user, their groups or the token.
+ */
+function pathsOf(facts: AccessFacts, user: AccessUser, token?: AccessToken): readonly string[] {
+  const mine = facts.acl.filter((row) =>
+    row.type === 'group' ? user.groups.includes(row.ugid) : row.ugid === user.user || row.ugid === token?.id,
+  );
+  return [...new Set(['/', ...mine.map((row) => row.path)])];
+}
+
+/**
+ * Paths on which administrator privileges amount to full control. Anyone who can grant permissions, open a node shell or modify
+ * users can obtain every other privilege.
+ */
+const FULL_CONTROL_PATHS = /^\/(?:$|access(?:\/|$)|nodes(?:\/|$))/;
+
+/**
+ * Returns the highest access level on any path. Outside FULL_CONTROL_PATHS, for example on a pool, `has admin rights` is downgraded
+ * to `can make changes`.
+ */
+function levelIn(facts: AccessFacts, resolution: Resolution, user: AccessUser, token?: AccessToken): Level | undefined {
+  const levels = pathsOf(facts, user, token).flatMap((path) => {
+    const level = levelOf(heldAt(resolution, token?.id ?? user.user, path));
+    return level === 'has admin rights' && !FULL_CONTROL_PATHS.test(path) ? 'can make changes' : (level ?? []);
+  });
+  return levels.sort((one, other) => LEVEL_RANK[one] - LEVEL_RANK[other])[0];
+}
+
+function heldAt(resolution: Resolution, id: string, path: string): readonly string[] {
+  return [...resolution.privileges(id, path).keys()].filter((privilege) => isRelevant(privilege, path));
+}
+
+/**
+ * Whether the user seems to exist only to own tokens, as the guides of Terraform and of monitoring tools have it. The API doesn't
+ * show whether a user has a password, so any sign of a login counts against it.
+ */
+function isServiceUser(facts: AccessFacts, resolution: Resolution, user: AccessUser): boolean {
+  if (user.user === ROOT || user.name !== undefined || user.hasEmail === true) return false;
+  // The users of any other realm come from a directory or an identity provider, where they have a login.
+  if (user.realm !== 'pve' && user.realm !== 'pam') return false;
+  if (user.legacyKeys || facts.tfa?.some((own) => own.user === user.user && own.enabled.length > 0)) return false;
+  // Rights that no token has can only be used by logging in.
+  const level = levelIn(facts, resolution, user);
+  return user.tokens.some((token) => levelIn(facts, resolution, user, token) === level);
+}
+
+function tokenFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
+  return (facts.users ?? []).flatMap((user) => {
+    const isService = isServiceUser(facts, resolution, user);
+    return user.tokens.flatMap((token): AccessFinding[] => {
+      const words = `${shellWord(user.user)} ${shellQuoted(token.id.slice(user.user.length + 1))}`;
+      const about = { subject: token.id, command: `pveum user token permissions ${words}` };
+      const deletion = (risk: string): Change => ({ steps: [`pveum user token delete ${words}`], risk });
+      if (isPast(token.expires, facts.now)) {
+        const evidence = `expired on ${dayOf(token.expires)}`;
+        const change = deletion('This deletes its secret for good; if something still needs the token, extend it instead');
+        return [{ ...about, severity: 'info', code: 'token-expired', what: `${evidence}, but still exists`, evidence, change }];
+      }
+      if (blockedUser(user, facts.now) !== undefined) return [];
+      const level = levelIn(facts, resolution, user, token);
+      const held = pathsOf(facts, user, token).flatMap((path) => heldAt(resolution, token.id, path));
+      const can = level === 'can use' ? describeUseLevel(held) : LEVEL_WORDS[level ?? 'read-only'];
+      const onlyReads = level === undefined || level === 'read-only';
+      const findings: AccessFinding[] = [];
+      if (user.user === ROOT)
+        findings.push({
+          ...about,
+          severity: onlyReads ? 'info' : 'warning',
+          code: 'root-token',
+          what: `root@pam token${token.privsep ? '' : ' with full privileges'}: replace it with a token for a dedicated user, with only the privileges it needs`,
+          evidence: token.privsep ? 'privilege-separated' : 'with full privileges',
+          change: deletion(
+            "Whatever uses the token, perhaps this server, is cut off for good; first give it a dedicated user's token",
+          ),
+        });
+      if (!token.privsep && level !== undefined)
+        findings.push({
+          ...about,
+          // A user that was made for the token limits it as well as separation would.
+          severity: onlyReads || isService ? 'info' : 'warning',
+          code: 'token-not-separated',
+          what: `privilege separation is off: the token can do everything ${user.user} can (it ${can})`,
+          evidence: can,
+        });
+      if (token.expires === 'never' && !onlyReads) {
+        // Automation needs a token that lasts, and often a few privileges on nodes, but not the right to grant any others.
+        const isRoutine = isService && !held.includes('Permissions.Modify');
+        findings.push({
+          ...about,
+          severity: level === 'has admin rights' && !isRoutine ? 'warning' : 'info',
+          code: 'token-never-expires',
+          what: `never expires, and ${can}`,
+          evidence: can,
+        });
+      }
+      return [...findings, ...expiryFindings(user, token, facts.now)];
+    });
+  });
+}
+
+/** A token is reported this long before it stops working. */
+const EXPIRY_NOTICE = 14 * DAY;
+
+/** A token stops working when it expires or when its user does, whichever comes first. */
+function expiryFindings(user: AccessUser, token: AccessToken, now: number): readonly AccessFinding[] {
+  const end = Math.min(...[token.expires, user.expires].filter((expires) => typeof expires === 'number'));
+  if (end - now > EXPIRY_NOTICE) return [];
+  const evidence = `${end === token.expires ? '' : 'its user '}expires on ${dayOf(end)}, in ${formatDuration(end - now)}`;
+  const what = `${evidence}: whatever uses it will stop working`;
+  const command = `pveum user token list ${shellWord(user.user)}`;
+  return [{ severity: 'warning', code: 'token-expiring', subject: token.id, what, evidence, command }];
+}
+
+const LEVEL_WORDS: Readonly<Record<Exclude<Level, 'can use'>, string>> = {
+  'has admin rights': 'can take over the cluster',
+  'can make changes': 'can make changes',
+  'read-only': 'is read-only',
+};
+
+/** `elsewhere`: the realm's own login page may ask for a second factor. `legacy`: the factor is stored in the old format. */
+type Factor = 'yes' | 'none' | 'recovery-only' | 'legacy' | 'elsewhere' | 'unknown';
+
+/** Whether the user needs a second factor to log in. */
+export function factorOf(facts: Pick<AccessData, 'tfa' | 'realms'>, user: AccessUser): Factor {
+  if (facts.tfa === undefined || facts.realms === undefined) return 'unknown';
+  const realm = facts.realms.find((r) => r.realm === user.realm);
+  const own = facts.tfa.find((t) => t.user === user.user)?.enabled ?? [];
+  if (own.some((kind) => kind !== 'recovery') || realm?.tfa !== undefined) return 'yes';
+  if (realm?.type === 'openid') return 'elsewhere';
+  if (user.legacyKeys) return 'legacy';
+  return own.length > 0 ? 'recovery-only' : 'none';
+}
+
+function administeringPeople(facts: AccessFacts, resolution: Resolution): readonly AccessUser[] {
+  return (facts.users ?? []).filter((user) => {
+    if (blockedUser(user, facts.now) !== undefined || isServiceUser(facts, resolution, user)) return false;
+    return user.user === ROOT || levelIn(facts, resolution, user) === 'has admin rights';
+  });
+}
+
+/** False if the users or their second factors can't be read. */
+export function allHaveSecondFactor(facts: AccessFacts): boolean {
+  const people = administeringPeople(facts, resolutionOf(facts));
+  return people.length > 0 && people.every((user) => factorOf(facts, user) === 'yes');
+}
+
+/**
+ * A directory's sync or an identity provider's next login can recreate a deleted user, enabled. So does Proxmox VE with root@pam,
+ * without its second factors.
+ */
+function userDeletion({ user, realm }: AccessUser): Change | undefined {
+  if (user === ROOT || (realm !== 'pve' && realm !== 'pam')) return undefined;
+  return {
+    steps: [`pveum user delete ${shellWord(user)}`],
+    risk: 'This deletes the user with their permissions, tokens and second factors for good; keep a user who may return',
+  };
+}
+
+function userFindings(facts: AccessFacts, resolution: Resolution): readonly AccessFinding[] {
+  const isRootAlone = administeringPeople(facts, resolution).every(({ user }) => user === ROOT);
+  return (facts.users ?? []).flatMap((user): AccessFinding[] => {
+    const findings: AccessFinding[] = [];
+    const blocked = blockedText(user, facts.now);
+    const level = levelIn(facts, resolution, user);
+    // Disabling root@pam is a way to harden the cluster, and its rights can't be taken away.
+    if (blocked !== undefined && user.user === ROOT) return [];
+    if (blocked !== undefined && level === undefined && user.tokens.length === 0)
+      findings.push({
+        severity: 'info',
+        code: 'unused-user',
+        subject: user.user,
+        what: `${blocked}, and has no permissions`,
+        evidence: blocked,
+        change: userDeletion(user),
+      });
+    else if (blocked !== undefined) {
+      const still = [
+        ...(user.groups.length > 0 ? [`membership in ${groupsText(user)}`] : []),
+        ...facts.acl.filter((row) => row.type !== 'group' && row.ugid === user.user).map((row) => `${row.role} on ${row.path}`),
+        ...(user.tokens.length > 0
+          ? [`${user.tokens.length === 1 ? 'token' : 'tokens'} ${user.tokens.map((t) => t.id).join(', ')}`]
+          : []),
+      ].join(' and ');
+      findings.push({
+        severity: 'info',
+        code: user.enabled ? 'expired-with-rights' : 'disabled-with-rights',
+        subject: user.user,
+        what: `${blocked}, but still has ${still}`,
+        evidence: user.enabled ? `${blocked}, but still has ${still}` : `still has ${still}`,
+        change: userDeletion(user),
+      });
+    }
+    if (blocked === undefined) findings.push(...factorFindings(facts, resolution, user, isRootAlone));
+    return findings;
+  });
+}
+
+/** Formats a user's groups: `group admins` or `groups admins, operators`. */
+export function groupsText({ groups }: AccessUser): string {
+  return `${groups.length === 1 ? 'group' : 'groups'} ${groups.join(', ')}`;
+}
+
+export const PASSWORD_ONLY = 'admin-without-second-factor';
+
+function hasOnlyPassword({ code, mayLackPassword }: AccessFinding): boolean {
+  return code === PASSWORD_ONLY && mayLackPassword !== true;
+}
+
+export function passwordOnlyAdministrators(findings: readonly AccessFinding[]): readonly string[] {
+  return findings.filter(hasOnlyPassword).map(({ subject }) => subject);
+}
+
+/**
+ * A password alone may be a choice behind a router or a firewall, but not where anyone can try it.
+ *
+ * @param addresses the public addresses on which the web interface is open to everyone
+ */
+export function withOpenLogins(findings: readonly AccessFinding[], addresses: readonly string[]): readonly AccessFinding[] {
+  if (addresses.length === 0) return findings;
+  const exposure = `; the login faces the internet at ${shortList(addresses, 2)}`;
+  return findings.map((finding) =>
+    hasOnlyPassword(finding)
+      ? { ...finding, severity: 'warning', what: finding.what + exposure, evidence: finding.evidence + exposure }
+      : finding,
+  );
+}
+
+const SERVICE_LOGIN = 'no second factor, but may have only tokens and no password';
+
+function factorFindings(
+  facts: AccessFacts,
+  resolution: Resolution,
+  user: AccessUser,
+  isRootAlone: boolean,
+): readonly AccessFinding[] {
+  const factor = factorOf(facts, user);
+  const level = levelIn(facts, resolution, user);
+  const isService = isServiceUser(facts, resolution, user);
+  const person = personOf(user);
+  const who = person === undefined ? '' : ` (${person})`;
+  const findings: AccessFinding[] = [];
+  if (level === 'has admin rights' && factor === 'none')
+    findings.push({
+      // Every installation starts out like this, and one with a single owner often stays so.
+      severity: isRootAlone || isService ? 'info' : 'warning',
+      code: PASSWORD_ONLY,
+      subject: user.user,
+      mayLackPassword: isService,
+      what: `is an administrator, and ${isService ? `has ${SERVICE_LOGIN}` : 'can log in with just a password'}${who}`,
+      evidence: `${isService ? SERVICE_LOGIN : 'password only'}${who}`,
+    });
+  if (factor === 'recovery-only' && (level === 'has admin rights' || level === 'can make changes'))
+    findings.push({
+      severity: 'warning',
+      code: 'recovery-keys-only',
+      subject: user.user,
+      what: 'recovery keys are the only second factor',
+      evidence: 'recovery keys only',
+    });
+  if (user.legacyKeys)
+    findings.push({
+      severity: 'info',
+      code: 'legacy-second-factor',
+      subject: user.user,
+      what: 'second factor is still stored in the legacy user.cfg format; set it up again',
+      evidence: 'stored in user.cfg',
+    });
+  return findings;
+}
+
+/** A permission on a group lets somebody manage its members, so the group has a use without permissions of its own. */
+function groupDeletion(group: string, { acl }: AccessFacts): Change | undefined {
+  if (acl.some(({ path }) => path === `/access/groups/${group}`)) return undefined;
+  return { steps: [`pveum group delete ${shellWord(group)}`], risk: 'This deletes the group and its list of members' };
+}
+
+function unusedFindings(facts: AccessFacts): readonly AccessFinding[] {
+  const usedRoles = new Set(facts.acl.map((row) => row.role));
+  const usedGroups = new Set(facts.acl.filter((row) => row.type === 'group').map((row) => row.ugid));
+  const roles = facts.roles.filter((r) => !r.builtIn && !usedRoles.has(r.role));
+  const groups = (facts.groups ?? []).filter((g) => !usedGroups.has(g.group));
+  return [
+    ...roles.map(
+      (r): AccessFinding => ({
+        severity: 'info',
+        code: 'unused-role',
+        subject: r.role,
+        what: 'custom role that is not assigned to anyone',
+        evidence: 'no permission uses it',
+        change: { steps: [`pveum role delete ${shellWord(r.role)}`], risk: 'This deletes the role and its list of privileges' },
+      }),
+    ),
+    ...groups.map(
+      (g): AccessFinding => ({
+        severity: 'info',
+        code: 'unused-group',
+        subject: g.group,
+        what:
+          g.members.length === 0
+            ? 'group with no members and no permissions'
+            : `group without permissions (${counted(g.members.length, 'member')})`,
+        evidence: counted(g.members.length, 'member'),
+        change: groupDeletion(g.group, facts),
+      }),
+    ),
+  ];
+}
+
+/** Lists the users and tokens that can take over the cluster, excluding any that are disabled or expired. */
+export function administrators(facts: AccessFacts): readonly string[] {
+  const resolution = resolutionOf(facts);
+  return (facts.users ?? []).flatMap((user) => {
+    if (blockedUser(user, facts.now) !== undefined) return [];
+    const all = [undefined, ...user.tokens.filter((t) => blockedToken(t, facts.now) === undefined)];
+    return all.flatMap((token) =>
+      levelIn(facts, resolution, user, token) === 'has admin rights' ? [token?.id ?? user.user] : [],
+    );
+  });
+}

@@ -1,0 +1,25 @@
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+
+/** About as many tasks as a node keeps. */
+const TASKS_PER_NODE = 1_000;
+
+/** Tasks are the only trace of a user that an auditor can read: the API records no last login. */
+export interface Activity {
+  /** The newest task of each user and token. That of a user can be one of their tokens'. */
+  readonly newest: ReadonlyMap<string, Task>;
+  /** The start of the oldest task that was read, in epoch seconds. */
+  readonly since: number | undefined;
+}
+
+export async function readActivity(call: Call, inventory: Inventory): Promise<Reading<Activity>> {
+  const { data, ...gaps } = await readTasks(call, inventory, { perNode: TASKS_PER_NODE });
+  const newest = new Map<string, Task>();
+  for (const task of data.tasks) {
+    if (task.user === undefined) continue;
+    for (const who of [task.user, task.user.replace(/![^!]*$/, '')]) if (!newest.has(who)) newest.set(who, task);
+  }
+  return withGaps({ newest, since: data.tasks.at(-1)?.start }, gaps);
+}

@@ -1,0 +1,167 @@
+import type { AclRow, HeldPrivileges } from '../../pve/api/rights.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+/**
+ * Resolves privileges on an ACL path, following the Proxmox VE rules:
+ * - the deepest level with entries for a principal overrides all levels above it
+ * - within a level, user entries override group entries
+ * - a non-propagating entry applies only to its own path
+ * - NoAccess overrides every other role on its level; on a pool, it also overrides the roles on the pool's members
+ * - roles on `/pool/P` (including inherited ones) also apply to the pool's members, but propagate no further
+ * - a privilege-separated token gets the intersection of its own and its user's privileges; other tokens get the user's
+ * - root@pam has every privilege
+ */
+
+/** All principals: users (`user@realm`) with their groups, and tokens (`user@realm!token`). */
+interface AccessPrincipals {
+  /** Each user's groups. A user who isn't in the map has no groups. */
+  readonly groupsOf: ReadonlyMap<string, readonly string[]>;
+  /** Keyed by full token id. */
+  readonly tokens: ReadonlyMap<string, { readonly user: string; readonly privsep: boolean }>;
+}
+
+export interface ResolutionInput extends AccessPrincipals {
+  readonly acl: readonly AclRow[];
+  readonly roles: ReadonlyMap<string, ReadonlySet<string>>;
+  /** Maps a member's ACL path (`/vms/100`, `/storage/nas`) to its pools. */
+  readonly poolsOf: ReadonlyMap<string, readonly string[]>;
+}
+
+/** A role that applies to a principal on a path, and the entry that grants it. */
+export interface RoleGrant {
+  readonly role: string;
+  /** Whether the grant also applies to child paths. */
+  readonly propagates: boolean;
+  /** Path of the ACL entry that grants the role. */
+  readonly from: string;
+  /** The group through which the role applies, if any. */
+  readonly group: string | undefined;
+  /** The pool through which the role applies, if any. */
+  readonly pool: string | undefined;
+}
+
+export interface Resolution {
+  /** Returns the roles that apply to a user or token. A token's roles don't include its owner's, and `root@pam` needs no roles. */
+  roles(principal: string, path: string): readonly RoleGrant[];
+  /** Effective privileges; the value is true if the privilege also applies below the path. */
+  privileges(principal: string, path: string): HeldPrivileges;
+}
+
+export const ROOT = 'root@pam';
+export const NO_ACCESS = 'NoAccess';
+const NOTHING: HeldPrivileges = new Map();
+
+export function createResolution(input: ResolutionInput): Resolution {
+  const entries = indexEntries(input.acl);
+  const all: HeldPrivileges = new Map(
+    [...(input.roles.get('Administrator') ?? everyPrivilege(input.roles))].map((p) => [p, true]),
+  );
+
+  function ownRoles(principal: string, path: string): readonly RoleGrant[] {
+    let current: readonly RoleGrant[] = [];
+    const groups = principal.includes('!') ? [] : (input.groupsOf.get(principal) ?? []);
+    for (const level of levelsOf(path)) {
+      const here = entries.get(level);
+      if (here === undefined) continue;
+      const final = level === path;
+      const direct = grantsOf(
+        here.filter((row) => row.type !== 'group' && row.ugid === principal),
+        final,
+      );
+      const found =
+        direct.length > 0
+          ? direct
+          : grantsOf(
+              here.filter((row) => row.type === 'group' && groups.includes(row.ugid)),
+              final,
+            );
+      if (found.length > 0) current = found;
+    }
+    const closed = current.filter((grant) => grant.role === NO_ACCESS);
+    return closed.length > 0 ? closed : current;
+  }
+
+  function roles(principal: string, path: string): readonly RoleGrant[] {
+    const own = ownRoles(principal, path);
+    if (own.some((grant) => grant.role === NO_ACCESS)) return own;
+    const found = [...own];
+    for (const pool of input.poolsOf.get(path) ?? []) {
+      for (const grant of ownRoles(principal, `/pool/${pool}`)) {
+        const through = { ...grant, propagates: false, pool };
+        if (grant.role === NO_ACCESS) return [through];
+        if (!found.some((other) => other.role === grant.role)) found.push(through);
+      }
+    }
+    return found;
+  }
+
+  function fromRoles(principal: string, path: string): HeldPrivileges {
+    const held = new Map<string, boolean>();
+    for (const grant of roles(principal, path)) {
+      for (const privilege of input.roles.get(grant.role) ?? []) {
+        held.set(privilege, grant.propagates || held.get(privilege) === true);
+      }
+    }
+    return held;
+  }
+
+  function privileges(principal: string, path: string): HeldPrivileges {
+    if (!principal.includes('!')) return principal === ROOT ? all : fromRoles(principal, path);
+    const token = input.tokens.get(principal);
+    if (token === undefined) return NOTHING;
+    const ofUser = privileges(token.user, path);
+    return token.privsep ? both(fromRoles(principal, path), ofUser) : ofUser;
+  }
+
+  return { roles, privileges };
+}
+
+/** Returns a path and all its ancestors: `/a/b` gives `/`, `/a`, `/a/b`. */
+export function levelsOf(path: string): readonly string[] {
+  const parts = path.split('/').filter((part) => part !== '');
+  return ['/', ...parts.map((_, index) => `/${parts.slice(0, index + 1).join('/')}`)];
+}
+
+/** Normalises an ACL path; undefined if it is invalid. */
+export function normalAclPath(text: string): string | undefined {
+  if (!/^\/[A-Za-z0-9._/-]*$/.test(text)) return undefined;
+  return `/${text
+    .split('/')
+    .filter((part) => part !== '')
+    .join('/')}`;
+}
+
+function indexEntries(acl: readonly AclRow[]): ReadonlyMap<string, readonly AclRow[]> {
+  return groupBy(acl, (row) => normalAclPath(row.path) ?? row.path);
+}
+
+/** Returns the distinct roles granted by one level's entries. Entries above the requested path count only if they propagate. */
+function grantsOf(rows: readonly AclRow[], final: boolean): readonly RoleGrant[] {
+  const grants = new Map<string, RoleGrant>();
+  for (const row of rows) {
+    if (!final && !row.propagate) continue;
+    const known = grants.get(row.role);
+    if (known?.propagates === true) continue;
+    grants.set(row.role, {
+      role: row.role,
+      propagates: row.propagate,
+      from: row.path,
+      group: row.type === 'group' ? row.ugid : undefined,
+      pool: undefined,
+    });
+  }
+  return [...grants.values()];
+}
+
+function both(token: HeldPrivileges, user: HeldPrivileges): HeldPrivileges {
+  const held = new Map<string, boolean>();
+  for (const [privilege, propagates] of token) {
+    const ofUser = user.get(privilege);
+    if (ofUser !== undefined) held.set(privilege, propagates && ofUser);
+  }
+  return held;
+}
+
+function everyPrivilege(roles: ReadonlyMap<string, ReadonlySet<string>>): ReadonlySet<string> {
+  return new Set([...roles.values()].flatMap((privileges) => [...privileges]));
+}

@@ -1,0 +1,108 @@
+/** Finds the object that review_access is asked about, and the pools from which it inherits permissions. */
+
+import { ApiError } from '../../api/errors.ts';
+import { attempt, errorOf, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { type PoolMembers, readPoolMembers, readPools } from '../../pve/access/read-pools.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readDisabledStorages } from '../../pve/storage/read-storage.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { speltAs } from '../../util/words/spelt-as.ts';
+import { normalAclPath } from './permission-resolution.ts';
+
+/** Maximum number of pools to read when working out which pools contain a storage or VNet. */
+const MAX_POOLS = 20;
+
+/** Resolves a vmid, an exact name or a path to an ACL path. */
+export async function objectPath(call: Call, on: string, inventory: Inventory): Promise<string> {
+  const given = on.trim();
+  if (given.startsWith('/')) {
+    const path = normalAclPath(given);
+    if (path === undefined) throw new ApiError('bad-argument', `on: ${JSON.stringify(given.slice(0, 60))} is not an ACL path.`);
+    return path;
+  }
+  const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(given)?.[1];
+  if (vmid !== undefined) return `/vms/${vmid}`;
+  const disabled = await readDisabledStorages(call);
+  const storages = new Set([...inventory.storages.map((s) => s.storage), ...disabled.data]);
+  const names = [
+    ...inventory.guests.flatMap((g) => g.name ?? []),
+    ...inventory.nodes.map((n) => n.node),
+    ...storages,
+    ...inventory.pools,
+  ];
+  const name = speltAs(given, names);
+  const candidates = [
+    ...inventory.guests.filter((g) => g.name === name).map((g) => `/vms/${g.vmid}`),
+    ...inventory.nodes.filter((n) => n.node === name).map((n) => `/nodes/${n.node}`),
+    ...(storages.has(name) ? [`/storage/${name}`] : []),
+    ...inventory.pools.filter((p) => p === name).map((p) => `/pool/${p}`),
+  ];
+  const [only, ...others] = candidates;
+  if (only !== undefined && others.length === 0) return only;
+  if (only !== undefined)
+    throw new ApiError('bad-argument', `on: ${JSON.stringify(given)} could be ${candidates.join(' or ')}.`, {
+      hint: 'Give one of these paths.',
+    });
+  // If the storage list couldn't be read, report that error rather than "not found", because the name could belong to a disabled
+  // storage.
+  const [failure] = disabled.problems;
+  if (failure !== undefined) throw errorOf(failure, 'The storage list');
+  throw noSuch('guest, node, storage or pool named', given, names, { coverage: 'unknown' });
+}
+
+/**
+ * Marks the result as incomplete if `path` refers to a guest that the token can't see. The guest's pool is then unknown, so
+ * permissions inherited from it are missing.
+ */
+export async function guestCoverageAt(call: Call, path: string, inventory: Inventory): Promise<Gaps> {
+  const vmid = Number(/^\/vms\/(\d+)$/.exec(path)?.[1]);
+  if (Number.isNaN(vmid) || inventory.guests.some((g) => g.vmid === vmid)) return NO_GAPS;
+  const coverage = await guestCoverage(call);
+  if (coverage.coverage === 'complete') throw new ApiError('not-found', `There is no guest ${vmid} in this cluster.`);
+  return mergeGaps(coverage, {
+    ...NO_GAPS,
+    coverage: 'unknown',
+    why: [`guest ${vmid} is not visible, so permissions from its pool are not included`],
+  });
+}
+
+interface PoolMembership {
+  readonly poolsOf: ReadonlyMap<string, readonly string[]>;
+  readonly gaps: Gaps;
+  readonly unread: readonly string[];
+}
+
+/** Finds the pools that contain an object. Guests are looked up in the inventory; others take one request per pool. */
+export async function poolsOf(call: Call, path: string, inventory: Inventory): Promise<PoolMembership> {
+  const vmid = /^\/vms\/(\d+)$/.exec(path)?.[1];
+  if (vmid !== undefined) {
+    const pool = inventory.guests.find((g) => g.vmid === Number(vmid))?.pool;
+    return { poolsOf: new Map(pool === undefined ? [] : [[path, [pool]]]), gaps: NO_GAPS, unread: [] };
+  }
+  const holds = membershipTest(path);
+  if (holds === undefined) return { poolsOf: new Map(), gaps: NO_GAPS, unread: [] };
+  const pools = await readPools(call);
+  const asked = pools.data.slice(0, MAX_POOLS);
+  const members = await Promise.all(
+    asked.map(async ({ pool }) => ({ pool, ...(await attempt({}, () => readPoolMembers(call, pool, pools.data))) })),
+  );
+  const holding = members.filter((m) => m.data !== undefined && holds(m.data)).map((m) => m.pool);
+  return {
+    poolsOf: new Map([[path, holding]]),
+    gaps: mergeGaps(pools, ...members),
+    unread: [
+      ...pools.data.slice(MAX_POOLS).map((p) => p.pool),
+      ...members.filter((m) => m.data === undefined).map((m) => m.pool),
+    ],
+  };
+}
+
+/** Returns undefined if `path` is neither a storage nor a VNet. */
+function membershipTest(path: string): ((pool: PoolMembers) => boolean) | undefined {
+  const storage = /^\/storage\/([^/]+)$/.exec(path)?.[1];
+  if (storage !== undefined) return (pool) => pool.storages.includes(storage);
+  const [, vnet, tag = ''] = /^\/sdn\/zones\/([^/]+\/[^/]+)(\/\d+)?$/.exec(path) ?? [];
+  if (vnet === undefined) return undefined;
+  return (pool) => pool.networks.includes(`vnet/${vnet}${tag}`) || pool.networks.includes(`vnet/${vnet}/*`);
+}

@@ -1,0 +1,28 @@
+import { within } from '../../api/call.ts';
+import { attemptPart, attemptReading, complete, type Reading } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { queryableStorages, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { mayRefuseDryRun, readStorageBackups } from '../../pve/storage/read-backups.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+
+/**
+ * Whether the cluster refuses this token its lists of backups. That came with an update of 9.2's storage library, whose version
+ * the release doesn't show, so one storage is asked. Where it will probably be listed, that is only `local`, which wakes no disk.
+ */
+export async function readIsListRefused(call: Call): Promise<Reading<boolean | undefined>> {
+  const isLikely = mayRefuseDryRun(await call.release());
+  const read = attemptReading(async () => {
+    const inventory = await readInventory(call);
+    const storages = queryableStorages(inventory).filter(({ content }) => content.includes('backup'));
+    const local = storages.filter(({ storage }) => storage === 'local');
+    for (const { node, storage, plugin } of isLikely ? [...local, ...storages] : local) {
+      if (await call.rights.has('Datastore.Allocate', `/storage/${storage}`)) continue;
+      const hasSpace = await call.rights.has('Datastore.AllocateSpace', `/storage/${storage}`);
+      if (hasSpace && (await call.rights.has('VM.Backup', '/vms'))) continue;
+      const list = await readStorageBackups(call, { node, storage, plugin, vmid: inventory.guests[0]?.vmid });
+      return list.problems.length > 0 ? { ...list, data: list.isRefused } : complete(list.isRefused === true);
+    }
+    return complete(false);
+  });
+  return attemptPart(within(call, LIMIT_MS.optionalPart), 'A list of backups', read);
+}

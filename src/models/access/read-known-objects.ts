@@ -1,0 +1,26 @@
+import { attempt, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import type { KnownObjects } from './dangling-entries.ts';
+
+/**
+ * Reads which guests, storages, nodes and pools exist. A list that may be incomplete is left undefined, because an object missing
+ * from it hasn't necessarily been deleted.
+ */
+export async function knownObjects(call: Call, inventory: Inventory): Promise<Reading<KnownObjects>> {
+  const [guests, storages, pools] = await Promise.all([
+    guestCoverage(call),
+    attempt({}, () => readStorageDefinitions(call)),
+    call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' }),
+  ]);
+  const known: KnownObjects = {
+    vmids: guests.coverage === 'complete' ? new Set(inventory.guests.map((g) => g.vmid)) : undefined,
+    // Don't use the inventory here, because it omits disabled storages.
+    storages: storages.data?.coverage === 'complete' ? new Set(storages.data.data.map((s) => s.storage)) : undefined,
+    nodes: new Set(inventory.nodes.map((n) => n.node)),
+    pools: pools.coverage === 'complete' ? new Set(inventory.pools) : undefined,
+  };
+  // Hidden objects are indistinguishable from deleted ones, so warn that some stale permissions may go undetected.
+  return withGaps(known, guests, storages, storages.data ?? NO_GAPS, pools);
+}

@@ -1,0 +1,145 @@
+import { toApiError } from '../../api/errors.ts';
+import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
+import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
+import { cleanText } from '../../redact/plain-text.ts';
+import { readIsListRefused } from './read-backup-access.ts';
+import { assessToken, type TokenAccess } from './token-access.ts';
+import { areasOf, type OwnerFacts, type Reach, type Read } from './token-areas.ts';
+
+/**
+ * Works out what the current token can see and which privileges are missing or surplus. The number of requests doesn't depend on
+ * the size of the cluster.
+ *
+ * Source: GET /access/permissions (own privileges, always allowed), /access/roles, and if the token can read them: /access/acl,
+ * /access/users/{userid} and the token owner's /access/permissions.
+ */
+export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>> {
+  const { identity } = call.session;
+  const [user = identity, name = ''] = identity.split('!');
+  const release = await call.release();
+  const permissions = parsePermissions((await call.get('/access/permissions', {})).data);
+  const reads = areasOf(release).flatMap((area) => area.reads);
+  const [reaches, roles, seesAcl, owner, refusal] = await Promise.all([
+    Promise.all(reads.map(async (read) => [read, await reachOf(call, read, permissions)] as const)),
+    attempt({}, async () => parseRoles((await call.get('/access/roles', {})).data)),
+    call.rights.has('Sys.Audit', '/access'),
+    readOwner(call, user, name),
+    readIsListRefused(call),
+  ]);
+  // Without Sys.Audit on /access, the API returns an empty ACL and refuses to show the user's permissions.
+  const [acl, ownerPermissions] = seesAcl
+    ? await Promise.all([
+        attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)),
+        attempt({}, async () => parsePermissions((await call.get('/access/permissions', {}, { userid: user })).data)),
+      ])
+    : [
+        { data: undefined, ...NO_GAPS },
+        { data: undefined, ...NO_GAPS },
+      ];
+  // Look up each `Read` by value rather than by identity, because `areasOf` creates new objects on every call.
+  const reach = new Map(reaches.map(([read, found]) => [keyOf(read), found]));
+  const access = assessToken({
+    identity,
+    release,
+    permissions,
+    reach: (read) => reach.get(keyOf(read)) ?? { held: 'unknown', paths: [], why: 'it was not requested' },
+    owner: owner.data,
+    isBackupListRefused: refusal.data,
+    ownerPermissions: ownerPermissions.data,
+    acl: acl.data,
+    roles: roles.data ?? new Map(),
+  });
+  return withGaps(access, roles, acl, ownerPermissions, owner, refusal);
+}
+
+function keyOf(read: Read): string {
+  return `${read.any.join('|')} ${read.on} ${read.scope}`;
+}
+
+/** Returns the widest access granted by any of the alternative privileges. */
+async function reachOf(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
+  const order: readonly Reach['held'][] = ['all', 'except', 'unknown', 'some', 'none'];
+  const found: Reach[] = [];
+  for (const privilege of read.any) {
+    const reach = await reachOfOne(call, { ...read, any: [privilege] }, permissions);
+    if (reach.held === 'all') return reach;
+    found.push(reach);
+  }
+  found.sort((a, b) => order.indexOf(a.held) - order.indexOf(b.held));
+  return found[0] ?? { held: 'none', paths: [], why: undefined };
+}
+
+async function reachOfOne(call: Call, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Promise<Reach> {
+  const [privilege] = read.any;
+  if (read.scope === 'path') {
+    try {
+      return { held: (await call.rights.has(privilege, read.on)) ? 'all' : 'none', paths: [], why: undefined };
+    } catch (thrown) {
+      const error = toApiError(thrown);
+      if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
+      return { held: 'unknown', paths: [], why: error.message };
+    }
+  }
+  const gaps = await call.rights.canSeeAll({ privilege, under: read.on, what: read.opens });
+  return reachFrom(gaps, read, permissions);
+}
+
+/** Uses the result of `rights.over` to work out which paths a privilege covers. */
+export function reachFrom(gaps: Gaps, read: Read, permissions: ReadonlyMap<string, HeldPrivileges>): Reach {
+  if (gaps.coverage === 'complete') return { held: 'all', paths: [], why: undefined };
+  if (gaps.coverage === 'unknown') return { held: 'unknown', paths: [], why: gaps.why?.join('; ') };
+  const missing = gaps.hidden.map((h) => h.path);
+  if (!missing.includes(read.on)) return { held: 'except', paths: missing, why: undefined };
+  const [privilege] = read.any;
+  const holding = [...permissions].flatMap(([path, held]) => (held.has(privilege) ? [path] : [])).sort(byText);
+  const inside = holding.filter((path) => path.startsWith(`${read.on}/`));
+  // Guests and storages inherit privileges from their pool, even if they have no ACL entries of their own.
+  const pools = read.on === '/vms' || read.on === '/storage' ? holding.filter((path) => path.startsWith('/pool/')) : [];
+  const paths = inside.length > 0 ? inside : pools;
+  return { held: paths.length === 0 ? 'none' : 'some', paths, why: undefined };
+}
+
+async function readOwner(call: Call, user: string, name: string): Promise<Gaps & { readonly data: OwnerFacts | undefined }> {
+  try {
+    return { data: parseOwner((await call.get('/access/users/{userid}', { userid: user })).data, name), ...NO_GAPS };
+  } catch (thrown) {
+    const error = toApiError(thrown);
+    if (error.kind === 'cancelled' || error.kind === 'unauthenticated') throw error;
+    // Missing privileges are already reported per area; any other failure must be reported here.
+    if (error.kind === 'forbidden') return { data: undefined, ...NO_GAPS };
+    return {
+      data: undefined,
+      problems: [{ where: {}, kind: error.kind, message: error.message }],
+      coverage: 'partial',
+      hidden: [],
+    };
+  }
+}
+
+/** Source: GET /access/users/{userid}. The keys of `tokens` are token names; `expire` 0 means never. */
+export function parseOwner(data: unknown, tokenName: string): OwnerFacts {
+  const row = rawOf(data);
+  const tokens = rawOf(row['tokens']);
+  const token = Object.hasOwn(tokens, tokenName) ? rawOf(tokens[tokenName]) : undefined;
+  const comment = token === undefined ? undefined : textOf(token['comment']);
+  return {
+    enabled: boolOf(row['enable']),
+    expires: expiryOf(row['expire']),
+    groups: commaList(row['groups']),
+    token:
+      token === undefined
+        ? undefined
+        : {
+            privsep: boolOf(token['privsep']),
+            expires: expiryOf(token['expire']),
+            comment: comment === undefined ? undefined : cleanText(comment),
+          },
+  };
+}
+
+function expiryOf(value: unknown): number | 'never' | undefined {
+  const seconds = numberOf(value);
+  return seconds === 0 ? 'never' : seconds;
+}

@@ -1,0 +1,259 @@
+import { isDeepStrictEqual } from 'node:util';
+import { holds } from '../../api/permissions.ts';
+import { allowsChanges, isAudit } from '../../pve/api/privileges.ts';
+import { type AclRow, isBelow } from '../../pve/api/rights.ts';
+import { shellQuoted } from '../../util/words/shell-word.ts';
+import { aclArguments } from './dangling-entries.ts';
+import { effectiveRoles, type Principal } from './effective-roles.ts';
+import type { AreaAccess, ReadAccess, TokenFacts } from './token-areas.ts';
+
+/** Commands that an administrator can run to give the token more access. This program never runs them. */
+export interface Grant {
+  /** True for the catch-all grant, which assigns the PVEAuditor role on `/`. */
+  readonly everything: boolean;
+  /** Areas of the cluster that become visible. */
+  readonly areas: readonly string[];
+  /** The data that this grant lets the token read. */
+  readonly opens: readonly string[];
+  /** The required privileges, each formatted like `VM.Audit on /vms`. */
+  readonly needs: readonly string[];
+  readonly kind: 'core' | 'optional' | 'discouraged';
+  /** What the token could then change. The commands are never shown without it, and only on request. */
+  readonly risk?: string | undefined;
+  /** Commands to run as root on any node. */
+  readonly lines: readonly string[];
+  /** Notes to show with the commands. */
+  readonly notes: readonly string[];
+}
+
+const LOG_ROLE = 'MCPLogView';
+
+/**
+ * Custom roles for privileges that PVEAuditor lacks. The suggested commands create the role first, unless the cluster already has
+ * one with the same privileges.
+ */
+const ROLES: readonly { readonly role: string; readonly privileges: readonly string[]; readonly allows: string }[] = [
+  {
+    role: 'MCPBackupWrite',
+    privileges: ['VM.Backup', 'Datastore.AllocateSpace'],
+    allows: 'read, create, restore and delete backups',
+  },
+  { role: 'MCPDiskWrite', privileges: ['VM.Config.Disk'], allows: "change and delete guests' disks" },
+  { role: LOG_ROLE, privileges: ['Sys.Syslog'], allows: 'read the system logs' },
+  { role: 'MCPSystemWrite', privileges: ['Sys.Modify'], allows: 'change the nodes and the cluster' },
+  {
+    role: 'MCPMonitorWrite',
+    privileges: ['VM.Monitor'],
+    allows: 'use the QEMU monitor, and read and write files in running guests',
+  },
+];
+
+const AUDITOR = 'PVEAuditor';
+/** If at least this many areas aren't fully visible, a single grant on `/` is offered to cover them all. */
+const MANY_AREAS = 3;
+const MAX_PATHS = 4;
+
+/** Builds the grants for all missing privileges, starting with those that PVEAuditor covers (`core`). */
+export function grantsFor(areas: readonly AreaAccess[], facts: TokenFacts): readonly Grant[] {
+  const lacking = areas.filter((a) => a.lacks.some((r) => r.held !== 'except'));
+  const core = lacking.map((a) =>
+    grant(
+      [a.area],
+      a.lacks.filter((r) => r.held !== 'except'),
+      'core',
+      facts,
+    ),
+  );
+  const everything = lacking.length >= MANY_AREAS ? [everythingGrant(lacking, facts)] : [];
+  const optional = (['optional', 'discouraged'] as const).flatMap((kind) =>
+    areas.flatMap((a) => {
+      const reads = a.couldSee.filter((r) => r.read.kind === kind && r.held !== 'except');
+      return reads.length === 0 ? [] : [grant([a.area], reads, kind, facts)];
+    }),
+  );
+  return merged([...everything, ...core, ...areas.flatMap((a) => revokedBelow(a, facts)), ...optional]);
+}
+
+/** The commands that let a new, privilege-separated token read the system log. For a token that exists, `grantsFor` knows better. */
+export function logGrantLines(tokenId: string): readonly string[] {
+  const user = tokenId.slice(0, tokenId.lastIndexOf('!'));
+  return [
+    `pveum role add ${LOG_ROLE} --privs 'Sys.Syslog'`,
+    `pveum acl modify / --users ${shellQuoted(user)} --roles ${LOG_ROLE}`,
+    `pveum acl modify / --tokens ${shellQuoted(tokenId)} --roles ${LOG_ROLE}`,
+  ];
+}
+
+/** Merges grants that have the same commands. */
+function merged(grants: readonly Grant[]): readonly Grant[] {
+  const found = new Map<string, Grant>();
+  const union = (a: readonly string[], b: readonly string[]): readonly string[] => [...new Set([...a, ...b])];
+  for (const each of grants) {
+    const key = each.lines.join('\n');
+    const same = found.get(key);
+    if (same === undefined || same.kind !== each.kind) {
+      found.set(same === undefined ? key : `${key} ${each.kind}`, each);
+      continue;
+    }
+    found.set(key, {
+      ...same,
+      areas: union(same.areas, each.areas),
+      // The full PVEAuditor grant already includes what the other grants allow.
+      opens: same.everything ? same.opens : union(same.opens, each.opens),
+      needs: same.everything ? same.needs : union(same.needs, each.needs),
+      notes: union(same.notes, each.notes),
+    });
+  }
+  return [...found.values()];
+}
+
+function everythingGrant(lacking: readonly AreaAccess[], facts: TokenFacts): Grant {
+  const { lines, notes } = aclLines(AUDITOR, [{ path: '/', privileges: [] }], facts);
+  return {
+    everything: true,
+    areas: lacking.map((a) => a.area),
+    opens: ['everything that PVEAuditor can see'],
+    needs: [`${AUDITOR} on /`],
+    kind: 'core',
+    lines,
+    notes,
+  };
+}
+
+function grant(areas: readonly string[], reads: readonly ReadAccess[], kind: Grant['kind'], facts: TokenFacts): Grant {
+  const needs = [...new Set(reads.map((r) => `${r.read.any[0]} on ${r.read.on}`))];
+  const opens = [...new Set(reads.map((r) => r.read.opens))];
+  // A grant on a path also covers its descendants, so only the topmost paths need a command.
+  const paths = [...new Set(reads.map((r) => r.read.on))];
+  const top = paths.filter((path) => !paths.some((above) => isBelow(path, above)));
+  const at = top.map((path) => ({
+    path,
+    privileges: reads.filter((r) => r.read.on === path || isBelow(r.read.on, path)).map((r) => r.read.any[0]),
+  }));
+  const overridden = reads.flatMap(({ read }) => overrideNotes(read, facts));
+  if (kind === 'core') {
+    const { lines, notes } = aclLines(AUDITOR, at, facts);
+    return { everything: false, areas, opens, needs, kind, lines, notes: [...notes, ...overridden] };
+  }
+  const privileges = new Set<string>(reads.map((r) => r.read.any[0]));
+  const wanted = ROLES.find((r) => [...privileges].every((p) => r.privileges.includes(p)));
+  if (wanted === undefined) throw new Error(`no role is known for ${[...privileges].join(', ')}`);
+  const existing = [...facts.roles].find(
+    ([, held]) => held.size === wanted.privileges.length && wanted.privileges.every((p) => held.has(p)),
+  );
+  const role = existing?.[0] ?? wanted.role;
+  const acl = aclLines(role, at, facts);
+  const make = existing === undefined ? [`pveum role add ${role} --privs '${wanted.privileges.join(' ')}'`] : [];
+  return {
+    everything: false,
+    areas,
+    opens,
+    needs,
+    kind,
+    risk: wanted.privileges.some(allowsChanges) ? `Someone who steals the token could then ${wanted.allows}.` : undefined,
+    lines: [...make, ...acl.lines],
+    notes: [...acl.notes, ...overridden],
+  };
+}
+
+/** Warns that a role on `/vms` doesn't apply to guests that have their own ACL entries. */
+function overrideNotes({ on, any: [privilege] }: ReadAccess['read'], { permissions }: TokenFacts): readonly string[] {
+  if (on === '/') return [];
+  const own = [...permissions].flatMap(([path, held]) =>
+    isBelow(path, on) && !held.has(privilege) && !isDeepStrictEqual(held, permissions.get(on)) ? [path] : [],
+  );
+  if (own.length === 0) return [];
+  const paths = own.length > MAX_PATHS ? `paths below ${on}` : own.sort().join(', ');
+  return [`Any permissions set directly on ${paths} override those inherited from ${on}, so grant the role there too.`];
+}
+
+interface PathPrivileges {
+  readonly path: string;
+  readonly privileges: readonly string[];
+}
+
+/**
+ * Builds the commands that grant a role on the given paths. A privilege-separated token is limited to its user's privileges, so the
+ * role is also granted to the user, unless the user is known to have the privileges already.
+ */
+function aclLines(
+  role: string,
+  places: readonly PathPrivileges[],
+  facts: TokenFacts,
+): { lines: readonly string[]; notes: readonly string[] } {
+  const [user = ''] = facts.identity.split('!');
+  const privsep = facts.owner?.token?.privsep;
+  const lines: string[] = [];
+  const notes = new Set<string>();
+  const add = (principal: Principal, path: string): void => {
+    const roles = rolesToGrant(role, principal, path, facts, notes);
+    lines.push(`pveum acl modify ${path} --${principal.type}s ${shellQuoted(principal.id)} --roles ${roles.join(',')}`);
+  };
+  for (const { path, privileges } of places) {
+    if (privsep !== false) add({ type: 'token', id: facts.identity, groups: [] }, path);
+    const wanted = privileges.length > 0 ? privileges : [...(facts.roles.get(role) ?? [])];
+    const held = facts.ownerPermissions;
+    const ownerHasIt = held !== undefined && wanted.length > 0 && wanted.every((p) => holds(held, p, path));
+    if (privsep === false || !ownerHasIt) add({ type: 'user', id: user, groups: facts.owner?.groups ?? [] }, path);
+    if (privsep !== false && !ownerHasIt) {
+      notes.add(
+        facts.ownerPermissions === undefined
+          ? `A privilege-separated token never has more privileges than its user. This token can't read the user's permissions, so run the --users command above as well, unless ${user} already has the role there.`
+          : `A privilege-separated token never has more privileges than its user. Run the --users commands above as well; they give ${user} the missing privileges.`,
+      );
+    }
+  }
+  return { lines, notes: [...notes] };
+}
+
+/**
+ * Returns the roles for a new ACL entry. An entry below `/` overrides inherited roles, so they must be granted again. PVEAuditor is
+ * included too, so that the suggested commands can be run in any order.
+ */
+function rolesToGrant(
+  role: string,
+  principal: Principal,
+  path: string,
+  facts: TokenFacts,
+  notes: Set<string>,
+): readonly string[] {
+  const wanted = path === '/' ? [role] : [...new Set([AUDITOR, role])];
+  if (facts.acl !== undefined) {
+    const now = effectiveRoles(facts.acl, principal, path);
+    if (now.own && now.roles.includes('NoAccess'))
+      notes.add(`NoAccess for ${principal.id} on ${path} must be removed first, because it overrides every other role.`);
+    if (now.own) return wanted.filter((r) => r === role || !now.roles.includes(r));
+    return [...new Set([...now.roles.filter((r) => r !== 'NoAccess'), ...wanted])];
+  }
+  const held = [...(facts.permissions.get(path)?.keys() ?? [])];
+  if (path !== '/' && held.some((privilege) => !isAudit(privilege))) {
+    notes.add(`An entry on ${path} replaces inherited roles, so repeat those: "--roles A,B".`);
+  }
+  return wanted;
+}
+
+/** Handles ACL entries on deeper paths that revoke a privilege. These must be removed, since another grant wouldn't help. */
+function revokedBelow(area: AreaAccess, facts: TokenFacts): readonly Grant[] {
+  return area.lacks
+    .filter((r) => r.held === 'except')
+    .map((r) => {
+      const rows = (facts.acl ?? []).filter(
+        (row) => r.paths.includes(row.path) && isOurs(row, facts) && facts.roles.get(row.role)?.has(r.read.any[0]) !== true,
+      );
+      return {
+        everything: false,
+        areas: [area.area],
+        opens: r.paths.map((path) => `${r.read.opens} at ${path}`),
+        needs: r.paths.map((path) => `${r.read.any[0]} on ${path}`),
+        kind: 'core' as const,
+        lines: rows.map((row) => `pveum acl delete ${aclArguments(row)}`),
+        notes: ['These ACL entries hide objects that the token could otherwise see, which may be intentional.'],
+      };
+    });
+}
+
+function isOurs(row: AclRow, facts: TokenFacts): boolean {
+  const [user] = facts.identity.split('!');
+  if (row.type === 'group') return facts.owner?.groups.includes(row.ugid) === true;
+  return row.ugid === facts.identity || row.ugid === user;
+}

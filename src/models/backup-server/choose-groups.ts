@@ -1,0 +1,68 @@
+/** Decides whose snapshots an answer reads first. The server opens a file for each, so an answer may not reach them all. */
+
+import { sourceOf } from '../../pbs/jobs/copy-routes.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import { countOf, requestsFor, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
+import { readReasons } from '../../pbs/tasks/read-task-log.ts';
+import { datastoreOf, groupOf, outcomeOf, seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
+
+/** What the overview spends on a large server. A group costs a request. */
+const SAMPLE = { groups: 80, snapshots: 4_000 };
+const MAX_LOGS = 7;
+const RECENT = 2 * DAY;
+const LONG_AGO = 30 * DAY;
+
+/**
+ * All groups, those first whose snapshots most likely show a trouble.
+ *
+ * @param preferred the keys of the groups with most to lose, in that order
+ */
+export async function readUrgentFirst(survey: Survey, preferred: readonly string[] = []): Promise<readonly ServerGroup[]> {
+  const { groups, routes, now } = survey;
+  if (fitsSample(groups)) return groups;
+  const byKey = new Map(groups.map((group) => [groupKey(group), group]));
+  const named = new Set((await Promise.all([...survey.servers.values()].map(readNamedByFailures))).flat());
+  const isNamed = (group: ServerGroup): boolean => named.has(`${group.server} ${group.datastore} ${groupName(group)}`);
+  const originals = groups.filter((group) => routes.every((route) => sourceOf(route, group) === undefined));
+  const hasStopped = ({ lastFinished }: ServerGroup): boolean =>
+    lastFinished === undefined || (now - lastFinished > RECENT && now - lastFinished < LONG_AGO);
+  // Weekly backups look stopped on most days, so they get only a part of a sample ahead of the preferred groups.
+  const stopped = originals.filter(hasStopped);
+  return [
+    ...new Set([
+      ...groups.filter(isNamed),
+      ...stopped.slice(0, SAMPLE.groups / 4),
+      ...preferred.flatMap((key) => byKey.get(key) ?? []),
+      ...stopped,
+      ...originals,
+      ...groups,
+    ]),
+  ];
+}
+
+/** The first groups that the overview can afford. */
+export function sampleOf(groups: readonly ServerGroup[]): readonly ServerGroup[] {
+  return fitsSample(groups) ? groups : withinBudget(groups.slice(0, SAMPLE.groups), SAMPLE.snapshots);
+}
+
+function fitsSample(groups: readonly ServerGroup[]): boolean {
+  return countOf(groups) <= SAMPLE.snapshots && requestsFor(groups, groups).length <= SAMPLE.groups;
+}
+
+/** Returns names such as `pbs main vm/100`: a task names no namespace. A verify job names groups only in its log. */
+async function readNamedByFailures({ server, call, rights, troubles }: ServerSurvey): Promise<readonly string[]> {
+  const failed = troubles.filter(({ status }) => outcomeOf(status) === 'failed');
+  const verifications = seesAllTasks(rights) ? failed.filter(({ type }) => type.startsWith('verif')) : [];
+  // A log that can't be read changes only the order, and the answer says which groups it left.
+  const { data: logs } = await readReasons(
+    call,
+    verifications.slice(0, MAX_LOGS).map(({ upid }) => upid),
+  );
+  const inLogs = [...logs.values()].flat().flatMap((line) => {
+    const [, datastore, group] = /^verify ([^:\s]+):\S*?((?:vm|ct|host)\/[^/]+)\/\d{4}-/.exec(line) ?? [];
+    return group === undefined ? [] : [`${datastore} ${group}`];
+  });
+  return [...failed.map((task) => `${datastoreOf(task)} ${groupOf(task)}`), ...inLogs].map((name) => `${server} ${name}`);
+}

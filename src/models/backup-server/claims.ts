@@ -1,0 +1,34 @@
+/** What the clusters say about a backup group. The server itself records neither clusters nor guests. */
+import type { CallContext } from '../../api/call.ts';
+import type { Reading } from '../../api/reading.ts';
+import type { Identity } from '../../pbs/api/read-identity.ts';
+import type { ServerGroup } from './read-survey.ts';
+
+/** A cluster that backs up into a group's namespace, with a user that owns the group. */
+export interface Claim {
+  readonly cluster: string;
+  /** Whether the cluster has a guest of that type and id; `unseen` if its token may not be shown it. */
+  readonly guest: 'exists' | 'template' | 'gone' | 'unseen';
+  readonly name: string | undefined;
+}
+
+export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
+
+/** The catalogue supplies this, because nothing in this folder may read a cluster. */
+export type ReadClaims = (context: CallContext, servers: readonly Identity[]) => Promise<Reading<ClaimsOn>>;
+
+/** Why a group needs no more backups, if every cluster that writes to it says so. */
+export function retiredBy(claims: readonly Claim[]): 'gone' | 'template' | undefined {
+  if (claims.length === 0 || claims.some(({ guest }) => guest === 'exists' || guest === 'unseen')) return undefined;
+  return claims.some(({ guest }) => guest === 'template') ? 'template' : 'gone';
+}
+
+export function claimText({ cluster, guest, name }: Claim): string {
+  const state = {
+    exists: name ?? 'exists',
+    template: `template ${name ?? ''}`.trim(),
+    gone: 'no such guest',
+    unseen: 'not visible',
+  };
+  return `${cluster}: ${state[guest]}`;
+}

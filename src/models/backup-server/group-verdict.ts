@@ -1,0 +1,222 @@
+/** Judges a group from what the backup server alone knows. It knows neither the guest nor the schedule of its backups. */
+
+import { covers, placeText } from '../../pbs/datastores/place.ts';
+import { sourceOf } from '../../pbs/jobs/copy-routes.ts';
+import { damageOf, doubtfulAmong } from '../../pbs/snapshots/damage.ts';
+import { type Group, groupName } from '../../pbs/snapshots/read-groups.ts';
+import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import { type Location, type Verified, verifiedOf } from '../../pbs/snapshots/verified.ts';
+import { runsLong } from '../../pbs/tasks/hung.ts';
+import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { longestPause } from '../../util/time/schedule.ts';
+import type { Copies } from './copies.ts';
+import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
+import { rhythmOf } from './rhythm.ts';
+
+/**
+ * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged
+ * - `damaged`: its newest snapshot's manifest is damaged
+ * - `doubtful`: none has failed verification, but its newest may need a chunk that garbage collection misses
+ * - `unfinished`: its newest snapshot broke off
+ * - `stale`: its next backup is overdue; `dormant`: by so long that the guest may be gone; `kept`: and it is kept on purpose
+ * - `unread`: its snapshots weren't read
+ */
+type GroupState =
+  | 'ok'
+  | 'failed'
+  | 'older-failed'
+  | 'damaged'
+  | 'doubtful'
+  | 'unfinished'
+  | 'running'
+  | 'empty'
+  | 'stale'
+  | 'dormant'
+  | 'kept'
+  | 'unread';
+
+export interface GroupVerdict {
+  readonly group: ServerGroup;
+  readonly state: GroupState;
+  /** From its comments, which by default hold the guest's name. */
+  readonly name: string | undefined;
+  /** Newest first; undefined if they weren't read. */
+  readonly snapshots: readonly Snapshot[] | undefined;
+  /** The newest snapshot that is finished and hasn't failed verification. */
+  readonly usable: Snapshot | undefined;
+  /** The newest snapshot that was written to its end, whatever has become of it. The next backup builds on it. */
+  readonly newestWritten: Snapshot | undefined;
+  readonly failed: readonly Snapshot[];
+  /** Those that failed verification, lack a chunk or have a damaged manifest. */
+  readonly damaged: readonly Snapshot[];
+  /** Those that may need a bad chunk. */
+  readonly doubtful: ReadonlySet<Snapshot>;
+  /** What each finished snapshot's verification is worth. */
+  readonly verified: ReadonlyMap<Snapshot, Verified>;
+  /** The snapshot that is being written. `maybe` means that the token can't see the tasks. */
+  readonly writing: { readonly snapshot: Snapshot; readonly maybe: boolean } | undefined;
+  /** Whether its next backup is overdue, whatever else is wrong with it. */
+  readonly isOverdue: boolean;
+  /** The longest pause between its last backups, in seconds; undefined if they are too few to show a schedule. */
+  readonly interval: number | undefined;
+  /** True if it is overdue and the namespace's current backups all have other owners. The server refuses a backup from those. */
+  readonly hasOtherOwner: boolean;
+  /** A backup task that failed after the newest finished snapshot. */
+  readonly failedTask: Task | undefined;
+  /** A backup task that has been running unusually long. It locks the group, so no other backup can start. */
+  readonly longTask: Task | undefined;
+  readonly copies: Copies;
+}
+
+const DORMANT_AFTER = 30 * DAY;
+/** An owner counts as a current client of a namespace for this long after its last backup. */
+const CURRENT_FOR = 2 * DAY;
+
+/** Whether a group still gets backups. */
+export function isCurrent({ isOverdue, group }: GroupVerdict): boolean {
+  return !isOverdue && group.lastFinished !== undefined;
+}
+
+/** Whether a group may hold a finished backup. One that fails on an empty mount point still leaves a group there. */
+export function hasFinished({ lastFinished, mayHaveNewer }: Group): boolean {
+  return lastFinished !== undefined || mayHaveNewer === true;
+}
+
+export function createGroupJudge(
+  survey: Survey,
+  copiesOf: (group: ServerGroup) => Copies,
+): (group: ServerGroup, snapshots: readonly Snapshot[] | undefined) => GroupVerdict {
+  const { now } = survey;
+  const surroundings = new Map([...survey.servers].map(([name, server]) => [name, surroundingsOf(server, now)]));
+  return (group, snapshots) => {
+    const around = surroundings.get(group.server);
+    if (around === undefined) throw new Error(`${group.server} was not surveyed`);
+    const copies = copiesOf(group);
+    const finished = snapshots?.filter((snapshot) => snapshot.finished);
+    const last = finished === undefined ? group.lastFinished : finished[0]?.time;
+    const { interval, allowedAge } = rhythmOf(finished?.map(({ time }) => time) ?? [], around.server.utcOffset);
+    const syncPause = longestPause(copies.origin?.route.job.schedule ?? '') ?? 0;
+    const isLastKnown = last !== undefined && (snapshots !== undefined || group.mayHaveNewer !== true);
+    const isOverdue = isLastKnown && now - last > allowedAge + syncPause;
+    const doubtful = doubtfulAmong(snapshots ?? []);
+    const tasks = around.backupTasks(group);
+    const owners = around.currentOwners.get(placeText(group));
+    const verifyJobs = around.server.verifyJobs?.filter((job) => covers(job, group)) ?? [];
+    const location = locationOf(survey, around.server, group, copies);
+    const verdict = {
+      group,
+      name: finished?.find(({ comment }) => comment !== undefined)?.comment ?? group.comment,
+      snapshots,
+      usable: snapshots?.find(isUsable),
+      newestWritten: snapshots?.find((snapshot) => !isUnfinished(snapshot)),
+      damaged: snapshots?.filter((snapshot) => damageOf(snapshot) !== undefined) ?? [],
+      failed: finished?.filter(({ verification }) => verification?.state === 'failed') ?? [],
+      doubtful,
+      verified: new Map(finished?.map((snapshot) => [snapshot, verifiedOf(snapshot, { location, verifyJobs, doubtful }, now)])),
+      writing: writingOf(survey, around.server, group, snapshots?.[0], tasks, now),
+      isOverdue,
+      interval,
+      hasOtherOwner: isOverdue && owners !== undefined && !owners.has(group.owner),
+      failedTask: failedTaskOf(tasks, last, snapshots?.[0]),
+      // A task names no namespace, so only its snapshot tells that it is this group's.
+      longTask: tasks.find(
+        (task) => runsLong(around.server.call, task) && snapshots?.some(({ time }) => Math.abs(task.start - time) < HOUR),
+      ),
+      copies,
+    };
+    const isSealed = around.server.stores.some(({ datastore, state }) => datastore === group.datastore && state === 'read-only');
+    return { ...verdict, state: stateOf(verdict, isSealed, now) };
+  };
+}
+
+function locationOf(
+  { servers }: Survey,
+  { server, node }: ServerSurvey,
+  { datastore }: ServerGroup,
+  { origin }: Copies,
+): Location {
+  const from = origin?.place;
+  const sourceNode = servers.get(from?.server ?? '')?.node ?? node;
+  return {
+    datastore,
+    node,
+    hasSameNamedSource: from?.datastore === datastore && from.server !== server && sourceNode === (node ?? sourceNode),
+  };
+}
+
+/** A backup's task starts within this many seconds of its snapshot's time. */
+export const SAME_RUN = 120;
+
+/** The newest failure that belongs to a later run than the last finished backup. */
+function failedTaskOf(tasks: readonly Task[], last = 0, newest: Snapshot | undefined): Task | undefined {
+  const nextRun = newest !== undefined && isUnfinished(newest) ? newest.time : Number.POSITIVE_INFINITY;
+  const after = last + Math.min(SAME_RUN, (nextRun - last) / 2);
+  return tasks.find(({ status, start }) => outcomeOf(status) === 'failed' && start > after);
+}
+
+/** The first case that applies decides. */
+function stateOf(
+  { group, snapshots, isOverdue, writing, failed, damaged, doubtful, newestWritten }: Omit<GroupVerdict, 'state'>,
+  isSealed: boolean,
+  now: number,
+): GroupState {
+  const settled = snapshots?.filter((snapshot) => snapshot !== writing?.snapshot || writing.maybe) ?? [];
+  const [newest] = settled;
+  const newestFinished = settled.find(({ finished }) => finished);
+  const isOld = now - (newest?.time ?? group.lastFinished ?? now) > DORMANT_AFTER;
+
+  if (group.count === 0) return 'empty';
+  if (newestWritten?.hasDamagedManifest === true) return 'damaged';
+  if (newestFinished?.verification?.state === 'failed') return 'failed';
+  if (newest?.finished === false && !isOld) return 'unfinished';
+  if (isOverdue && (isSealed || newest?.protected === true)) return 'kept';
+  if (isOverdue && isOld) return 'dormant';
+  if (isOverdue) return 'stale';
+  if (snapshots === undefined) return 'unread';
+  if (isOld && newestFinished === undefined) return 'dormant';
+  if (failed.length === 0 && newestFinished !== undefined && doubtful.has(newestFinished)) return 'doubtful';
+  if (damaged.length > 0) return 'older-failed';
+  if (newest === undefined) return 'running';
+  return 'ok';
+}
+
+/** A running backup and a crashed one look the same; only a running task tells them apart. */
+function writingOf(
+  survey: Survey,
+  server: ServerSurvey,
+  group: ServerGroup,
+  newest: Snapshot | undefined,
+  tasks: readonly Task[],
+  now: number,
+): GroupVerdict['writing'] {
+  if (newest === undefined || !isUnfinished(newest)) return undefined;
+  const isBackedUp = tasks.some(({ status, start }) => status === undefined && Math.abs(start - newest.time) < HOUR);
+  const isSynced = survey.routes.some(
+    (route) => route.job.last !== undefined && route.job.last.status === undefined && sourceOf(route, group) !== undefined,
+  );
+  if (isBackedUp || isSynced) return { snapshot: newest, maybe: false };
+  const seesTask = seesAllTasks(server.rights) || server.call.session.identity === group.owner;
+  return !seesTask && now - newest.time < DAY ? { snapshot: newest, maybe: true } : undefined;
+}
+
+function surroundingsOf(server: ServerSurvey, now: number) {
+  const currentOwners = new Map<string, Set<string | undefined>>();
+  const namesakes = new Map<string, number>();
+  const taskKey = (datastore?: string, group?: string, user?: string): string => `${datastore} ${group} ${user?.split('!')[0]}`;
+  const keyOf = (group: ServerGroup): string => taskKey(group.datastore, groupName(group), group.owner);
+  for (const group of server.groups) {
+    namesakes.set(keyOf(group), (namesakes.get(keyOf(group)) ?? 0) + 1);
+    if (now - (group.lastFinished ?? 0) > CURRENT_FOR) continue;
+    currentOwners.set(placeText(group), (currentOwners.get(placeText(group)) ?? new Set<string | undefined>()).add(group.owner));
+  }
+  const tasks = groupBy(
+    server.troubles.filter(({ type }) => type === 'backup'),
+    (task) => taskKey(datastoreOf(task), groupOf(task), task.user),
+  );
+  /** A task names no namespace, so a failure can't be attributed if the same user has that group in several. */
+  const backupTasks = (group: ServerGroup): readonly Task[] =>
+    (tasks.get(keyOf(group)) ?? []).filter(({ status }) => status === undefined || namesakes.get(keyOf(group)) === 1);
+  return { server, currentOwners, backupTasks };
+}

@@ -1,0 +1,91 @@
+/**
+ * Notices backups that have vanished with their mount. The server keeps a datastore open, and lists the empty mount point without an
+ * error. Only its last garbage collection tells what was there.
+ */
+import { shortList } from '../../answer/units.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { onServer } from '../../pbs/api/call.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
+import type { Datastore } from '../../pbs/datastores/read-datastores.ts';
+import { collectionOf, readCollectionRows } from '../../pbs/jobs/read-collections.ts';
+import { hasFinished } from './group-verdict.ts';
+import type { DatastoreReport, ReportPart, Reports, ServerReport } from './read-reports.ts';
+import type { ListedServer } from './read-servers.ts';
+
+export interface Loss {
+  /** How many index files the last garbage collection counted. A backup has one for each disk or archive. */
+  readonly counted: number;
+  /** About how many there are now. */
+  readonly left: number;
+  /** The namespaces that may have held the others. */
+  readonly empty: readonly string[];
+  /** True if the token can't read the ACL, so that a NoAccess entry would look the same. */
+  readonly mayBeHidden: boolean;
+}
+
+/** Pruning between two garbage collections seldom leaves less. */
+const USUALLY_LEFT = 1 / 2;
+
+/** The namespaces without backups and without namespaces below them, as a mount point is. None unless the whole datastore was listed. */
+function emptyNamespacesOf({ datastore, namespaces = [] }: Datastore, server: ListedServer): readonly string[] {
+  const isListed = namespaces.every((namespace) => server.complete.has(placeText({ datastore, namespace })));
+  const { hidden } = server.rights.canSeeAll('backups', 'Datastore.Audit', `/datastore/${datastore}`);
+  if (!isListed || hidden.length > 0) return [];
+  const held = server.groups.filter((group) => group.datastore === datastore && hasFinished(group));
+  const inUse = new Set([...held.map(({ namespace }) => namespace), ...namespaces.flatMap(parentOf)]);
+  return namespaces.filter((namespace) => !inUse.has(namespace));
+}
+
+function parentOf(namespace: string): readonly string[] {
+  return namespace === '' ? [] : [namespace.split('/').slice(0, -1).join('/')];
+}
+
+function lossOf(store: Datastore, server: ListedServer, counted = 0): Loss | undefined {
+  const empty = emptyNamespacesOf(store, server);
+  const left = server.groups
+    .filter((group) => group.datastore === store.datastore && hasFinished(group))
+    .reduce((sum, { count, indexFiles = 1 }) => sum + count * Math.max(1, indexFiles), 0);
+  const mayBeHidden = server.rights.ownAcl === undefined;
+  return empty.length > 0 && left < counted * USUALLY_LEFT ? { counted, left, empty, mayBeHidden } : undefined;
+}
+
+export function lossIn(store: DatastoreReport, { survey }: ServerReport): Loss | undefined {
+  return lossOf(store, survey, store.collection?.job.figures?.indexFiles);
+}
+
+/** `shows no backups` */
+export function lossText({ left, empty }: Loss): string {
+  return left === 0 ? 'shows no backups' : `shows no backups in ${shortList(empty, 3)}`;
+}
+
+export function lossQuestion({ mayBeHidden }: Loss): string {
+  return `is it mounted${mayBeHidden ? ', or does a NoAccess entry hide them from this token' : ''}?`;
+}
+
+/** What was wrong with the lost backups may still be, so every verdict on their datastore is incomplete. */
+export function withLosses(read: Reports): Reports {
+  const { reports, gaps } = read;
+  const lost = reports.flatMap((report) =>
+    report.datastores.flatMap((store) => gapsOf(store, report.survey, lossIn(store, report))),
+  );
+  const withLost = (part: ReportPart): Gaps => mergeGaps(gaps[part], ...lost);
+  return { ...read, gaps: { ...gaps, datastores: withLost('datastores'), jobs: withLost('jobs'), backups: withLost('backups') } };
+}
+
+/** The same gaps, for an answer that has no other use for garbage collection. Asks only about datastores with an empty namespace. */
+export async function readLossGaps(server: ListedServer): Promise<Gaps> {
+  const stores = server.stores.filter((store) => emptyNamespacesOf(store, server).length > 0);
+  if (stores.length === 0) return mergeGaps();
+  const { data: rows, ...gaps } = await onServer(server.call, (call) => readCollectionRows(call, stores));
+  const losses = stores.flatMap((store) => {
+    const counted = rows && collectionOf(store.datastore, rows, undefined, [])?.figures?.indexFiles;
+    return gapsOf(store, server, lossOf(store, server, counted));
+  });
+  return mergeGaps(gaps, ...losses);
+}
+
+function gapsOf({ datastore }: Datastore, { server }: ListedServer, loss: Loss | undefined): readonly Gaps[] {
+  if (loss === undefined) return [];
+  const message = `It ${lossText(loss)}, although its last garbage collection counted ${loss.left === 0 ? 'some' : 'many more'}: ${lossQuestion(loss)}`;
+  return [{ problems: [{ where: { server, datastore }, kind: 'upstream', message }], coverage: 'partial', hidden: [] }];
+}

@@ -1,0 +1,191 @@
+/** Reads all that the briefing and the health checks judge. */
+
+import { counted } from '../../answer/units.ts';
+import type { ErrorKind } from '../../api/errors.ts';
+import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { onServer, type ServerCall } from '../../pbs/api/call.ts';
+import type { Identity } from '../../pbs/api/read-identity.ts';
+import { covers } from '../../pbs/datastores/place.ts';
+import { type Datastore, withSilence } from '../../pbs/datastores/read-datastores.ts';
+import { readSpace, type Space } from '../../pbs/datastores/read-space.ts';
+import { type Host, readHost } from '../../pbs/host/read-host.ts';
+import type { CollectionJob, Job } from '../../pbs/jobs/job.ts';
+import { type JobState, jobState } from '../../pbs/jobs/job-state.ts';
+import { collectionOf, isOnS3, readCollectionRows } from '../../pbs/jobs/read-collections.ts';
+import { countOf, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
+import { readReasons } from '../../pbs/tasks/read-task-log.ts';
+import { seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
+import { needsLog } from '../../pbs/tasks/reasons.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { onlyWith, textFor, type Words } from '../../util/words/phrase.ts';
+import { readUrgentFirst } from './choose-groups.ts';
+import type { GroupVerdict } from './group-verdict.ts';
+import { isSelected, readSurvey, type Selection, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
+import { readVerdicts } from './read-verdicts.ts';
+
+export interface JobVerdict {
+  readonly job: Job;
+  /** `misleading-ok`: a verify job that reports OK because it skips a snapshot that has failed. */
+  readonly state: JobState | 'misleading-ok';
+  /** What the log of its last run says went wrong. */
+  readonly reasons: readonly string[];
+  /** For a verify job, the groups in its scope with a snapshot that failed verification. */
+  readonly damaged: readonly GroupVerdict[];
+}
+
+export interface DatastoreReport extends Datastore {
+  readonly space: Space | undefined;
+  /** If true, its space is that of the local cache. */
+  readonly isS3: boolean;
+  readonly collection: (JobVerdict & { readonly job: CollectionJob }) | undefined;
+}
+
+export interface ServerReport {
+  readonly survey: ServerSurvey;
+  readonly datastores: readonly DatastoreReport[];
+  /** Without garbage collection, which is part of each datastore. */
+  readonly jobs: readonly JobVerdict[];
+  readonly groups: readonly GroupVerdict[];
+  readonly host: Host | undefined;
+}
+
+/** The parts of a report, each of which can be incomplete without the others. */
+export type ReportPart = 'datastores' | 'jobs' | 'backups' | 'host';
+
+/** A configured server that showed nothing, or stopped responding partway. */
+export interface UnreadServer extends Identity {
+  /** `forbidden` if it accepts the token, which has no privileges. */
+  readonly kind: ErrorKind;
+  readonly reason: Words;
+}
+
+export interface Reports {
+  readonly survey: Survey;
+  readonly unread: readonly UnreadServer[];
+  readonly reports: readonly ServerReport[];
+  readonly gaps: Readonly<Record<ReportPart, Gaps>>;
+}
+
+const MAX_LOGS = 12;
+
+/** Reads as many snapshots as one answer of the backup server's own tools can. */
+export async function readReports(calls: readonly ServerCall[], selection: Selection = {}): Promise<Reports> {
+  const survey = await readSurvey(calls, selection);
+  const opened = withinBudget(await readUrgentFirst(survey));
+  const advice = textFor(calls[0]?.missing, onlyWith('list_backup_snapshots', '; list_backup_snapshots pages through all'));
+  const read = await readReportsOn(survey, opened, selection);
+  const left = truncationGaps(opened.length < survey.groups.length, `${unopenedText(survey, opened)} were not read${advice}`);
+  return { ...read, gaps: { ...read.gaps, backups: mergeGaps(read.gaps.backups, left) } };
+}
+
+export function unopenedText({ groups }: Survey, opened: readonly ServerGroup[]): string {
+  const snapshots = counted(countOf(groups) - countOf(opened), 'snapshot');
+  return `${snapshots} in ${groups.length - opened.length} of ${groups.length} backup groups`;
+}
+
+/** @param opened the groups whose snapshots are read, in this order; the caller says what it left out */
+export async function readReportsOn(survey: Survey, opened: readonly ServerGroup[], selection: Selection = {}): Promise<Reports> {
+  const { now } = survey;
+  const servers = [...survey.servers.values()].filter(({ server }) => server === (selection.server ?? server));
+  // Snapshots come last, so that a slow disk costs only them.
+  const parts = await Promise.all(servers.map((server) => readParts(server, selection, now)));
+  const { data, ...snapshotGaps } = await readVerdicts(survey, survey.groups, opened);
+  const verdicts = groupBy(data.verdicts, ({ group }) => group.server);
+  await Promise.all(servers.map(({ call }) => call.silence.awaitSpinUp(call.remaining())));
+  const stopped = await readStopped(servers);
+  return {
+    survey,
+    unread: unreadServersOf(survey, stopped).filter(({ server }) => server === (selection.server ?? server)),
+    reports: parts.map(({ server, datastores, jobs, host }): ServerReport => {
+      const groups = verdicts.get(server.server) ?? [];
+      return {
+        survey: server,
+        datastores: (datastores.data ?? []).map((store) => withSilence(store, server.call, stopped.has(server.server))),
+        jobs: (jobs.data ?? []).map((job) => withDamage(job, groups)),
+        groups,
+        host: host.data,
+      };
+    }),
+    gaps: {
+      datastores: mergeGaps(survey.gaps.servers, survey.gaps.datastores, ...parts.map(({ datastores }) => datastores)),
+      jobs: mergeGaps(survey.gaps.servers, survey.gaps.jobs, ...parts.map(({ jobs }) => jobs)),
+      backups: mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps),
+      host: mergeGaps(survey.gaps.servers, ...parts.map(({ host }) => host)),
+    },
+  };
+}
+
+const NO_PRIVILEGES = 'the token has no privileges; both it and its user need the role Audit';
+
+const STOPPED = 'it stopped responding while it was being read';
+
+/** The names of the servers that responded only at first. */
+async function readStopped(servers: readonly ServerSurvey[]): Promise<ReadonlySet<string>> {
+  const names = await Promise.all(servers.map(async ({ server, call }) => ((await call.silence.hasStopped()) ? [server] : [])));
+  return new Set(names.flat());
+}
+
+function unreadServersOf({ identities, gaps, servers }: Survey, stopped: ReadonlySet<string>): readonly UnreadServer[] {
+  return identities.flatMap((identity): UnreadServer[] => {
+    const problem = gaps.servers.problems.find(({ where }) => where.server === identity.server);
+    if (problem !== undefined) return [{ ...identity, kind: problem.kind, reason: problem.message }];
+    if (stopped.has(identity.server)) return [{ ...identity, kind: 'timeout', reason: STOPPED }];
+    const isBlind = servers.get(identity.server)?.rights.granted.size === 0;
+    return isBlind ? [{ ...identity, kind: 'forbidden', reason: NO_PRIVILEGES }] : [];
+  });
+}
+
+async function readParts(server: ServerSurvey, selection: Selection, now: number) {
+  const { call, verifyJobs = [], pruneJobs = [], syncJobs, tapeJobs } = server;
+  const stores = server.stores.filter(({ datastore }) => isSelected(selection, { server: server.server, datastore }));
+  const hostRead = onServer(call, readHost);
+  const judge = async <J extends Job>(jobs: readonly J[]) => judgeJobs(server, jobs, now, (await hostRead).data?.status?.uptime);
+  const concerns = (job: Job): boolean =>
+    selection.datastore === undefined ||
+    [job, ...(job.kind === 'sync' ? [job.source, job.target] : [])].some(({ datastore }) => datastore === selection.datastore);
+  const [host, jobs, datastores] = await Promise.all([
+    hostRead,
+    onServer(call, () => judge([...verifyJobs, ...pruneJobs, ...syncJobs, ...tapeJobs].filter(concerns))),
+    onServer(call, async (): Promise<Reading<readonly DatastoreReport[]>> => {
+      const [spaces, rows] = await Promise.all([readSpace(call, stores), readCollectionRows(call, stores)]);
+      const collections = await judge(
+        stores.flatMap(({ datastore }) => collectionOf(datastore, rows.data, spaces.data.get(datastore), server.troubles) ?? []),
+      );
+      const reports = stores.map((store) => ({
+        ...store,
+        space: spaces.data.get(store.datastore),
+        isS3: isOnS3(store.datastore, rows.data),
+        collection: collections.data.find(({ job }) => job.datastore === store.datastore),
+      }));
+      return withGaps(reports, spaces, rows, collections);
+    }),
+  ]);
+  return { server, host, jobs, datastores };
+}
+
+async function judgeJobs<J extends Job>(
+  server: ServerSurvey,
+  jobs: readonly J[],
+  now: number,
+  uptime: number | undefined,
+): Promise<Reading<readonly (JobVerdict & { readonly job: J })[]>> {
+  const vague = jobs.flatMap(({ last }) => (needsLog(last?.status) ? (last?.upid ?? []) : []));
+  const logs = seesAllTasks(server.rights) ? await readReasons(server.call, vague.slice(0, MAX_LOGS)) : complete(undefined);
+  const verdicts = jobs.map((job) => {
+    const datastore = server.stores.find((store) => store.datastore === job.datastore)?.state;
+    return {
+      job,
+      state: jobState(job, { now, datastore, uptime }),
+      reasons: logs.data?.get(job.last?.upid ?? '') ?? [],
+      damaged: [],
+    };
+  });
+  return withGaps(verdicts, logs);
+}
+
+function withDamage(verdict: JobVerdict, groups: readonly GroupVerdict[]): JobVerdict {
+  const { job, state } = verdict;
+  if (job.kind !== 'verify') return verdict;
+  const damaged = groups.filter(({ group, failed }) => failed.length > 0 && covers(job, group));
+  return { ...verdict, damaged, state: state === 'ok' && damaged.length > 0 ? 'misleading-ok' : state };
+}

@@ -1,0 +1,121 @@
+/**
+ * Reads what the backup servers copy and which groups they hold. The survey and the coverage both rest on this, and within one call
+ * they share its responses.
+ */
+
+import { oncePerCall } from '../../api/ask-once.ts';
+import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { onServer, type ServerCall } from '../../pbs/api/call.ts';
+import { configuredIdentity, readIdentity } from '../../pbs/api/read-identity.ts';
+import { type Rights, readRights } from '../../pbs/api/rights.ts';
+import type { Place } from '../../pbs/datastores/place.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
+import {
+  type Datastore,
+  lacksNamespace,
+  placesOf,
+  readDatastoreNames,
+  readDatastores,
+} from '../../pbs/datastores/read-datastores.ts';
+import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from '../../pbs/jobs/copy-routes.ts';
+import type { TapeJob } from '../../pbs/jobs/job.ts';
+import { readRemotes, readSyncJobs, readTapeJobs } from '../../pbs/jobs/read-jobs.ts';
+import { type Group, type GroupListing, readAllGroups } from '../../pbs/snapshots/read-groups.ts';
+
+export interface ServerGroup extends Group, ServerPlace {}
+
+/** A server that responded. */
+export interface ServerSetup extends SyncSetup {
+  readonly call: ServerCall;
+  readonly datastores: readonly string[];
+  readonly rights: Rights;
+  readonly tapeJobs: readonly TapeJob[];
+}
+
+export interface Servers {
+  /** Every configured server. One that is off is here too, so that a reference to it isn't taken for another with its certificate. */
+  readonly all: readonly SyncSetup[];
+  readonly reached: readonly ServerSetup[];
+  readonly routes: readonly CopyRoute[];
+  /** Whether every configured server showed all of its sync and tape jobs. */
+  readonly showsAllCopyJobs: boolean;
+  /** `servers` names those that couldn't be read at all. */
+  readonly gaps: Readonly<Record<'servers' | 'jobs', Gaps>>;
+}
+
+export async function readServers(calls: readonly ServerCall[]): Promise<Servers> {
+  const readings = await Promise.all(calls.map(async (call) => ({ call, ...(await onServer(call, readSetup)) })));
+  const all = readings.map(
+    ({ call, data }): SyncSetup => data ?? { ...configuredIdentity(call), datastores: undefined, syncJobs: [], remotes: [] },
+  );
+  return {
+    all,
+    reached: readings.flatMap(({ call, data }) => (data === undefined ? [] : [{ ...data, call }])),
+    routes: copyRoutes(all),
+    showsAllCopyJobs: readings.every(({ coverage }) => coverage === 'complete'),
+    gaps: {
+      servers: mergeGaps(...readings.filter(({ data }) => data === undefined)),
+      jobs: mergeGaps(...readings.filter(({ data }) => data !== undefined)),
+    },
+  };
+}
+
+const readSetup = oncePerCall(async (call: ServerCall): Promise<Reading<Omit<ServerSetup, 'call'>>> => {
+  // This goes first and alone, so that a server that is off or refuses the token is asked only once.
+  const rights = await readRights(call);
+  const [identity, datastores, sync, tape] = await Promise.all([
+    readIdentity(call),
+    readDatastoreNames(call),
+    attemptReading(() => readSyncJobs(call)),
+    attemptReading(() => readTapeJobs(call)),
+  ]);
+  const { data: syncJobs = [] } = sync;
+  const hasRemote = syncJobs.some(({ source, target }) => (source.remote ?? target.remote) !== undefined);
+  const remotes = hasRemote ? await attempt({}, () => readRemotes(call)) : withGaps([]);
+  const setup = { ...identity, rights, datastores, syncJobs, tapeJobs: tape.data ?? [], remotes: remotes.data ?? [] };
+  return withGaps(setup, sync, tape, remotes);
+});
+
+/** A server with the groups of some of its namespaces. */
+export interface ListedServer extends ServerSetup, GroupListing {
+  /** The datastores that were opened. */
+  readonly stores: readonly Datastore[];
+  readonly groups: readonly ServerGroup[];
+  readonly gaps: Readonly<Record<'datastores' | 'groups', Gaps>>;
+}
+
+/** Lists each datastore by itself, so that one that hangs doesn't hold up the others. */
+export async function readServerGroups(
+  setup: ServerSetup,
+  datastores: readonly string[],
+  isWanted: (place: ServerPlace) => boolean,
+): Promise<ListedServer> {
+  const { server, call } = setup;
+  const parts = await Promise.all(
+    setup.datastores
+      .filter((name) => datastores.includes(name))
+      .map(async (name) => {
+        const stores = await onServer(call, () => readDatastores(call, [name]));
+        const places = placesOf(stores.data ?? []).filter((place) => isWanted({ ...place, server }));
+        return { stores, listing: await onServer(call, () => readAllGroups(call, places)) };
+      }),
+  );
+  const listings = parts.flatMap(({ listing }) => listing.data ?? []);
+  return {
+    ...setup,
+    stores: parts.flatMap(({ stores }) => stores.data ?? []),
+    groups: listings.flatMap(({ groups }) => groups.map((group) => ({ ...group, server }))),
+    listed: new Set(listings.flatMap(({ listed }) => [...listed])),
+    complete: new Set(listings.flatMap(({ complete }) => [...complete])),
+    gaps: {
+      datastores: mergeGaps(...parts.map(({ stores }) => stores)),
+      groups: mergeGaps(...parts.map(({ listing }) => listing)),
+    },
+  };
+}
+
+/** Whether all groups at a place are known. A sync job creates its target namespace only when it first runs. */
+export function isKnownAt({ stores, complete, rights }: ListedServer, place: Place): boolean {
+  if (complete.has(placeText(place))) return true;
+  return stores.some((store) => store.datastore === place.datastore && lacksNamespace(store, rights, place.namespace));
+}

@@ -1,0 +1,157 @@
+/** Reads the jobs, datastores and groups of all backup servers. They are read together, because one holds another's copies. */
+
+import { inOrder } from '../../answer/page.ts';
+import type { SortKey } from '../../answer/spec.ts';
+import { attemptReading, type Gaps, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
+import { labelled, onServer, type ServerCall } from '../../pbs/api/call.ts';
+import type { Identity } from '../../pbs/api/read-identity.ts';
+import { parseUpid } from '../../pbs/api/upid.ts';
+import { covers, placeText } from '../../pbs/datastores/place.ts';
+import { readZone } from '../../pbs/host/read-host.ts';
+import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from '../../pbs/jobs/copy-routes.ts';
+import type { PruneJob, VerifyJob } from '../../pbs/jobs/job.ts';
+import { readPruneJobs, readVerifyJobs } from '../../pbs/jobs/read-jobs.ts';
+import { type Group, groupText } from '../../pbs/snapshots/read-groups.ts';
+import { readTroubles, type TroubledTask } from '../../pbs/tasks/read-troubles.ts';
+import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
+
+export interface Selection {
+  readonly server?: string | undefined;
+  readonly datastore?: string | undefined;
+  /** Includes the namespaces below it, unless it is the root. */
+  readonly namespace?: string | undefined;
+}
+
+export type { ServerGroup };
+
+/** What only the survey reads of a server. */
+interface Activity {
+  /** Its host name, as task ids have it; undefined if none was seen. */
+  readonly node: string | undefined;
+  /** Of its time zone, in seconds; 0 if it is unknown. */
+  readonly utcOffset: number;
+  /** Undefined if they couldn't be read. */
+  readonly verifyJobs: readonly VerifyJob[] | undefined;
+  readonly pruneJobs: readonly PruneJob[] | undefined;
+  /** The running tasks, and those of the last week that weren't OK, newest first. */
+  readonly troubles: readonly TroubledTask[];
+}
+
+/** Its `stores` are the selected datastores, and those that they are synced with. */
+export interface ServerSurvey extends ListedServer, Activity {}
+
+export interface Survey {
+  /** When it was read, in seconds since the epoch. */
+  readonly now: number;
+  /** Every configured server, also those that didn't respond. */
+  readonly identities: readonly Identity[];
+  /** The servers that responded, by name. */
+  readonly servers: ReadonlyMap<string, ServerSurvey>;
+  readonly routes: readonly CopyRoute[];
+  /** Whether every configured server showed all of its sync and tape jobs. */
+  readonly showsAllCopyJobs: boolean;
+  /** The selected groups, in the order of `groupSortKey`. */
+  readonly groups: readonly ServerGroup[];
+  /** `servers` names those that couldn't be read at all. */
+  readonly gaps: Readonly<Record<'servers' | 'jobs' | 'datastores' | 'groups', Gaps>>;
+}
+
+export async function readSurvey(calls: readonly ServerCall[], selection: Selection = {}): Promise<Survey> {
+  const { all, reached, routes, showsAllCopyJobs, gaps } = await readServers(calls);
+  const readings = await Promise.all(
+    reached.map(async (setup) => {
+      const [activity, listed] = await Promise.all([
+        onServer(setup.call, () => readActivity(setup)),
+        readSelected(setup, selection, routes),
+      ]);
+      return { activity, server: { ...listed, ...(activity.data ?? NO_ACTIVITY) } };
+    }),
+  );
+  const servers = readings.map(({ server }) => server);
+  return {
+    now: (calls[0]?.now() ?? 0) / 1000,
+    servers: new Map(servers.map((server) => [server.server, server])),
+    identities: all,
+    routes,
+    showsAllCopyJobs,
+    groups: inOrder(
+      servers.flatMap(({ groups }) => groups.filter((group) => isSelected(selection, group))),
+      groupSortKey,
+    ),
+    gaps: {
+      servers: gaps.servers,
+      jobs: mergeGaps(...readings.map(({ activity }) => activity), gaps.jobs),
+      datastores: mergeGaps(...servers.map((server) => server.gaps.datastores)),
+      groups: mergeGaps(...servers.map((server) => server.gaps.groups)),
+    },
+  };
+}
+
+export function groupSortKey(group: ServerGroup): SortKey {
+  return [group.server, placeText(group), group.type, /^[1-9]\d{0,14}$/.test(group.id) ? Number(group.id) : group.id];
+}
+
+/** Unique across servers. */
+export function groupKey(group: ServerPlace & Pick<Group, 'type' | 'id'>): string {
+  return `${group.server} ${groupText(group)}`;
+}
+
+export function isSelected(
+  { server, datastore, namespace }: Selection,
+  place: Omit<ServerPlace, 'namespace'> & { namespace?: string },
+): boolean {
+  if (place.server !== (server ?? place.server) || place.datastore !== (datastore ?? place.datastore)) return false;
+  if (namespace === undefined || place.namespace === undefined) return true;
+  const scope = { datastore: place.datastore, namespace, maxDepth: namespace === '' ? 0 : undefined };
+  return covers(scope, { datastore: place.datastore, namespace: place.namespace });
+}
+
+const NO_ACTIVITY: Activity = { node: undefined, utcOffset: 0, verifyJobs: undefined, pruneJobs: undefined, troubles: [] };
+
+async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Activity>> {
+  const [verify, prune, troubles, zone] = await Promise.all([
+    attemptReading(() => readVerifyJobs(call)),
+    attemptReading(() => readPruneJobs(call)),
+    attemptReading(() => readTroubles(call)),
+    optional(() => readZone(call)),
+  ]);
+  const jobs = [...(verify.data ?? []), ...(prune.data ?? []), ...syncJobs];
+  const runs = jobs.flatMap(({ last }) => parseUpid(last?.upid) ?? []);
+  const node = [...runs, ...(troubles.data ?? [])].sort((a, b) => b.start - a.start)[0]?.node;
+  const activity = {
+    node,
+    utcOffset: zone.data?.offsetAt(call.now() / 1000) ?? 0,
+    verifyJobs: verify.data,
+    pruneJobs: prune.data,
+    troubles: troubles.data ?? [],
+  };
+  return withGaps(activity, verify, prune, troubles, zone);
+}
+
+/** Lists the selected groups, and those that they are synced with. */
+async function readSelected(setup: ServerSetup, selection: Selection, routes: readonly CopyRoute[]): Promise<ListedServer> {
+  const { server } = setup;
+  const has = (end: RouteEnd): boolean =>
+    end.server !== undefined && isSelected(selection, { server: end.server, datastore: end.datastore });
+  const isSameStore = (a: RouteEnd, b: RouteEnd): boolean => a.server === b.server && a.datastore === b.datastore;
+  const direct = routes.filter(({ source, target }) => has(source) || has(target));
+  // A target's other sources show which of its groups are other guests'.
+  const linked = routes.flatMap(({ source, target }) =>
+    direct.some((one) => isSameStore(one.target, target)) ? [source, target] : [],
+  );
+  const isWantedStore = (datastore: string): boolean =>
+    isSelected(selection, { server, datastore }) || linked.some((end) => end.server === server && end.datastore === datastore);
+  const neighbours = (place: ServerPlace): readonly ServerPlace[] =>
+    routes
+      .flatMap((route) => [sourceOf(route, place), targetOf(route, place)])
+      .flatMap((end) => (end?.server === undefined ? [] : [{ ...end, server: end.server }]));
+  const isWantedPlace = (place: ServerPlace): boolean =>
+    isSelected(selection, place) ||
+    neighbours(place).some((near) => [near, ...neighbours(near)].some((one) => isSelected(selection, one)));
+  const isWhole = selection.datastore === undefined && server === (selection.server ?? server);
+  const datastores = isWhole ? undefined : setup.datastores.filter(isWantedStore);
+  const listed = await readServerGroups(setup, datastores ?? setup.datastores, isWantedPlace);
+  const paths = datastores?.map((datastore) => `/datastore/${datastore}`) ?? ['/datastore'];
+  const unseen = paths.map((path) => labelled(setup.rights.canSeeAll('other backups', 'Datastore.Audit', path), server));
+  return { ...listed, gaps: { ...listed.gaps, datastores: mergeGaps(listed.gaps.datastores, ...unseen) } };
+}

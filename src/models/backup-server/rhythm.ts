@@ -1,0 +1,44 @@
+/** Works out from a group's past backups when the next one is overdue. The backup server doesn't know its clients' schedules. */
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+
+/** It takes this many backups, spread over more than this time, to show a schedule. */
+export const REGULAR = { backups: 3, span: 1.5 * DAY };
+/** A backup is overdue after this many of the usual pauses, plus the time that a slow run can take. */
+const PAUSES_ALLOWED = 1.5;
+const SLOW_RUN = 12 * HOUR;
+const WEEKEND = 2 * DAY;
+const [SUNDAY, FRIDAY, SATURDAY] = [0, 5, 6];
+
+export interface Rhythm {
+  /** The longest pause between the last backups, in seconds; undefined if they are too few to show a schedule. */
+  readonly interval: number | undefined;
+  /** How old the newest backup can be, in seconds. */
+  readonly allowedAge: number;
+}
+
+/**
+ * @param times of the finished snapshots, newest first
+ * @param utcOffset of the server's time zone, in seconds
+ */
+export function rhythmOf(times: readonly number[], utcOffset: number): Rhythm {
+  const [newest = 0] = times;
+  // Further back than a week, pruning has widened the pauses.
+  const recent = times.filter((time, index) => index < 2 || time >= newest - UNKNOWN_SCHEDULE);
+  const interval = longestGap(recent);
+  const usual = interval * PAUSES_ALLOWED + SLOW_RUN;
+  const isRegular = times.length >= REGULAR.backups && newest - (times.at(-1) ?? 0) > REGULAR.span;
+  if (!isRegular) return { interval: undefined, allowedAge: Math.max(usual, UNKNOWN_SCHEDULE) };
+  if (interval < WEEKEND && mayRestOnWeekends(recent, utcOffset)) return { interval, allowedAge: usual + WEEKEND };
+  return { interval, allowedAge: usual };
+}
+
+function longestGap(times: readonly number[]): number {
+  return times.slice(1).reduce((longest, time, index) => Math.max(longest, (times[index] ?? time) - time), 0);
+}
+
+/** A short retention keeps no weekend's pause. What is left is a run of weekdays that ends on a Friday. */
+function mayRestOnWeekends(times: readonly number[], utcOffset: number): boolean {
+  const days = times.map((time) => new Date((time + utcOffset) * 1000).getUTCDay());
+  return days[0] === FRIDAY && !days.includes(SATURDAY) && !days.includes(SUNDAY);
+}

@@ -1,0 +1,93 @@
+import { counted, formatBytes, isoTime } from '../../answer/units.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { BackupCopy } from './copy.ts';
+
+/**
+ * Backups below this size count as empty. The VM threshold is lower because a diskless VM's backup holds little more than its
+ * configuration, whereas a container backup always includes its files.
+ */
+const MIN_BYTES = { qemu: 1_024, lxc: 65_536 };
+
+/** A backup that is this many times smaller than the one before it has probably lost its data. */
+const SHRUNK_BY = 10;
+/** Below this size in bytes, backups vary too much to compare. */
+const MIN_COMPARED = 2 ** 30;
+
+/** `empty`: too small to hold anything. `shrunk`: far smaller than the one before it, but still usable. */
+type FlawKind = 'verification' | 'manifest' | 'unfinished' | 'empty' | 'future' | 'shrunk';
+
+/** One kind of flaw on one storage. */
+export interface Flaw {
+  readonly kind: FlawKind;
+  /** The newest backup that has it. */
+  readonly copy: BackupCopy;
+  /** Such as `newest backup is unusable: only 161 bytes (nas, 2026-11-29T02:00Z)`. */
+  readonly text: string;
+}
+
+/**
+ * Returns why a backup can't be relied on, or undefined if it is fine. A field hidden from this token doesn't count as a flaw.
+ *
+ * @param now seconds since the epoch
+ */
+export function flawOf(copy: BackupCopy, now: number): string | undefined {
+  return defectOf(copy, now)?.why;
+}
+
+function defectOf(copy: BackupCopy, now: number): { readonly kind: FlawKind; readonly why: string } | undefined {
+  if (copy.verification === 'failed') return { kind: 'verification', why: 'failed verification' };
+  if (copy.hasDamagedManifest === true) return { kind: 'manifest', why: 'damaged manifest' };
+  if (copy.unfinished === true) return { kind: 'unfinished', why: 'unfinished' };
+  // A backup server knows whether a backup is whole. Of a file, only the size tells.
+  if (copy.unfinished === undefined && copy.size !== undefined && copy.size < MIN_BYTES[copy.type ?? 'qemu'])
+    return { kind: 'empty', why: `only ${counted(copy.size, 'byte')}` };
+  // It would look fresh until that date. The margin is for file names, which are in their node's time zone.
+  return (copy.time ?? 0) > now + DAY ? { kind: 'future', why: 'dated in the future' } : undefined;
+}
+
+/** The newest finished backup on a storage of a backup server, if it failed verification. Expects the newest first. */
+export function failedNewest(copies: readonly BackupCopy[]): BackupCopy | undefined {
+  return [...groupBy(copies, ({ storage }) => storage).values()]
+    .flatMap((there) => there.find(({ unfinished }) => unfinished !== true) ?? [])
+    .find(({ source, verification }) => source === 'snapshot' && verification === 'failed');
+}
+
+/** The backup that is being written right now, which looks like one that broke off. Expects the newest first. */
+export function runningBackup(copies: readonly BackupCopy[], lock: string | undefined, now: number): BackupCopy | undefined {
+  const [newest] = copies;
+  if (newest?.source === 'dry-run') return copies.find(({ isBeingWritten }) => isBeingWritten);
+  if (lock !== 'backup' || newest?.unfinished !== true || newest.hasDamagedManifest === true) return undefined;
+  return now - (newest.time ?? 0) < DAY ? newest : undefined;
+}
+
+/** Expects one guest's backups, newest first, and its lock. */
+export function flawsIn(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly Flaw[] {
+  const running = runningBackup(all, lock, now);
+  const copies = all.filter((copy) => copy !== running);
+  const flawed = copies.flatMap((copy) => {
+    const defect = defectOf(copy, now);
+    return defect === undefined ? [] : [{ ...defect, copy }];
+  });
+  const alike = [...groupBy(flawed, ({ kind, copy }) => `${kind}\n${copy.storage}`).values()];
+  const flaws = alike.map(([{ kind, why, copy }, ...more]) => {
+    const older = `${counted(more.length + 1, 'older backup')} ${more.length === 0 ? 'is' : 'are'}`;
+    return { kind, copy, text: `${copy === copies[0] ? 'newest backup is' : older} unusable: ${why} (${placeAndTime(copy)})` };
+  });
+  return [...flaws, ...shrinkOf(copies.filter((copy) => defectOf(copy, now) === undefined))];
+}
+
+export function flawsOf(all: readonly BackupCopy[], lock: string | undefined, now: number): readonly string[] {
+  return flawsIn(all, lock, now).map(({ text }) => text);
+}
+
+function shrinkOf([newest, ...older]: readonly BackupCopy[]): readonly Flaw[] {
+  const before = older.find(({ storage }) => storage === newest?.storage)?.size ?? 0;
+  if (newest?.size === undefined || before < MIN_COMPARED || newest.size * SHRUNK_BY > before) return [];
+  const text = `newest backup has only ${formatBytes(newest.size)}, down from ${formatBytes(before)} (${placeAndTime(newest)})`;
+  return [{ kind: 'shrunk', copy: newest, text }];
+}
+
+function placeAndTime({ storage, time }: BackupCopy): string {
+  return time === undefined ? storage : `${storage}, ${isoTime(time)?.slice(0, 16)}Z`;
+}

@@ -1,0 +1,88 @@
+import { byText } from '../../api/lenient.ts';
+import type { Problem } from '../../api/reading.ts';
+import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/read-inventory.ts';
+import { isRootOf, isSameFileSystem } from '../../pve/storage/file-systems.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { phrase, variable } from '../../util/words/phrase.ts';
+
+export interface StorageLocation {
+  readonly node: string;
+  readonly storage: string;
+  readonly plugin: string | undefined;
+  readonly shared: boolean;
+  /** True if the storage is marked as shared, but is only a directory on this node's root file system. */
+  readonly isUnmounted?: boolean | undefined;
+}
+
+/**
+ * The storages most likely to hold the newest backup come first: backup servers, then shared storages, then local storages on the
+ * guest's node.
+ */
+function rankOf({ plugin, shared, node }: StorageLocation, home: string): number {
+  if (plugin === 'pbs') return 0;
+  if (shared) return 1;
+  return node === home ? 2 : 3;
+}
+
+/** The nodes' rows of shared directories that show the node's root file system, and not what the other nodes see. */
+function unmountedAmong(rows: readonly StorageRow[], { nodes }: Inventory): readonly StorageRow[] {
+  const directories = rows.filter(({ shared, plugin }) => shared && plugin === 'dir');
+  return [...groupBy(directories, ({ storage }) => storage).values()].flatMap((all) => {
+    const reports = all.filter(({ total = 0 }) => total > 0);
+    const isOnRoot = (row: StorageRow) => nodes.some((node) => node.node === row.node && isRootOf(node, row));
+    // A node may export a directory of its root file system to the others.
+    const isSeenByOthers = (row: StorageRow) => reports.some((other) => other !== row && isSameFileSystem(other, row));
+    const unmounted = reports.filter((row) => isOnRoot(row) && !isSeenByOthers(row));
+    // With nothing to compare it to, a directory on the root file system may be meant that way.
+    if (reports.length < 2) return [];
+    return unmounted.length === reports.length ? all : unmounted;
+  });
+}
+
+/**
+ * Lists the storages that may hold a guest's backups: shared storages and those on its node. `everywhere` adds the other nodes'
+ * local storages, in case the guest used to run there.
+ */
+export function backupLocations(
+  inventory: Inventory,
+  home: string,
+  everywhere: boolean,
+): { readonly places: readonly StorageLocation[]; readonly unreachable: readonly Problem[] } {
+  const online = new Set(onlineNodes(inventory));
+  const askable = new Set(queryableStorages(inventory));
+  const forBackups = inventory.storages.filter((s) => s.content.includes('backup'));
+  const unmounted = new Set(unmountedAmong(forBackups, inventory));
+  const isShared = (row: StorageRow): boolean => row.shared && !unmounted.has(row);
+  const candidates = forBackups.filter((row) => isShared(row) || row.node === home || everywhere);
+  const groups = groupBy(candidates, (row) => (isShared(row) ? row.storage : `${row.storage}\n${row.node}`));
+  const places: StorageLocation[] = [];
+  const unreachable: Problem[] = [];
+  for (const rows of groups.values()) {
+    const usable = rows.filter((r) => askable.has(r));
+    const row = usable.find((r) => r.node === home) ?? usable[0];
+    if (row === undefined) {
+      unreachable.push(...unreachableStorage(rows, home, online));
+      continue;
+    }
+    const { node, storage, plugin } = row;
+    places.push({ node, storage, plugin, shared: isShared(row), isUnmounted: unmounted.has(row) });
+  }
+  places.sort((a, b) => rankOf(a, home) - rankOf(b, home) || byText(a.storage, b.storage) || byText(a.node, b.node));
+  return { places, unreachable };
+}
+
+function unreachableStorage(rows: readonly StorageRow[], home: string, online: ReadonlySet<string>): readonly Problem[] {
+  const row = rows.find((r) => r.node === home) ?? rows[0];
+  if (row === undefined) return [];
+  const { node, storage, shared } = row;
+  const down = !shared && !online.has(node);
+  return [
+    {
+      where: shared ? { storage } : { node, storage },
+      kind: down ? 'node-unreachable' : 'unreachable',
+      message: down
+        ? phrase`${variable('node', node)} is offline, so the backups stored on it weren't listed.`
+        : "The storage is not active, so its backups can't be listed.",
+    },
+  ];
+}

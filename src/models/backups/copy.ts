@@ -1,0 +1,142 @@
+/** A copy of a guest, whichever product lists it, and the one judge of whose it is. */
+
+import { groupBy } from '../../util/collections/group-by.ts';
+
+export interface BackupCopy {
+  /** What shows it: the cluster's list (`content`, the bare `dry-run`), a backup server's (`snapshot`, `group`), or a task's `log`. */
+  readonly source: 'content' | 'dry-run' | 'snapshot' | 'group' | 'log';
+  /** Set if only its group was read: it is the newest of this many. */
+  readonly standsFor?: number | undefined;
+  /** Where it lies: a storage's id, or a place on a backup server. */
+  readonly storage: string;
+  /** The node of a local storage, if a log shows the backup. */
+  readonly node?: string | undefined;
+  /** Identifies its datastore, if known. Copies on the same one are lost together. */
+  readonly site?: string | undefined;
+  /** The node on whose root file system it lies, because its shared storage isn't mounted there. */
+  readonly strandedOn?: string | undefined;
+  /** Its owner on the backup server, if that isn't the user with which the cluster writes there. */
+  readonly otherOwner?: string | undefined;
+  readonly vmid: number | undefined;
+  readonly type: GuestId['type'] | undefined;
+  /** In seconds since the epoch. */
+  readonly time: number | undefined;
+  /** In bytes. */
+  readonly size: number | undefined;
+  /** True if it is still being written, or broke off. */
+  readonly unfinished?: boolean | undefined;
+  /** True if a running task is known to be writing it. */
+  readonly isBeingWritten?: boolean | undefined;
+  /** True if runs have failed, and the tasks don't show whether this one is complete. It then counts as doubtful too. */
+  readonly mayBeUnfinished?: boolean | undefined;
+  /** True if the backup server can't read its manifest. It then counts as unfinished too. */
+  readonly hasDamagedManifest?: boolean | undefined;
+  readonly protected: boolean | undefined;
+  readonly encrypted: boolean | undefined;
+  /** `ok`, `failed`, `failed-elsewhere` or `none`; undefined if it is hidden, or if the storage can't verify. */
+  readonly verification: string | undefined;
+  readonly verifiedAt?: number | undefined;
+  /** The id of the task that verified it, if the cluster lists it. */
+  readonly verifyTask?: string | undefined;
+  /** Set if only a backup server could show its verification: `silent` if one is configured, but didn't answer. */
+  readonly server?: 'not-asked' | 'silent' | undefined;
+  /** True if it hasn't failed itself, but may need a chunk that was found bad or missing, and hasn't passed verification since. */
+  readonly isDoubtful?: boolean | undefined;
+  /** False if the result was synced from another copy; undefined if that can't be told. */
+  readonly isVerifiedHere?: boolean | undefined;
+  /** First line of the notes. */
+  readonly notes: string | undefined;
+}
+
+/** What a verdict rests on, as answers name it. */
+export type BackupSource = 'backup-server' | 'storage-list' | 'task-logs';
+
+export const SOURCE_ABOUT = 'backup-server, storage-list, or task-logs: made, but not known to still exist';
+
+export function sourceOf({ source }: BackupCopy): BackupSource {
+  if (source === 'log') return 'task-logs';
+  return source === 'snapshot' || source === 'group' ? 'backup-server' : 'storage-list';
+}
+
+/** Whether a configured backup server knows if this backup failed verification, and that wasn't read. */
+export function isUnchecked({ source, server }: BackupCopy): boolean {
+  return source === 'group' || server === 'silent';
+}
+
+/** Whether nothing known or unread casts doubt on a backup that has no defect of its own. */
+export function isSound(copy: BackupCopy): boolean {
+  return copy.isDoubtful !== true && !isUnchecked(copy);
+}
+
+export function countOfCopies(copies: readonly BackupCopy[]): number {
+  return copies.reduce((sum, { standsFor = 1 }) => sum + standsFor, 0);
+}
+
+/** The guest that has a VMID today. */
+export interface GuestId {
+  readonly vmid: number;
+  readonly type: 'qemu' | 'lxc';
+}
+
+/**
+ * When each guest was created, in seconds since the epoch, by vmid. A guest that was restored from a backup continues the guest
+ * in that backup, so the restore doesn't count as its creation.
+ */
+export type CreationTimes = ReadonlyMap<number, number>;
+
+export const NO_CREATION_TIMES: CreationTimes = new Map();
+
+/** Whether a copy is of this very guest. VMIDs are reused, so it must also be of its type and not older than it. */
+export function isCopyOf(copy: BackupCopy, { vmid, type }: GuestId, creationTimes: CreationTimes): boolean {
+  const predates = copy.time !== undefined && copy.time < (creationTimes.get(vmid) ?? 0);
+  return copy.vmid === vmid && (copy.type ?? type) === type && !predates;
+}
+
+/** The copies that carry a guest's VMID, newest first. */
+export interface GuestCopies<C extends BackupCopy> {
+  readonly own: readonly C[];
+  /** Those of another guest that had this VMID. */
+  readonly others: readonly C[];
+}
+
+/** Returns a function that looks up a guest's copies. Uses an index, because there may be thousands of guests. */
+export function copiesByGuest<C extends BackupCopy>(
+  copies: readonly C[],
+  creationTimes: CreationTimes,
+): (guest: GuestId) => GuestCopies<C> {
+  const byVmid = groupBy(copies, ({ vmid }) => vmid);
+  return (guest) => {
+    const all = [...(byVmid.get(guest.vmid) ?? [])].sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+    return {
+      own: all.filter((c) => isCopyOf(c, guest, creationTimes)),
+      others: all.filter((c) => !isCopyOf(c, guest, creationTimes)),
+    };
+  };
+}
+
+const HOST_NAME = /^(?=.*[a-z])[a-z0-9][a-z0-9.-]*$/;
+/** Words with which people label a backup by hand. */
+const OCCASION =
+  /(?:^|[.-])(?:pre|post|before|after|final|last|v\d)|manual|backup|up(?:grade|date)|daily|nightly|weekly|monthly|yearly|clean|fresh|initial|working|keep/;
+
+/**
+ * Returns a copy's note if it looks like the name of another guest. Jobs put the guest's name there by default. This is only a
+ * hint, because guests get renamed.
+ */
+export function otherNameOn(copy: BackupCopy, guest: { readonly name: string | undefined; readonly node: string }) {
+  const note = copy.notes?.trim().toLowerCase() ?? '';
+  if (guest.name === undefined || !HOST_NAME.test(note) || OCCASION.test(note)) return undefined;
+  // A job's template can join the name to the node or the VMID with hyphens.
+  const rest = `-${note}-`.replace(`-${guest.node.toLowerCase()}-`, '-').replace(`-${copy.vmid}-`, '-').slice(1, -1);
+  if (rest === '' || hasNameOf(copy, guest) || hasNameOf({ ...copy, notes: rest }, guest)) return undefined;
+  return copy.notes;
+}
+
+/** Whether a copy's note has the guest's host name as a whole word, so that `web10` doesn't pass for `web1`. */
+export function hasNameOf({ notes = '' }: BackupCopy, { name }: { readonly name: string | undefined }): boolean {
+  const host = name?.toLowerCase().replace(/\..*/, '');
+  return notes
+    .toLowerCase()
+    .split(/[^\p{L}\p{N}-]+/u)
+    .some((word) => word === host);
+}

@@ -1,0 +1,165 @@
+/** Puts the judge's verdict on a guest into words. */
+
+import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
+import { requirementText } from '../../api/requirement.ts';
+import { unknownJobText } from '../../pve/backups/job-coverage.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { describeError } from '../../pve/tasks/survived-errors.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { bestCopyText } from './best-copy.ts';
+import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
+import type { GuestCoverage, LateJob } from './coverage.ts';
+import type { JobTarget } from './job-targets.ts';
+import { lossText } from './left-out.ts';
+import type { LostCopy } from './lost-copies.ts';
+import { nearMissText } from './near-miss.ts';
+import { safetyIssues } from './safety-issues.ts';
+import { COVERAGE_STATES } from './verdict.ts';
+
+const QUOTED_CHARS = 100;
+
+/** Everything that is wrong with a guest's backups, beyond what its state says. */
+export function issuesOf(c: GuestCoverage): readonly string[] {
+  const { guest, state, targets = [], vanished } = c;
+  const issues = [
+    ...new Set(targets.flatMap((target) => targetIssue(target, guest))),
+    c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
+    c.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(c.undecidedJob)}`,
+    c.nearMiss && nearMissText(c.nearMiss, guest),
+    lossText(c.leftOut),
+    c.running !== undefined && !c.isRecent && 'a new backup is running, and counts once it has finished',
+    failedRunsText(c),
+    unseenRunText(c),
+    loggedErrorsText(c),
+    dumpText(c),
+    vanished && `the successful backup from ${isoTime(vanished.time)?.slice(0, 16)}Z has been deleted`,
+    ...c.flaws,
+    ...doubtsOn(c.good[0]),
+    c.newFor !== undefined && c.runs.length === 0 && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
+    c.good.length === 0 && othersText(c.others),
+    c.mayPredate && "when it was created was not read, so its backups may be an earlier guest's",
+    otherNameText(c.otherName),
+    otherOwnerText(c.copies),
+    ...safetyIssues(c.safety),
+    ...c.lateJobs.map(lateJobText),
+    ...c.lostCopies.map(lostCopyText),
+    c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
+    state === 'no-usable-backup-found' && c.isByLogs && unloggedText(c),
+    state === 'no-usable-backup-found' &&
+      !c.isByLogs &&
+      !c.isAllRead &&
+      "there may be a backup on a storage that couldn't be read",
+    state === 'stale' && c.judged !== c.good[0] && `the last scheduled backup is ${formatDuration(c.age ?? 0)} old`,
+    !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
+  ];
+  return issues.filter((issue) => typeof issue === 'string');
+}
+
+export function unloggedText({ allowed = 0 }: GuestCoverage): string {
+  return `no run has backed it up for over ${formatDuration(allowed)}; an older backup may exist`;
+}
+
+/** A guest's latest runs, as far as they failed. Only the last days' runs are read, so the count can be cut off. */
+export function failureStreak({ runs, mayHaveMoreFailures }: GuestCoverage) {
+  const worked = runs.findIndex(({ ok }) => ok);
+  const failed = worked < 0 ? runs : runs.slice(0, worked);
+  return { last: failed[0], count: failed.length, mayBeMore: worked < 0 && mayHaveMoreFailures };
+}
+
+function failedRunsText(c: GuestCoverage): string | undefined {
+  const { last, count, mayBeMore } = failureStreak(c);
+  if (last === undefined) return undefined;
+  const runs = count === 1 ? 'last run' : `${mayBeMore ? 'at least the ' : ''}last ${count} runs`;
+  return `${runs} failed${last.why === undefined ? '' : `: ${last.why}`}`;
+}
+
+/** A run that worked, where the storage can't show its backup. */
+function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
+  const run = runs.find(({ ok, isOutside }) => ok && !isOutside);
+  const isUnseen = state === 'unreachable' || state === 'hidden';
+  if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
+  return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
+}
+
+/** Quotes only the most severe error. */
+export function loggedErrorsText({ errors }: GuestCoverage): string | undefined {
+  const [worst] = errors;
+  if (worst === undefined) return undefined;
+  const others = new Set(errors.filter(({ kind }) => kind !== worst.kind).map(({ means }) => means));
+  const meanings = [describeError(worst, QUOTED_CHARS), ...others].join('; ');
+  return `its last backup logged ${counted(errors.length, 'error')}: ${meanings}`;
+}
+
+/** A run that the storages show nothing of. */
+function dumpText({ dump, good: [newest] }: GuestCoverage): string | undefined {
+  if (dump === undefined || (newest?.time ?? 0) >= dump.time - MINUTE) return undefined;
+  return `saved outside the storages on ${isoTime(dump.time)?.slice(0, 10)}, where the backup can't be checked`;
+}
+
+/** What casts doubt on a backup that has no defect of its own. */
+export function doubtsOn(copy: BackupCopy | undefined): readonly string[] {
+  if (copy === undefined) return [];
+  const { storage, isDoubtful, mayBeUnfinished, verification, strandedOn } = copy;
+  const doubts = [
+    mayBeUnfinished && `its last backup on ${storage} may be unfinished: no task shows that it was completed`,
+    isDoubtful && !mayBeUnfinished && `its backups on ${storage} may share damaged data: verify them again, skipping none`,
+    verification === 'failed-elsewhere' && `its backup on ${storage} is a copy of one that failed verification: verify it too`,
+    isUnchecked(copy) && `whether its backups on ${storage} failed verification was not read`,
+    strandedOn && `its newest backup lies on the root file system of ${strandedOn}, where ${storage} isn't mounted`,
+  ];
+  return doubts.filter((doubt) => typeof doubt === 'string');
+}
+
+/** Names the best copy if that isn't the newest usable backup on the cluster's storages, which a row shows anyway. */
+export function betterCopyText({ best, good: [newest] }: GuestCoverage, now: number): string | undefined {
+  const isShown = newest !== undefined && newest.isDoubtful !== true && (newest.time ?? 0) >= (best?.time ?? 0);
+  return best === undefined || best.mayBeUnfinished || isShown ? undefined : bestCopyText(best, now);
+}
+
+export function othersText(others: readonly BackupCopy[]): string | undefined {
+  const length = countOfCopies(others);
+  if (length === 0) return undefined;
+  return `${counted(length, 'backup')} with its VMID ${length === 1 ? 'is' : 'are'} of an earlier or another guest`;
+}
+
+export function otherNameText(name: string | undefined): string | undefined {
+  return name && `the newest backup's note says "${name}", so it may be of another guest`;
+}
+
+export function otherOwnerText(copies: readonly BackupCopy[]): string | undefined {
+  const copy = copies.find(({ otherOwner }) => otherOwner !== undefined);
+  return (
+    copy &&
+    `its backups on ${copy.storage} belong to ${copy.otherOwner}: they may be another cluster's, and this one can't add to them`
+  );
+}
+
+function lateJobText({ job, storage, age, isByLogs }: LateJob): string {
+  const backup = isByLogs && age === undefined ? 'recent backup' : 'backup';
+  return `job ${backupJobTitle(job)} has made no ${backup} of it on ${storage}${age === undefined ? '' : ` for ${formatDuration(age)}`}`;
+}
+
+function lostCopyText({ job, storage, age }: LostCopy): string {
+  const why = job.enabled ? 'no longer selects it' : 'is disabled';
+  return `its second copy on ${storage} is ${formatDuration(age)} old: job ${backupJobTitle(job)} ${why}`;
+}
+
+function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): readonly string[] {
+  if (state === 'hidden')
+    return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`];
+  if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
+  if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read`];
+  if (state === 'not-logged') return [`no task log shows a backup to ${storage}; the job or the guest may be new`];
+  if (state === 'unasked') return [`${storage} was not checked`];
+  if (state === 'disabled') return [`backup storage ${storage} is disabled`];
+  return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];
+}
+
+/** Sort key: the worst coverage comes first. */
+export function coverageRank(c: GuestCoverage): number {
+  const rank = COVERAGE_STATES.indexOf(c.state) * 10;
+  // A guest that isn't in any backup job is ranked as more urgent if it also has no backups.
+  if (c.state === 'no-job') return c.good.length === 0 && c.dump === undefined ? 1 : rank;
+  return c.state === 'covered' && issuesOf(c).length + c.leftOut.volumes.length === 0 ? rank + 5 : rank;
+}

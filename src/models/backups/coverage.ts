@@ -1,0 +1,227 @@
+/** Gathers what is known of each guest's backups, and has it judged. */
+
+import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
+import { errorsThatStand, type GuestRun, type RunsByGuest } from '../../pve/backups/read-backup-log.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
+import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { allowedAge } from '../../util/time/schedule.ts';
+import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
+import { bestCopy } from './best-copy.ts';
+import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
+import { formerMaxAge, recentDump } from './former-schedule.ts';
+import { type BackupSearch, goesByLogs, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
+import { isScratchPath, type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
+import { logStateOf } from './logs/log-evidence.ts';
+import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
+import { type NearMiss, nearMissOf } from './near-miss.ts';
+import { isJoined } from './read-locations.ts';
+import { type Safety, safetyOf } from './safety.ts';
+import { withServerFacts } from './server-facts.ts';
+import { type BackupEvidence, type BackupVerdict, type CoverageOptions, verdictOn } from './verdict.ts';
+
+/** The input for determining each guest's backup state. */
+export interface BackupFacts extends BackupSearch {
+  /** Undefined if jobs can't be read. */
+  readonly jobs: readonly BackupJob[] | undefined;
+  readonly creationTimes: CreationTimes;
+  /** The guests whose creation time couldn't be read in time. */
+  readonly undated?: ReadonlySet<number> | undefined;
+  /** What backups leave out, by vmid. */
+  readonly leftOut?: ReadonlyMap<number, LeftOut> | undefined;
+  readonly runs?: RunsByGuest | undefined;
+  /** The nodes that may have had failed runs besides those. */
+  readonly withMoreFailures?: ReadonlySet<string> | undefined;
+}
+
+/** A job whose storage lacks a recent backup of a guest. */
+export interface LateJob {
+  readonly job: BackupJob;
+  readonly storage: string;
+  /** Age in seconds of the newest good backup there, if there is one. */
+  readonly age: number | undefined;
+  readonly isByLogs: boolean;
+}
+
+export interface GuestCoverage extends BackupEvidence, BackupVerdict {
+  /** What its state rests on; undefined if nothing could be read. */
+  readonly source: BackupSource | undefined;
+  /** The guest's own backups, newest first. */
+  readonly copies: readonly BackupCopy[];
+  /** The backups of other guests that had its VMID, newest first. */
+  readonly others: readonly BackupCopy[];
+  /** Whether every storage that may hold its backups was read. */
+  readonly isAllRead: boolean;
+  /** The guest's age in seconds, if it is too young for its jobs to be overdue. */
+  readonly newFor: number | undefined;
+  /** The name on its newest good backup, if that suggests that the backup is another guest's. */
+  readonly otherName: string | undefined;
+  /** Jobs that fail it although another one keeps it covered. */
+  readonly lateJobs: readonly LateJob[];
+  /** Jobs that made a second copy of it until lately. */
+  readonly lostCopies: readonly LostCopy[];
+  /** If no job selects it, those that nearly do. */
+  readonly nearMiss: NearMiss | undefined;
+  /** Only set if a backup server is configured. */
+  readonly safety: Safety | undefined;
+  /** Paths that all its jobs skip, other than scratch space. */
+  readonly skippedPaths: readonly string[];
+  /** Describes its backups that can't be relied on. */
+  readonly flaws: readonly string[];
+  /** The backup that is being written, and doesn't count yet. */
+  readonly running: BackupCopy | undefined;
+  /** Those that were read, newest first. */
+  readonly runs: readonly GuestRun[];
+  readonly mayHaveMoreFailures: boolean;
+  readonly lastRun: GuestRun | undefined;
+  /** Its last successful run, if the backup that it made is gone. */
+  readonly vanished: GuestRun | undefined;
+}
+
+/** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
+export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
+  const { now } = options;
+  const { listing } = facts.everywhere;
+  const copiesOf = copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes);
+  const enabled = facts.jobs?.filter((job) => job.enabled);
+  return (guest) => {
+    const { own, others } = copiesOf(guest);
+    const copies = withServerFacts(own, listing, facts.definitions);
+    const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+    const targets = enabled
+      ?.filter((job) => jobSelects(job, guest) === true)
+      .map((job) => withLogState(targetOfJob(job, guest, facts), guest, good, facts, options));
+    const read = isAllRead(guest, facts);
+    const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
+    const judged = decisiveBackup(good, targets ?? [], options);
+    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
+    const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
+    const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
+    const hasNoJob = targets?.length === 0;
+    const evidence: BackupEvidence = {
+      guest,
+      targets,
+      isPoolHidden: hasNoJob && enabled?.some((job) => knownSettingsSelect(job, guest) === undefined) === true,
+      undecidedJob: hasNoJob || copies.length === 0 ? undecidedJob(enabled ?? [], guest) : undefined,
+      good,
+      best: bestCopy(safety?.everywhere ?? good),
+      judged,
+      age: judged?.time === undefined ? undefined : now - judged.time,
+      formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
+      dump: hasNoJob ? recentDump(runs, now) : undefined,
+      errors: errorsOfNewest(runs, good, guest, now),
+      leftOut: facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
+      mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
+      isByLogs: source === 'task-logs',
+      wasSkipped: wasSkipped(guest, facts),
+      isNodeOnline: isOnline(facts.nodes, guest.node),
+    };
+    const verdict = verdictOn(evidence, options);
+    return {
+      source,
+      copies,
+      others,
+      isAllRead: read,
+      newFor: judged === undefined && lived <= (verdict.allowed ?? 0) ? lived : undefined,
+      otherName: good[0] && otherNameOn(good[0], guest),
+      lateJobs: verdict.isRecent && options.maxAge === undefined ? lateJobsOf(targets ?? [], good, now, lived) : [],
+      lostCopies: lostCopiesOf(evidence, facts.jobs ?? [], now),
+      nearMiss: verdict.state === 'no-job' ? nearMissOf(facts.jobs ?? [], guest, good[0]) : undefined,
+      safety,
+      skippedPaths: guest.type === 'lxc' ? skippedByAll(targets ?? []) : [],
+      flaws: flawsOf(copies, guest.lock, now),
+      running: runningBackup(copies, guest.lock, now),
+      runs,
+      mayHaveMoreFailures: facts.withMoreFailures?.has(guest.node) === true,
+      lastRun: runs[0],
+      vanished: vanishedRun(runs, copies, (storage) => isAllRead(guest, facts, storage)),
+      ...evidence,
+      ...verdict,
+    };
+  };
+}
+
+/** Whether anything that is said of a guest's backups comes from the tasks' logs. */
+export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): boolean {
+  return isByLogs || good[0]?.source === 'log' || targets.some(goesByLogs);
+}
+
+function withLogState(
+  target: JobTarget,
+  guest: Guest,
+  good: readonly BackupCopy[],
+  { everywhere: { history }, creationTimes }: BackupFacts,
+  { now, maxAge }: CoverageOptions,
+): JobTarget {
+  if (history === undefined || !goesByLogs(target)) return target;
+  const { job, storage } = target;
+  const newest = good.find((copy) => copy.storage === storage)?.time;
+  const dueSince = now - (maxAge ?? allowedAge(job));
+  return { ...target, state: logStateOf(history, { guest, job, created: creationTimes.get(guest.vmid), newest, dueSince, now }) };
+}
+
+/** Where a guest's backups were looked for in vain. The weakest source counts. */
+function sourceWithoutBackup(
+  targets: readonly JobTarget[],
+  isRead: boolean,
+  { everywhere }: BackupFacts,
+): BackupSource | undefined {
+  if (targets.some(goesByLogs)) return 'task-logs';
+  const listed = targets.filter(({ state }) => state === 'read');
+  if (listed.length > 0)
+    return listed.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
+  if (isRead) return 'storage-list';
+  return everywhere.history === undefined ? undefined : 'task-logs';
+}
+
+/** A manual backup doesn't prove that a job works, so it counts only if the jobs made none, or with an explicit max_age. */
+function decisiveBackup(
+  good: readonly BackupCopy[],
+  targets: readonly JobTarget[],
+  { maxAge }: CoverageOptions,
+): BackupCopy | undefined {
+  if (maxAge !== undefined) return good[0];
+  return good.find((copy) => targets.some(({ storage }) => storage === copy.storage)) ?? good[0];
+}
+
+/** The errors of the guest's last successful run, unless a later backup has taken the place of the one that it made. */
+function errorsOfNewest(
+  runs: readonly GuestRun[],
+  good: readonly BackupCopy[],
+  guest: Guest,
+  now: number,
+): readonly SurvivedError[] {
+  const run = runs.find(({ ok }) => ok);
+  if (run === undefined || (good[0]?.time ?? 0) > (run.task.end ?? now)) return [];
+  return errorsThatStand(run, guest, now);
+}
+
+/** @param lived the guest's age in seconds */
+function lateJobsOf(targets: readonly JobTarget[], good: readonly BackupCopy[], now: number, lived: number): readonly LateJob[] {
+  const late = targets.flatMap(({ job, storage, state }): LateJob[] => {
+    const time = good.find((copy) => copy.storage === storage)?.time;
+    const age = time === undefined ? undefined : now - time;
+    const isKnown = state === 'read' || state === 'logged';
+    return isKnown && (age ?? lived) > allowedAge(job) ? [{ job, storage, age, isByLogs: state === 'logged' }] : [];
+  });
+  return [...groupBy(late, ({ storage }) => storage).values()].map(([first]) => first);
+}
+
+function skippedByAll([first, ...others]: readonly JobTarget[]): readonly string[] {
+  const skipped = first?.job.excludedPaths.filter((path) => !isScratchPath(path)) ?? [];
+  return skipped.filter((path) => others.every(({ job }) => job.excludedPaths.includes(path)));
+}
+
+/** @param isRead whether all backups on a storage are known; checks every storage if passed undefined */
+function vanishedRun(
+  runs: readonly GuestRun[],
+  copies: readonly BackupCopy[],
+  isRead: (storage: string | undefined) => boolean,
+): GuestRun | undefined {
+  const run = runs.find(({ ok }) => ok);
+  // Look for a backup made since the run started.
+  const isGone = run !== undefined && !copies.some(({ time = run.time }) => time >= run.time - MINUTE);
+  return isGone && run.isOutside !== true && isRead(run.storage) ? run : undefined;
+}

@@ -1,0 +1,87 @@
+/** How old the last backup of a guest in no job can be. The schedule that it used to have shows what its owner expects. */
+
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { rhythmOf } from '../backup-server/rhythm.ts';
+import type { BackupCopy } from './copy.ts';
+
+/** However often a guest was saved, a job that is disabled for a day's maintenance raises no alarm. */
+export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;
+
+/** The nodes' time zone isn't known here, and it decides which backups were a Friday's. */
+const UTC_OFFSETS = [-12 * HOUR, 0, 12 * HOUR];
+
+/** Two backups that are closer together than this were made by hand. */
+const MIN_SCHEDULED_GAP = 0.75 * DAY;
+
+/**
+ * Returns the maximum age in seconds of the guest's newest backup. It is on time while any storage's backups are.
+ *
+ * @param good newest first
+ * @param jobs the disabled ones too
+ */
+export function formerMaxAge(guest: Guest, good: readonly BackupCopy[], jobs: readonly BackupJob[]): number {
+  const newest = good[0]?.time;
+  if (newest === undefined) return UNKNOWN_SCHEDULE;
+  const deadlines = [...groupBy(good, ({ storage }) => storage)].map(([storage, copies]) => {
+    const times = copies.flatMap(({ time }) => time ?? []);
+    const writers = jobs.filter((job) => (job.storage ?? storage) === storage);
+    return (times[0] ?? 0) + withinLimits(byHistory(times) ?? byJobs(guest, times, writers));
+  });
+  return Math.max(...deadlines) - newest;
+}
+
+/**
+ * Returns the guest's last successful run if it wrote outside the storages, and the next one isn't overdue.
+ *
+ * @param runs newest first
+ */
+export function recentDump(runs: readonly GuestRun[], now: number): GuestRun | undefined {
+  const made = runs.filter(({ ok }) => ok);
+  const [last] = made;
+  if (last?.isOutside !== true) return undefined;
+  return now - last.time <= withinLimits(byHistory(made.map(({ time }) => time))) ? last : undefined;
+}
+
+/** Without a sign of a schedule, a script may save the guest once a week. */
+function withinLimits(age = UNKNOWN_SCHEDULE): number {
+  return Math.min(UNKNOWN_SCHEDULE, Math.max(MIN_AGE_WITHOUT_JOB, age));
+}
+
+/** @param times newest first */
+export function showsSchedule(times: readonly number[]): boolean {
+  return byHistory(times) !== undefined;
+}
+
+/** Undefined if the backups are too few to show a schedule. */
+function byHistory(times: readonly number[]): number | undefined {
+  const rhythms = UTC_OFFSETS.map((offset) => rhythmOf(unthinned(times), offset));
+  if (rhythms.some(({ interval }) => interval === undefined)) return undefined;
+  return Math.max(...rhythms.map((rhythm) => rhythm.allowedAge));
+}
+
+/** Leaves out the old backups that pruning has thinned. Unlike after a weekend, the short pauses never return among them. */
+function unthinned(times: readonly number[]): readonly number[] {
+  const gaps = times.slice(1).map((time, at) => (times[at] ?? time) - time);
+  const usual = Math.max(DAY, ...gaps.slice(0, 2));
+  return times.slice(0, gaps.findLastIndex((gap) => gap <= 1.5 * usual) + 2);
+}
+
+/** A job that still names the guest needs no further sign. Any other must match the pause between the last two backups. */
+function byJobs(guest: Guest, [newest = 0, before]: readonly number[], writers: readonly BackupJob[]): number | undefined {
+  const gap = before === undefined ? undefined : newest - before;
+  const fitting = writers.filter((job) => (gap ?? 0) <= allowedAge(job));
+  const naming = fitting.filter((job) => namesGuest(job, guest));
+  const former = naming.length === 0 && (gap ?? 0) >= MIN_SCHEDULED_GAP ? fitting : naming;
+  return former.length === 0 ? undefined : Math.min(...former.map(allowedAge));
+}
+
+/** Whether a job would back the guest up if it were enabled, or if it ran on the guest's node and lists it or its pool. */
+export function namesGuest(job: BackupJob, guest: Guest): boolean {
+  return jobSelects(job.selection.kind === 'all' ? job : { ...job, node: undefined }, guest) === true;
+}

@@ -1,0 +1,219 @@
+import { within } from '../../api/call.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Requirement } from '../../api/requirement.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { withCompletion } from '../../pve/backups/read-completion.ts';
+import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
+import { type Backup, listedGuests, readDryRun } from '../../pve/storage/read-backups.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { phrase, variable } from '../../util/words/phrase.ts';
+import type { ServerGroup } from '../backup-server/read-survey.ts';
+import { backupLocations } from './backup-locations.ts';
+import type { BackupCopy, GuestId } from './copy.ts';
+import type { LogHistory } from './logs/log-evidence.ts';
+import type { UnlistedPlace } from './logs/logged-copies.ts';
+import { readLoggedBackups } from './logs/read-logged-backups.ts';
+import { readLocations } from './read-locations.ts';
+import { listedCopies, type ServerListing } from './servers/listing.ts';
+import { readGuestSnapshots } from './servers/read-guest-snapshots.ts';
+
+/** Whether the backups on a storage could be read. `guests`: only guest by guest. `logs`: only the tasks' logs show them. */
+export interface LocationReading extends UnlistedPlace {
+  readonly state: 'read' | 'guests' | 'logs' | 'unreachable';
+  readonly needs: Requirement | undefined;
+}
+
+export interface ClusterBackups {
+  readonly backups: readonly BackupCopy[];
+  /** What the configured backup servers hold. Their backups are in `backups` too. */
+  readonly listing?: ServerListing | undefined;
+  readonly places: readonly LocationReading[];
+  /** Set once the logs have been searched for the storages that can't be listed. */
+  readonly history?: LogHistory | undefined;
+  /** Backup servers that this token must query one guest at a time, with the nodes that can reach them. */
+  readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
+}
+
+interface OneGuest {
+  readonly guest: Guest;
+  /** Leaves out the other nodes' local storages. */
+  readonly isOwnNodeOnly: boolean;
+}
+
+/**
+ * Reads the backups on every storage. Takes one request per storage (per node for local storages), or two if the token can only see
+ * some backups. Backup servers are left to `readServerBackups` if the token lacks the backup privileges. Of a
+ * configured backup server, it lists only the groups: `withSnapshots` reads the rest.
+ *
+ * Source: see readStorageBackups.
+ */
+export async function readClusterBackups(call: Call, inventory: Inventory, only?: OneGuest): Promise<Reading<ClusterBackups>> {
+  const home = only?.guest.node ?? onlineNodes(inventory)[0] ?? '';
+  const locations = backupLocations(inventory, home, only?.isOwnNodeOnly !== true);
+  const { data, ...unread } = await readLocations(call, locations.places, locations.unreachable, only?.guest);
+  const { listing, unreachable } = data;
+  const backups: (readonly BackupCopy[])[] = listing === undefined ? [] : [listedCopies(listing)];
+  const readings = (listing?.joined ?? []).map(
+    ({ storage }): LocationReading => ({ storage, node: undefined, state: 'read', needs: undefined }),
+  );
+  const gaps: Gaps[] = [unread];
+  const byGuest: { storage: string; nodes: readonly string[] }[] = [];
+  for (const { place, reading } of data.readings) {
+    const { storage, shared, isUnmounted } = place;
+    const at = { storage, node: shared ? undefined : place.node };
+    backups.push(reading?.data ?? []);
+    if (reading?.isRefused) {
+      // A list that was itself refused is complete for no guest.
+      const listed = reading.problems.length > 0 ? new Set<number>() : undefined;
+      readings.push({ ...at, isUnmounted, listed, state: 'logs', needs: reading.hidden[0] });
+    } else if (reading === undefined || reading.problems.length > 0) {
+      if (reading !== undefined) gaps.push(reading);
+      readings.push({ ...at, state: 'unreachable', needs: undefined });
+    } else if (reading.hidden.length === 0) {
+      readings.push({ ...at, state: 'read', needs: undefined });
+    } else {
+      readings.push({ ...at, state: 'guests', needs: reading.hidden[0] });
+      byGuest.push({ storage, nodes: nodesOf(inventory, storage) });
+    }
+  }
+  for (const problem of unreachable) {
+    const { storage, node } = problem.where;
+    if (storage !== undefined) readings.push({ storage, node, state: 'unreachable', needs: undefined });
+  }
+  const lost: Gaps = { problems: unreachable, coverage: unreachable.length === 0 ? 'complete' : 'partial', hidden: [] };
+  return { data: { backups: backups.flat(), listing, places: readings, byGuest }, ...mergeGaps(lost, ...gaps) };
+}
+
+/** Reads these guests' snapshots on the configured backup servers or, if those are too many, the first guests' snapshots. */
+export async function withSnapshots(
+  call: Call,
+  found: ClusterBackups,
+  guests: readonly GuestId[],
+  opens?: (group: ServerGroup) => boolean,
+): Promise<Reading<ClusterBackups>> {
+  if (found.listing === undefined) return withGaps(found);
+  const { data: listing, ...gaps } = await readGuestSnapshots(call, found.listing, guests, opens);
+  const backups = [...found.backups.filter(({ source }) => source !== 'group'), ...listedCopies(listing)];
+  return withGaps({ ...found, listing, backups }, gaps);
+}
+
+/** Adds what the tasks' logs show of these guests' backups on the storages whose lists were refused. */
+export async function withLogs(
+  call: Call,
+  inventory: Inventory,
+  found: ClusterBackups,
+  server: ServerBackups,
+  guests: readonly Guest[],
+): Promise<Reading<ClusterBackups>> {
+  const places = await Promise.all(
+    found.places.map(async (place): Promise<LocationReading> => {
+      if (place.state !== 'logs' && !server.refused.has(place.storage)) return place;
+      return { ...place, state: 'logs', listed: place.listed ?? (await listedGuests(call, place.storage, guests)) };
+    }),
+  );
+  const unlisted = places.filter(({ state }) => state === 'logs');
+  if (unlisted.length === 0) return withGaps(found);
+  const { data, ...gaps } = await readLoggedBackups(call, inventory, unlisted, guests, [...found.backups, ...server.backups]);
+  const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
+  return withGaps({ ...found, places, byGuest, backups: [...found.backups, ...data.copies], history: data.history }, gaps);
+}
+
+function nodesOf(inventory: Inventory, storage: string): readonly string[] {
+  return queryableStorages(inventory)
+    .filter((s) => s.storage === storage)
+    .map((s) => s.node);
+}
+
+export interface ServerBackups {
+  readonly backups: readonly Backup[];
+  /** Guests whose backups were queried; see `failed` for errors. */
+  readonly asked: ReadonlySet<number>;
+  /** Servers from which a guest's backups could not be read, by vmid. */
+  readonly failed: ReadonlyMap<number, readonly string[]>;
+  /** The storages whose dry run was refused. */
+  readonly refused: ReadonlySet<string>;
+  /** Set if the scan stopped early: guests up to this vmid were read. */
+  readonly stoppedAfter: number | undefined;
+  readonly gaps: Gaps;
+}
+
+/** The empty result, for when no backup server was queried about individual guests. */
+export const NO_SERVER: ServerBackups = {
+  backups: [],
+  asked: new Set(),
+  failed: new Map(),
+  refused: new Set(),
+  stoppedAfter: undefined,
+  gaps: NO_GAPS,
+};
+
+/**
+ * Queries backup servers one guest at a time. Each request starts a client process on a node, so the requests are spread across the
+ * nodes.
+ *
+ * Source: GET /nodes/{node}/storage/{storage}/prunebackups?prune-backups=keep-all=1&vmid=N (a dry run, which never deletes
+ * anything).
+ */
+export async function readServerBackups(
+  call: Call,
+  guests: readonly Guest[],
+  servers: ClusterBackups['byGuest'],
+  most: number,
+): Promise<ServerBackups> {
+  const quiet: Call = { ...call, progress: () => undefined };
+  const refused = new Set<string>();
+  const firstReads = new Map<string, Promise<unknown>>();
+  const readUnlessRefused = async (place: { node: string; storage: string; vmid: number }): Promise<readonly Backup[]> => {
+    const first = firstReads.get(place.storage);
+    if (first !== undefined) await first;
+    if (refused.has(place.storage)) return [];
+    const read = readDryRun(call, place).catch((thrown: unknown) => {
+      if (toApiError(thrown).kind !== 'forbidden') throw thrown;
+      refused.add(place.storage);
+      return [];
+    });
+    if (first === undefined)
+      firstReads.set(place.storage, within(call, LIMIT_MS.previewRefusal).wait(Promise.allSettled([read])));
+    return read;
+  };
+  const { results, gaps, stoppedAfter } = await readByGuest(
+    call,
+    guests,
+    async (guest) => {
+      const places = servers.flatMap(({ storage, nodes }) => {
+        const node = nodes[guest.vmid % Math.max(1, nodes.length)];
+        return node === undefined ? [] : [{ node, storage, vmid: guest.vmid }];
+      });
+      const out = await fanOut(
+        quiet,
+        places,
+        (place) => place,
+        async (place) => withCompletion(quiet, await readUnlessRefused(place)),
+      );
+      if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
+      return out;
+    },
+    { most },
+  );
+  if (refused.size > 0 && refused.size === servers.length) return { ...NO_SERVER, refused };
+  const unread = mergeGaps(gaps, ...results.map(({ data }) => data.gaps));
+  const failed = new Map<number, readonly string[]>();
+  for (const { where } of unread.problems) {
+    if (where.vmid === undefined) continue;
+    // If the error doesn't identify a storage, assume that all backup servers failed for this guest.
+    const here = where.storage === undefined ? servers.map((s) => s.storage) : [where.storage];
+    failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
+  }
+  return {
+    // While nodes are updated one by one, only some of them refuse.
+    backups: results.flatMap(({ data }) => data.results.flatMap((r) => r.data)).filter(({ storage }) => !refused.has(storage)),
+    refused,
+    asked: new Set(results.map(({ guest }) => guest.vmid)),
+    failed,
+    stoppedAfter,
+    gaps: unread,
+  };
+}

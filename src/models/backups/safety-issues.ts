@@ -1,0 +1,17 @@
+import { inSentence } from '../../answer/units.ts';
+import { type GuestMirror, missedBy, type Safety } from './safety.ts';
+
+/** What is wrong with the jobs that should copy a guest's backups. */
+export function safetyIssues(safety: Safety | undefined): readonly string[] {
+  if (safety === undefined) return [];
+  const missed = [...new Set(missedBy(safety).map(({ jobTitle }) => jobTitle))];
+  const instead = safety.hasSecond === 'yes' ? `, but it has a second copy on ${safety.second?.storage}` : '';
+  return [
+    ...(missed.length === 0 ? [] : [`sync job ${inSentence(missed)} leaves it out${instead}`]),
+    ...new Set(safety.mirrors.filter(({ state }) => state === 'behind').map(behindText)),
+  ];
+}
+
+function behindText({ jobTitle, label, copies }: GuestMirror): string {
+  return `sync job ${jobTitle} has not copied ${copies.length === 0 ? 'it' : 'its recent backups'} to ${label}`;
+}

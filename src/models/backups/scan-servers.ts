@@ -1,0 +1,63 @@
+import type { SortKey } from '../../answer/spec.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type ClusterBackups, NO_SERVER, readServerBackups, type ServerBackups } from './read-coverage.ts';
+
+/** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */
+const MAX_SERVER_READS = 120;
+/** Sort key prefix used when a per-guest scan of backup servers spans several pages. */
+export const SCAN = 'scan';
+
+/** One page of results from backup servers that can only be queried per guest. */
+export interface ServerScan {
+  readonly server: ServerBackups;
+  /** True if the rows are sorted by vmid, which happens when the scan spans several pages. */
+  readonly byNumber: boolean;
+  readonly continued: boolean;
+  readonly unfinished: ReturnType<typeof resumePoint>;
+  looksAt(vmid: number): boolean;
+}
+
+const NO_SCAN: ServerScan = { server: NO_SERVER, byNumber: false, continued: false, unfinished: undefined, looksAt: () => true };
+
+/** The guests that the earlier pages of a scan haven't covered. */
+export function unscanned(guests: readonly Guest[], after: SortKey | undefined): readonly Guest[] {
+  return remainingGuests(guests, after, SCAN) ?? [];
+}
+
+/** Infinite if no backup server must be asked guest by guest. */
+export function guestsPerCall({ byGuest }: ClusterBackups): number {
+  return Math.max(1, Math.floor(MAX_SERVER_READS / byGuest.length));
+}
+
+export async function readServers(
+  call: Call,
+  guests: readonly Guest[],
+  everywhere: ClusterBackups,
+  after: SortKey | undefined,
+  limit: number | undefined,
+): Promise<ServerScan> {
+  const servers = everywhere.byGuest;
+  if (servers.length === 0) return NO_SCAN;
+  const continued = after?.[0] === SCAN;
+  const rest = unscanned(guests, after);
+  const most = guestsPerCall(everywhere);
+  // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
+  const several = continued || rest.length > most;
+  const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);
+  if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
+  const { stoppedAfter = Number.POSITIVE_INFINITY } = server;
+  const from = continued ? Number(after?.[1] ?? 0) : 0;
+  return {
+    server,
+    byNumber: several || server.stoppedAfter !== undefined,
+    continued,
+    unfinished: resumePoint(
+      SCAN,
+      server.stoppedAfter,
+      `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`,
+    ),
+    looksAt: (vmid) => vmid > from && vmid <= stoppedAfter,
+  };
+}

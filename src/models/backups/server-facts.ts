@@ -1,0 +1,47 @@
+/** Completes what the cluster lists of backups that lie on a backup server. */
+
+import type { Problem } from '../../api/reading.ts';
+import { doubtfulAmong } from '../../pbs/snapshots/damage.ts';
+import { parseVerification } from '../../pbs/snapshots/verification.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { BackupCopy } from './copy.ts';
+import { type ServerListing, siteAt } from './servers/listing.ts';
+
+/** What a server will never show this token is hidden, as it would be without the server. Any other failure is silence. */
+const LASTING: ReadonlySet<Problem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
+
+/** @param copies those of one guest */
+export function withServerFacts(
+  copies: readonly BackupCopy[],
+  listing: ServerListing | undefined,
+  definitions: readonly StorageDefinition[],
+): readonly BackupCopy[] {
+  const doubtful = new Set([...groupBy(copies, ({ storage }) => storage).values()].flatMap(doubtfulInGroup));
+  return copies.map((copy) => {
+    if (doubtful.has(copy)) return { ...copy, isDoubtful: true };
+    if (copy.source !== 'dry-run' && copy.source !== 'log') return copy;
+    const site = listing?.unjoined.get(copy.storage);
+    if (site !== undefined && listing?.gaps.problems.some((problem) => silences(problem, site)))
+      return { ...copy, server: 'silent' };
+    const isOnServer = site !== undefined || definitions.some((d) => d.storage === copy.storage && d.plugin === 'pbs');
+    return isOnServer ? { ...copy, server: 'not-asked' } : copy;
+  });
+}
+
+/** A server that doesn't answer can't show its certificate, so any storage that no server has listed may be on it. */
+function silences({ kind, where: { server, datastore } }: Problem, site: string): boolean {
+  if (server === undefined || LASTING.has(kind)) return false;
+  return datastore === undefined || site === siteAt({ server, datastore: datastore.replace(/\/.*/, '') });
+}
+
+function doubtfulInGroup(copies: readonly BackupCopy[]): readonly BackupCopy[] {
+  if (!copies.some(({ source, verification }) => source === 'content' && verification === 'failed')) return [];
+  const snapshots = copies.map((copy) => ({
+    copy,
+    time: copy.time ?? 0,
+    finished: copy.unfinished !== true,
+    verification: parseVerification(copy.verification, copy.verifyTask),
+  }));
+  return [...doubtfulAmong(snapshots)].map(({ copy }) => copy);
+}

@@ -1,0 +1,160 @@
+/** What the backup servers hold for a cluster's storages. */
+
+import type { Gaps } from '../../../api/reading.ts';
+import { parseUpid } from '../../../pbs/api/upid.ts';
+import type { ServerPlace } from '../../../pbs/jobs/copy-routes.ts';
+import { doubtfulAmong } from '../../../pbs/snapshots/damage.ts';
+import type { Group } from '../../../pbs/snapshots/read-groups.ts';
+import type { Snapshot } from '../../../pbs/snapshots/read-snapshots.ts';
+import { type Copies, type CopyFinder, createCopyFinder, type KnownGroups } from '../../backup-server/copies.ts';
+import type { ServerGroup } from '../../backup-server/read-survey.ts';
+import type { BackupCopy, GuestId } from '../copy.ts';
+import { placeKey } from './mirrors.ts';
+
+/** A namespace whose groups were all listed. */
+export interface ListedNamespace extends ServerPlace {
+  /** By name, such as `vm/100`. */
+  readonly groups: ReadonlyMap<string, ServerGroup>;
+}
+
+/** A cluster's storage that a configured server has listed. */
+export interface JoinedStorage {
+  readonly storage: string;
+  /** The user or token with which the cluster writes to it. */
+  readonly username: string | undefined;
+  readonly listed: ListedNamespace;
+}
+
+/** A place that the cluster backs up to. If it can't be listed, its synced copies may be all that is left. */
+interface BackupTarget {
+  readonly place: ServerPlace;
+  readonly listed: ListedNamespace | undefined;
+  /** The places that sync jobs copy it to, as far as they were listed. */
+  readonly mirrors: readonly ListedNamespace[];
+}
+
+export interface ServerListing {
+  /** A storage that sync jobs fill comes after the others, so that of two equal backups the original is found first. */
+  readonly joined: readonly JoinedStorage[];
+  readonly backupTargets: readonly BackupTarget[];
+  /** The storages on backup servers that only the cluster can list, each with its site. */
+  readonly unjoined: ReadonlyMap<string, string>;
+  /** Whether all sync and tape jobs of all configured servers are known. */
+  readonly seesCopyJobs: boolean;
+  /** Whether a server shows the tasks of all users, and so the cluster's backups. */
+  readonly seesTasks?: boolean;
+  /** What the servers didn't show. The cluster lists the storages that they couldn't, so this bears only on what they add. */
+  readonly gaps: Gaps;
+  readonly known: KnownGroups;
+  /** The snapshots that were read. The other groups show only their newest backup, and not whether it was verified. */
+  readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
+  readonly copiesOf: CopyFinder;
+}
+
+export function listingWith(
+  groups: Omit<ServerListing, 'snapshots' | 'copiesOf'>,
+  snapshots: ServerListing['snapshots'],
+): ServerListing {
+  return { ...groups, snapshots, copiesOf: createCopyFinder(groups.known, snapshots) };
+}
+
+/** Identifies a datastore, for `BackupCopy.site`. */
+export function siteAt({ server, datastore }: Omit<ServerPlace, 'namespace'>): string {
+  return `${server}\n${datastore}`;
+}
+
+const TYPES = { vm: 'qemu', ct: 'lxc', host: undefined } as const;
+
+export function groupNameFor({ type, vmid }: GuestId): string {
+  return `${type === 'qemu' ? 'vm' : 'ct'}/${vmid}`;
+}
+
+/** The storages' places and their mirrors. */
+function listedNamespaces({ backupTargets }: ServerListing): readonly ListedNamespace[] {
+  return [...new Set(backupTargets.flatMap(({ listed, mirrors }) => (listed === undefined ? mirrors : [listed, ...mirrors])))];
+}
+
+export function groupsOf(listing: ServerListing, guest: GuestId): readonly ServerGroup[] {
+  return listedNamespaces(listing).flatMap(({ groups }) => groups.get(groupNameFor(guest)) ?? []);
+}
+
+/** The backups on the joined storages. */
+export function listedCopies(listing: ServerListing): readonly BackupCopy[] {
+  return listing.joined.flatMap(({ storage, listed }) =>
+    [...listed.groups.values()].flatMap((group) => copiesIn(listing, group, storage, otherOwnerOf(listing, group))),
+  );
+}
+
+/** A group's owner, unless the cluster writes to that group through one of its storages, or it is a synced copy of such a group. */
+export function otherOwnerOf(listing: ServerListing, group: ServerGroup): string | undefined {
+  const passed = new Set<ServerGroup>();
+  for (let at: ServerGroup | undefined = group; at && !passed.has(at); at = listing.copiesOf(at).origin?.group) {
+    if (isWrittenBy(listing, at)) return undefined;
+    passed.add(at);
+  }
+  return group.owner;
+}
+
+export function isWrittenBy({ joined }: ServerListing, group: ServerGroup): boolean {
+  return joined.some(({ listed, username }) => canWrite(username, group) && placeKey(listed) === placeKey(group));
+}
+
+/** Only a group's owner can add backups to it. A user also owns what its tokens own. */
+export function canWrite(username: string | undefined, { owner }: Group): boolean {
+  return username === undefined || owner === undefined || owner === username || owner.startsWith(`${username}!`);
+}
+
+/** Converts a group to copies, newest first. Proxmox VE's guests are the VMs and containers with a numeric id. */
+export function copiesIn(
+  listing: ServerListing,
+  group: ServerGroup,
+  storage: string,
+  otherOwner: string | undefined,
+): readonly BackupCopy[] {
+  const type = TYPES[group.type];
+  if (type === undefined || !/^\d+$/.test(group.id) || group.count === 0) return [];
+  const site = siteAt(group);
+  const vmid = Number(group.id);
+  const snapshots = listing.snapshots.get(group);
+  if (snapshots === undefined) {
+    const { lastFinished: time, count: standsFor, comment: notes } = group;
+    const unknown = { size: undefined, protected: undefined, encrypted: undefined, verification: undefined };
+    // Before 4.0.17, a group hides its finished snapshots behind a newer unfinished one. It is then of unknown age.
+    const unfinished = time === undefined && standsFor === 1;
+    return [{ source: 'group', storage, site, vmid, type, otherOwner, time, standsFor, notes, unfinished, ...unknown }];
+  }
+  const { origin } = listing.copiesOf(group);
+  const doubtful = doubtfulAmong(snapshots);
+  return snapshots.map((snapshot) => ({
+    source: 'snapshot',
+    storage,
+    site,
+    vmid,
+    type,
+    otherOwner,
+    time: snapshot.time,
+    size: snapshot.size,
+    unfinished: !snapshot.finished,
+    hasDamagedManifest: snapshot.hasDamagedManifest,
+    protected: snapshot.protected,
+    encrypted: snapshot.encryption && snapshot.encryption === 'encrypted',
+    isDoubtful: doubtful.has(snapshot),
+    verification: snapshot.verification?.state ?? 'none',
+    verifiedAt: snapshot.verification?.time,
+    isVerifiedHere: snapshot.verification && isVerifiedOn(group, origin, snapshot.verification),
+    notes: snapshot.comment,
+  }));
+}
+
+/** A sync copies the result of a verification, so only the datastore and the host that it names tell which copy was read. */
+function isVerifiedOn(
+  { server, datastore }: ServerGroup,
+  origin: Copies['origin'],
+  verified: NonNullable<Snapshot['verification']>,
+): boolean | undefined {
+  if (verified.datastore !== datastore) return verified.datastore === undefined ? undefined : false;
+  if (origin?.place.datastore !== datastore || origin.place.server === server) return true;
+  // The original lies on another server's datastore of the same name. A pull's task gives this server's host name.
+  const host = origin.route.server === server ? parseUpid(origin.route.job.last?.upid)?.node : undefined;
+  return host === undefined || host === verified.node ? undefined : false;
+}

@@ -1,0 +1,60 @@
+/** Follows sync jobs from a storage's namespace to the places that they copy it to, over one job or several. */
+
+import { placeText } from '../../../pbs/datastores/place.ts';
+import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from '../../../pbs/jobs/copy-routes.ts';
+import type { CopyFinder, SyncedCopy } from '../../backup-server/copies.ts';
+import type { ServerGroup } from '../../backup-server/read-survey.ts';
+
+export function placeKey(place: ServerPlace | RouteEnd): string {
+  return `${place.server ?? ('remote' in place ? `remote ${place.remote}` : '')}\n${placeText(place)}`;
+}
+
+/** The end as a place on a configured server, if it is one. */
+export function configured(end: RouteEnd): ServerPlace | undefined {
+  return end.server === undefined ? undefined : { server: end.server, datastore: end.datastore, namespace: end.namespace };
+}
+
+/** The places on configured servers that a place's backups reach. */
+export function targetsOf(place: ServerPlace, routes: readonly CopyRoute[]): readonly ServerPlace[] {
+  return routes.flatMap((route) => {
+    const target = targetOf(route, place);
+    const next = target && configured(target);
+    // A job is followed once, or one that copies a namespace to below itself would lead on for ever.
+    return next === undefined
+      ? []
+      : [
+          next,
+          ...targetsOf(
+            next,
+            routes.filter((other) => other !== route),
+          ),
+        ];
+  });
+}
+
+/** The places from which jobs copy to a place. */
+export function sourcesOf(place: ServerPlace, routes: readonly CopyRoute[]): readonly RouteEnd[] {
+  return routes.flatMap((route) => sourceOf(route, place) ?? []);
+}
+
+/** Stands in for a group that a place lacks or can't list. The copies that were made of it can outlast it. */
+export function absentAt({ server, datastore, namespace }: ServerPlace, { type, id }: ServerGroup): ServerGroup {
+  return { server, datastore, namespace, type, id, count: 0, lastFinished: undefined, owner: undefined, comment: undefined };
+}
+
+/** A group's copies, and the copies of those. */
+export function syncedFrom(
+  group: ServerGroup,
+  copiesOf: CopyFinder,
+  before: readonly SyncedCopy[] = [],
+  start = group,
+): readonly SyncedCopy[] {
+  return copiesOf(group).synced.flatMap((copy) => {
+    const { route, place, state } = copy;
+    const passed = [start, ...before.map((step) => step.place)].map(placeKey);
+    if (passed.includes(placeKey(place)) || before.some((step) => step.route === route)) return [];
+    const next = configured(place);
+    if (next === undefined || state === 'filtered' || state === 'unseen') return [copy];
+    return [copy, ...syncedFrom(copy.group ?? absentAt(next, group), copiesOf, [...before, copy], start)];
+  });
+}

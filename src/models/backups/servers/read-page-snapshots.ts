@@ -1,0 +1,59 @@
+/** Reads the snapshots for one page of the coverage. If they are too many, or time runs out, later pages go on from there. */
+
+import { compareSortKeys } from '../../../answer/sort-key.ts';
+import type { Paged, SortKey } from '../../../answer/spec.ts';
+import { type Reading, withGaps } from '../../../api/reading.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { PageRequest } from '../../../toolkit/define-tool.ts';
+import { type ClusterBackups, withSnapshots } from '../read-coverage.ts';
+import { groupsOf } from './listing.ts';
+import { firstWithinBudget, fitsBudget } from './read-guest-snapshots.ts';
+
+/** Begins the sort keys of an answer that is in parts, so that its later pages keep their order. */
+const IN_PARTS = 'part';
+
+/** The guests whose snapshots a page has read, if those aren't all. */
+export interface SnapshotPart {
+  readonly guests: readonly Guest[];
+  /** The order of all guests, by vmid. */
+  readonly keys: ReadonlyMap<number, SortKey>;
+  /** Where the next page goes on, unless this is the last part. */
+  readonly unfinished: Paged<object>['unfinished'];
+}
+
+/** @param keysByGroups orders the guests by what every page knows; undefined if something else decides the pages */
+export async function readPageSnapshots(
+  call: Call,
+  found: ClusterBackups,
+  guests: readonly Guest[],
+  { after, fields }: PageRequest,
+  keysByGroups: (() => ReadonlyMap<number, SortKey>) | undefined,
+): Promise<Reading<{ readonly everywhere: ClusterBackups; readonly part: SnapshotPart | undefined }>> {
+  const { listing } = found;
+  // The picture of all guests today has no later pages.
+  const isPicture = fields?.includes('today') === true;
+  if (listing === undefined || keysByGroups === undefined || isPicture) {
+    const { data, ...gaps } = await withSnapshots(call, found, guests, isPicture ? () => true : undefined);
+    return withGaps({ everywhere: data, part: undefined }, gaps);
+  }
+
+  const keys = new Map([...keysByGroups()].map(([vmid, key]): [number, SortKey] => [vmid, [IN_PARTS, ...key]]));
+  const keyOf = (guest: Guest | undefined): SortKey => keys.get(guest?.vmid ?? 0) ?? [];
+  const isContinued = after?.[0] === IN_PARTS;
+  const rest = guests
+    .filter((guest) => !isContinued || compareSortKeys(keyOf(guest), after) > 0)
+    .sort((a, b) => compareSortKeys(keyOf(a), keyOf(b)));
+  const planned = fitsBudget(listing, guests) ? rest : firstWithinBudget(listing, rest);
+  const { data: everywhere, ...gaps } = await withSnapshots(call, found, planned);
+
+  // A further page wouldn't help against an error, and an answer that began in another order can't change it.
+  const canGoOn = gaps.problems.length === 0 && (after === undefined || isContinued);
+  const isUnread = (guest: Guest): boolean => groupsOf(listing, guest).some((group) => !everywhere.listing?.snapshots.has(group));
+  const firstLate = canGoOn ? planned.findIndex(isUnread) : -1;
+  const read = firstLate < 0 ? planned : planned.slice(0, Math.max(1, firstLate));
+  if (read.length === guests.length) return withGaps({ everywhere, part: undefined }, gaps);
+  const why = firstLate < 0 ? 'there are too many snapshots for one answer' : 'time ran out while reading snapshots';
+  const unfinished = read.length < rest.length ? { after: keyOf(read.at(-1)), why } : undefined;
+  return withGaps({ everywhere, part: { guests: read, keys, unfinished } }, gaps);
+}

@@ -1,0 +1,180 @@
+/** The verdict on whether a guest can be restored, as one ordered list of cases. */
+
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
+import type { BackupJob } from '../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { type BackupCopy, hasNameOf, isSound, otherNameOn } from './copy.ts';
+import type { JobTarget } from './job-targets.ts';
+import type { LeftOut } from './left-out.ts';
+
+/**
+ * Worst first.
+ * - `no-usable-backup-found`: in an enabled job, but no good backup is visible; there may be one on a storage that wasn't read
+ * - `no-job`: not in any enabled job
+ * - `stale`: the last good backup is too old for a job whose storage is neither hidden nor unreachable
+ * - `doubtful`: its recent backups may be unfinished or share damaged data, or an error in the newest one's log bears on it
+ * - `incomplete`: the backup is recent enough, but some of the guest's data is on volumes that it leaves out
+ * - `unreachable`: currently unknown because the job's storage or its node isn't responding
+ * - `hidden`: unknown because a privilege is missing, something wasn't read, or the backups may be another cluster's
+ * - `covered`: a good backup is recent enough for the most frequent job, holds its data, and nothing casts doubt on it
+ * - `template`: not evaluated
+ */
+export const COVERAGE_STATES = [
+  'no-usable-backup-found',
+  'no-job',
+  'stale',
+  'doubtful',
+  'incomplete',
+  'unreachable',
+  'hidden',
+  'covered',
+  'template',
+] as const;
+export type CoverageState = (typeof COVERAGE_STATES)[number];
+
+/** Whether a guest could be restored from a recent backup. */
+export type Restorable = 'fresh' | 'old' | 'none' | 'unseen';
+
+export interface BackupEvidence {
+  readonly guest: Guest;
+  /** The enabled jobs that select the guest; undefined if jobs can't be read. */
+  readonly targets: readonly JobTarget[] | undefined;
+  /** True if no visible job selects the guest, but one may do so through a pool that this token can't see. */
+  readonly isPoolHidden: boolean;
+  /** A job with unknown settings that may select it. Not set if both the known settings and a backup say that it does. */
+  readonly undecidedJob: BackupJob | undefined;
+  /** Its backups with no known defects on the cluster's storages, newest first. */
+  readonly good: readonly BackupCopy[];
+  /** The one to restore from, which may be a synced copy. */
+  readonly best: BackupCopy | undefined;
+  /** The backup whose age counts, and that age in seconds. */
+  readonly judged: BackupCopy | undefined;
+  readonly age: number | undefined;
+  /** If no job selects it, the maximum age in seconds by the schedule that it used to have. */
+  readonly formerMaxAge: number | undefined;
+  /** If no job selects it, a recent run that saved it outside the storages. */
+  readonly dump: GuestRun | undefined;
+  /** What the run that made its newest backup logged about it, most severe first. */
+  readonly errors: readonly SurvivedError[];
+  /** True if that backup is from before the guest's last start, and the guest's creation time couldn't be read. */
+  readonly mayPredate: boolean;
+  readonly leftOut: LeftOut;
+  /** True if a backup server that must be asked guest by guest wasn't asked about this one. */
+  readonly wasSkipped: boolean;
+  readonly isNodeOnline: boolean;
+  /** True if only the tasks' logs show its backups, so it may have older ones. */
+  readonly isByLogs: boolean;
+}
+
+export interface CoverageOptions {
+  /** In seconds since the epoch. */
+  readonly now: number;
+  /** Maximum age in seconds. Overrides the limit derived from the schedules. */
+  readonly maxAge?: number | undefined;
+}
+
+export interface BackupVerdict {
+  readonly state: CoverageState;
+  readonly restorable: Restorable;
+  /** Whether a backup of this very guest is recent enough, whatever it holds and however it verifies. */
+  readonly isRecent: boolean;
+  /** The maximum acceptable backup age in seconds, if a limit applies. */
+  readonly allowed: number | undefined;
+}
+
+/** The first case that applies decides. */
+export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): BackupVerdict {
+  const { guest, targets, judged, age, leftOut } = evidence;
+  const { now, maxAge } = options;
+  const limitOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
+  const overdue = (targets ?? []).filter((target) => age === undefined || age > limitOf(target));
+  // The backups on an unreachable storage can't be checked, so only the other jobs are known to have failed.
+  const failed = overdue.filter(({ state }) => state !== 'unreachable');
+  const strictest = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(limitOf)));
+  const allowed = strictest(targets);
+
+  if (guest.template) return notRecent('template', evidence, undefined);
+  if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknown('hidden', undefined);
+  if (targets?.length === 0) return withoutJob(evidence, now);
+  // Without the schedules, an age can only be held against an explicit max_age.
+  if (allowed === undefined || (targets === undefined && age === undefined)) return unknown('hidden', allowed);
+  if (overdue.length > 0 && mayHaveNewer(evidence, overdue, maxAge)) return unknown('hidden', strictest(overdue));
+  if (overdue.length > 0 && failed.length === 0) return unknown('unreachable', strictest(overdue));
+  if (judged === undefined && failed.every(({ state }) => state === 'not-logged')) return unknown('hidden', allowed);
+  if (judged === undefined) return notRecent('no-usable-backup-found', evidence, strictest(failed));
+  if (age === undefined || age > allowed) return notRecent('stale', evidence, strictest(failed));
+
+  const freshSince = now - allowed;
+  const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
+  const recent = { isRecent: true, allowed, restorable: restorableSince(freshSince, evidence) };
+  if (mayBeOthers(evidence, judged, freshSince)) return unknown('hidden', allowed);
+  if (fresh.every(({ mayBeUnfinished }) => mayBeUnfinished)) return unknown('doubtful', allowed);
+  if (fresh.every(({ isDoubtful }) => isDoubtful)) return { ...recent, state: 'doubtful' };
+  if (evidence.errors.some(({ bearsOn }) => bearsOn === 'result')) return { ...recent, state: 'doubtful' };
+  if (leftOut.loss !== 'nothing') return { ...recent, state: 'incomplete' };
+  if (leftOut.isUnread || !fresh.some(isSound)) return { ...recent, state: 'hidden' };
+  return { ...recent, state: 'covered' };
+}
+
+function unknown(state: CoverageState, allowed: number | undefined): BackupVerdict {
+  return { state, allowed, isRecent: false, restorable: 'unseen' };
+}
+
+function notRecent(
+  state: CoverageState,
+  { best, isNodeOnline, isByLogs }: BackupEvidence,
+  allowed: number | undefined,
+): BackupVerdict {
+  const verdict = { state, allowed, isRecent: false };
+  if (best !== undefined) return { ...verdict, restorable: 'old' };
+  // If the guest's node is down, its local storages may hold backups that can't be seen.
+  return { ...verdict, restorable: isNodeOnline && !isByLogs ? 'none' : 'unseen' };
+}
+
+function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
+  const { guest, judged, age, dump, formerMaxAge = UNKNOWN_SCHEDULE } = evidence;
+  const allowed = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
+  if (judged === undefined || age === undefined || age > formerMaxAge) {
+    // The API can't show whether the file that a run wrote outside the storages is still there.
+    return dump === undefined ? notRecent('no-job', evidence, allowed) : { ...unknown('no-job', undefined), isRecent: true };
+  }
+  if (judged.mayBeUnfinished) return unknown('no-job', undefined);
+  if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknown('no-job', undefined);
+  return { state: 'no-job', allowed, isRecent: true, restorable: restorableSince(now - formerMaxAge, evidence) };
+}
+
+/** What a guest whose backups are recent enough can be restored from. */
+function restorableSince(freshSince: number, { best, good, leftOut }: BackupEvidence): Restorable {
+  if (leftOut.loss === 'all') return 'none';
+  if (leftOut.isUnread) return 'unseen';
+  const candidates = best === undefined ? good : [best, ...good];
+  return candidates.some((copy) => isSound(copy) && (copy.time ?? 0) >= freshSince) ? 'fresh' : 'unseen';
+}
+
+/** Whether a guest that seems overdue may have a newer backup that wasn't seen. */
+function mayHaveNewer(
+  { targets = [], judged, age, wasSkipped }: BackupEvidence,
+  overdue: readonly JobTarget[],
+  maxAge: number | undefined,
+): boolean {
+  if (overdue.some(({ state }) => state === 'hidden' || state === 'logs-unread')) return true;
+  if (targets.some(({ state }) => state === 'unasked')) return true;
+  // A group whose newest backup can't be dated may hold a recent one.
+  if (judged?.source === 'group' && age === undefined) return true;
+  // Once the jobs' own backups are known, those on other storages count only with an explicit max_age.
+  const isByJob = maxAge === undefined && targets.some(({ storage }) => storage === judged?.storage);
+  return wasSkipped && !isByJob;
+}
+
+/** Whether the fresh backup may be of an earlier guest with the same VMID, or of another cluster's. */
+function mayBeOthers({ guest, good, mayPredate }: BackupEvidence, judged: BackupCopy, freshSince: number): boolean {
+  if (mayPredate) return true;
+  // The cluster can't add to a group of another owner.
+  if (judged.otherOwner !== undefined) return true;
+  if (otherNameOn(judged, guest) === undefined) return false;
+  // A renaming doesn't explain the other name if only older backups have today's.
+  const named = good.find((copy) => copy.storage === judged.storage && hasNameOf(copy, guest));
+  return named?.time !== undefined && named.time < freshSince;
+}

@@ -1,0 +1,184 @@
+/** Walks one list of rules. */
+
+import { type FirewallOptions, type FirewallRule, isForDirection } from '../../pve/firewall/read-rules.ts';
+import { type IpRange, relationOf, relationToAny, type SetEntry } from '../../pve/inventory/ip-ranges.ts';
+import { matchRule, type Packet, type RuleMatch, unusable } from './match.ts';
+import { datacenterOnly, type FirewallNames, type Groups } from './names.ts';
+
+/** A rule that isn't known by its position alone, because its chain is made of several lists. */
+export interface ChainRule extends FirewallRule {
+  /** For example, `dc:3`. */
+  readonly place?: string;
+}
+
+type Outcome = 'accept' | 'drop' | 'reject' | 'unfiltered' | 'unknown';
+
+/** One step in the trace. Steps are listed in the order the packet passes through them. */
+interface PathStep {
+  readonly level: string;
+  /** Position of the rule; `1.0` is the first rule of the group at position 1. */
+  readonly rule: string | undefined;
+  readonly what: string;
+  readonly result: RuleMatch['result'] | Outcome;
+  readonly why: string | undefined;
+  /** Whether this step determined the outcome at its firewall level. */
+  readonly decides: boolean;
+}
+
+/** How one firewall level handles the packet. */
+export interface LevelResult {
+  readonly level: string;
+  readonly outcome: Outcome;
+  /** A description of what decided the outcome. */
+  readonly by: string;
+  /** Set if a part of the source's addresses gets the opposite outcome. */
+  readonly hasExceptions?: boolean;
+  readonly steps: readonly PathStep[];
+}
+
+export function single(level: string, what: string, outcome: Outcome, why: string): LevelResult {
+  return { level, outcome, by: why, steps: [{ level, rule: undefined, what, result: outcome, why, decides: true }] };
+}
+
+export function blocks({ outcome }: Pick<LevelResult, 'outcome'>): boolean {
+  return outcome === 'drop' || outcome === 'reject';
+}
+
+export function undecided(step: PathStep): PathStep {
+  return { ...step, decides: false };
+}
+
+export function policyOf(options: FirewallOptions, key: string, fallback: string): Chain['policy'] {
+  return { key, action: String(options[key] ?? fallback).toUpperCase() };
+}
+
+interface Chain {
+  readonly level: string;
+  readonly rules: readonly ChainRule[];
+  readonly policy: { readonly key: string; readonly action: string };
+  readonly direction: 'in' | 'out' | 'forward';
+  readonly nic: string | undefined;
+  readonly names: FirewallNames;
+}
+
+interface Traffic {
+  readonly packet: Packet;
+  readonly groups: Groups;
+}
+
+/** A rule in its turn. A security group that can't be entered takes one turn, without an action. */
+interface Turn {
+  readonly step: PathStep;
+  readonly action: string | undefined;
+  /** Set if the rule applies to a part of the source's addresses. */
+  readonly part?: RuleMatch['part'];
+}
+
+/**
+ * The first matching rule wins; if none matches, the default policy applies. Rules that can't be evaluated are ignored unless they
+ * could change the result.
+ */
+export function walk(chain: Chain, traffic: Traffic): LevelResult {
+  const passed: Turn[] = [];
+  for (const rule of chain.rules) {
+    const at = rule.place ?? String(rule.pos);
+    const turns = rule.type === 'group' ? groupTurns(rule, at, chain, traffic) : ruleTurns(rule, at, chain, traffic);
+    for (const each of turns) {
+      const turn = afterParts(each, passed, traffic.packet);
+      if (turn.step.result === 'match') return settle(turn, passed);
+      passed.push(turn);
+    }
+  }
+  const { key, action } = chain.policy;
+  const isCertain = passed.every(({ step }) => step.result !== 'unknown' && step.result !== 'partly');
+  const why = isCertain ? 'no rule matched' : 'applies if no rule matches';
+  const step: PathStep = { level: chain.level, rule: undefined, what: `${key} ${action}`, result: 'match', why, decides: true };
+  return settle({ step, action }, passed);
+}
+
+/** Rules for other traffic directions take no turn. */
+function ruleTurns(rule: FirewallRule, at: string, chain: Chain, { packet }: Traffic): readonly Turn[] {
+  if (!isForDirection(rule, chain.direction)) return [];
+  const { result, why, part } = matchRule(rule, packet, chain.names, chain.direction, chain.nic);
+  const step = { level: chain.level, rule: at, what: ruleText(rule), result, why, decides: false };
+  return [{ step, action: rule.action, part }];
+}
+
+function groupTurns(rule: FirewallRule, at: string, chain: Chain, traffic: Traffic): readonly Turn[] {
+  const what = `group ${rule.action}`;
+  const note = (result: PathStep['result'], why: string | undefined): readonly Turn[] => [
+    { step: { level: chain.level, rule: at, what, result, why, decides: false }, action: undefined },
+  ];
+  const off = unusable(rule, chain.direction, chain.nic);
+  if (off !== undefined) return note(off.result, off.why);
+  const rules = traffic.groups.get(rule.action);
+  if (rules === undefined) return note('ignored', 'invalid rule: there is no such group');
+  if (rules === 'hidden') return note('unknown', "the group's rules can't be read");
+  if (rules.length === 0) return note('no-match', 'the group is empty');
+  const inside = { ...chain, nic: undefined, names: datacenterOnly(chain.names) };
+  return rules
+    .flatMap((inner) => ruleTurns({ ...inner, unknown: inner.unknown ?? rule.unknown }, `${at}.${inner.pos}`, inside, traffic))
+    .map((turn) =>
+      ['match', 'partly'].includes(turn.step.result)
+        ? { ...turn, step: { ...turn.step, what: `${what}: ${turn.step.what}` } }
+        : turn,
+    );
+}
+
+/** A rule for a part of the source may get nothing that earlier rules haven't taken, or all that they have left. */
+function afterParts(turn: Turn, earlier: readonly Turn[], { source }: Packet): Turn {
+  if (turn.part === undefined) return turn;
+  const taken = earlier.flatMap(({ part }) => certainRanges(part?.entries ?? []));
+  const asked = turn.part.entries.filter(({ range }) => source.some((own) => relationOf(range, own) !== 'outside'));
+  if (asked.every(({ range }) => relationToAny(range, taken) === 'inside'))
+    return { action: turn.action, step: { ...turn.step, result: 'no-match', why: 'an earlier rule takes these sources' } };
+  const all = [...taken, ...certainRanges(turn.part.entries)];
+  if (source.every((own) => relationToAny(own, all) === 'inside'))
+    return { action: turn.action, step: { ...turn.step, result: 'match', why: 'applies to all other sources' } };
+  return turn;
+}
+
+/** An entry with `nomatch` cuts a hole into the others. */
+function certainRanges(entries: readonly SetEntry[]): readonly IpRange[] {
+  return entries.some(({ nomatch }) => nomatch) ? [] : entries.map(({ range }) => range);
+}
+
+function settle(decision: Turn, passed: readonly Turn[]): LevelResult {
+  const { step } = decision;
+  const outcome = outcomeOf(decision.action ?? '');
+  const where = step.rule === undefined ? step.what : `rule ${step.rule} (${step.what})`;
+  const steps = [...passed.map((turn) => turn.step), { ...step, decides: true }];
+  const result = { level: step.level, outcome, by: where, steps };
+  if (outcome === 'unknown') return { ...result, by: `${where} has an unknown action` };
+  const opposed = passed.filter(
+    ({ action = '' }) => outcomeOf(action) === 'unknown' || (outcomeOf(action) === 'accept') !== (outcome === 'accept'),
+  );
+  const exceptions = opposed.flatMap(({ part, step: { rule } }) => (part === undefined ? [] : [`${part.name} (rule ${rule})`]));
+  const doubts = opposed.map((turn) => turn.step).filter((doubt) => doubt.result === 'unknown');
+  const except = exceptions.length === 0 ? '' : `, except from ${exceptions.join(', ')}`;
+  if (doubts.length === 0) return { ...result, by: `${where}${except}`, hasExceptions: exceptions.length > 0 };
+  const why = doubts.map((doubt) => `rule ${doubt.rule} (${doubt.what}): ${doubt.why}`).join('; ');
+  const unless = `if ${doubts.length === 1 ? "that rule doesn't" : "those rules don't"} match, ${where} applies${except}`;
+  return { ...result, outcome: 'unknown', by: `${why}; ${unless}`, steps: steps.map(undecided) };
+}
+
+function outcomeOf(action: string): Outcome {
+  const name = action.toUpperCase();
+  if (name === 'ACCEPT') return 'accept';
+  if (name === 'DROP') return 'drop';
+  return name === 'REJECT' ? 'reject' : 'unknown';
+}
+
+/** Formats a rule on one line, e.g. `ACCEPT SSH from +dc/management`. */
+export function ruleText(rule: FirewallRule): string {
+  const parts = [rule.action];
+  if (rule.macro !== undefined) parts.push(rule.macro);
+  if (rule.proto !== undefined) parts.push(rule.proto);
+  if (rule.dport !== undefined) parts.push(`port ${rule.dport}`);
+  if (rule.icmpType !== undefined) parts.push(rule.icmpType);
+  if (rule.source !== undefined) parts.push(`from ${rule.source}`);
+  if (rule.sport !== undefined) parts.push(`source port ${rule.sport}`);
+  if (rule.dest !== undefined) parts.push(`to ${rule.dest}`);
+  if (rule.iface !== undefined) parts.push(`on ${rule.iface}`);
+  return parts.join(' ');
+}

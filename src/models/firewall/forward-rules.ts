@@ -1,0 +1,54 @@
+/** What a node does with the packets that it routes: its own forward rules, then the datacenter's, then `policy_forward`. */
+
+import { type FirewallRule, isForDirection, type LevelRules, levelEnabled } from '../../pve/firewall/read-rules.ts';
+import { type ChainRule, type LevelResult, policyOf, single, undecided, walk } from './chain.ts';
+import type { Packet } from './match.ts';
+import type { FirewallNames, Groups } from './names.ts';
+import { appliesForwardRules, type Router } from './read-routing.ts';
+
+export interface RouterSide extends Omit<Router, 'network'> {
+  /** Whether the packet goes through the node's routing, and not only over its bridges. */
+  readonly routes: 'yes' | 'maybe' | 'no';
+}
+
+interface Traffic {
+  readonly packet: Packet;
+  readonly groups: Groups;
+  readonly names: FirewallNames;
+}
+
+/** Empty if there are no forward rules, or if they neither apply to the packet nor would stop it. */
+export function forwardLevels({ node, own, datacenter, routes }: RouterSide, traffic: Traffic): readonly LevelResult[] {
+  const level = `node ${node} forward`;
+  const isInert = own !== undefined && !appliesForwardRules(own);
+  if (own === undefined || datacenter === undefined) {
+    const why = "the node may route this packet, and its own or the datacenter's forward rules can't be read";
+    return isInert || routes === 'no' ? [] : [single(level, 'rules', 'unknown', why)];
+  }
+  const rules = [...chainOf('node', own.rules, traffic.groups), ...chainOf('dc', datacenter.rules, traffic.groups)];
+  const policy = policyOf(datacenter.options, 'policy_forward', 'ACCEPT');
+  if (policy.action === 'ACCEPT' && !rules.some(({ enabled }) => enabled)) return [];
+  const result = walk({ level, rules, policy, direction: 'forward', nic: undefined, names: traffic.names }, traffic);
+  const passes = result.outcome === 'accept' && !result.hasExceptions;
+  if (isInert || routes === 'no') return passes ? [] : [single(level, 'forward rules', 'unfiltered', whyUnused(own))];
+  if (routes === 'yes') return [result];
+  const by = `if the node routes this packet: ${result.by}`;
+  return [passes ? { ...result, by } : { level, outcome: 'unknown', by, steps: result.steps.map(undecided) }];
+}
+
+function whyUnused(own: LevelRules): string {
+  if (appliesForwardRules(own)) return 'the node does not route this packet';
+  const reason = levelEnabled('node', own.options) ? 'the node does not use nftables' : "the node's firewall is off";
+  return `${reason}, so forward rules have no effect`;
+}
+
+/** The forward chain skips every rule and group that names an interface. */
+function chainOf(list: string, rules: readonly FirewallRule[], groups: Groups): readonly ChainRule[] {
+  return rules.flatMap((rule): ChainRule[] => {
+    const placed = { ...rule, place: `${list}:${rule.pos}` };
+    if (isForDirection(rule, 'forward'))
+      return [rule.iface === undefined ? placed : { ...placed, errors: "a forward rule can't name an interface" }];
+    const group = rule.type === 'group' && rule.iface === undefined ? groups.get(rule.action) : undefined;
+    return group === 'hidden' || group?.some((inner) => isForDirection(inner, 'forward')) ? [placed] : [];
+  });
+}

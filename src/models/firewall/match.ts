@@ -1,0 +1,242 @@
+import { type FirewallRule, isForDirection } from '../../pve/firewall/read-rules.ts';
+import {
+  type Family,
+  type IpRange,
+  parseIpRange,
+  type Relation,
+  relationToSet,
+  type SetEntry,
+} from '../../pve/inventory/ip-ranges.ts';
+import { unknownText } from '../../pve/inventory/unknown-settings.ts';
+import { type MacroPattern, macroPatterns } from './macros.ts';
+import { datacenterOnly, type FirewallNames, type Scope, scopesOf } from './names.ts';
+import { ANY_PROTOCOL, portsRelation, protoName } from './ports.ts';
+
+/** A connection to check against the rules. */
+export interface Packet {
+  readonly family: Family;
+  /** Possible addresses of the sender; empty if unknown. */
+  readonly source: readonly IpRange[];
+  /** Possible addresses of the receiver; empty if unknown. */
+  readonly dest: readonly IpRange[];
+  /** For example, `tcp`, `udp`, `icmp` or `icmpv6`. */
+  readonly proto: string;
+  /** Undefined for protocols without ports. */
+  readonly port: number | undefined;
+}
+
+/**
+ * - `match`: the rule applies
+ * - `no-match`: it doesn't
+ * - `off`: it is disabled
+ * - `ignored`: the firewall skips it because it has an error
+ * - `partly`: it applies to a part of the range that was given as the source
+ * - `unknown`: can't be determined
+ */
+export interface RuleMatch {
+  readonly result: 'match' | 'no-match' | 'off' | 'ignored' | 'partly' | 'unknown';
+  /** Undefined for a plain match. */
+  readonly why?: string | undefined;
+  /** With `partly`: the rule's source, and the addresses that it stands for. */
+  readonly part?: { readonly name: string; readonly entries: readonly SetEntry[] } | undefined;
+}
+
+/** The range of client source ports. */
+const CLIENT_PORTS: readonly [number, number] = [1_024, 65_535];
+
+/**
+ * Checks whether a rule applies to the packet.
+ *
+ * @param direction rules for other directions don't match
+ * @param nic the guest's interface; rules for other interfaces don't match
+ */
+export function matchRule(
+  rule: FirewallRule,
+  packet: Packet,
+  names: FirewallNames,
+  direction: 'in' | 'out' | 'forward',
+  nic: string | undefined,
+): RuleMatch {
+  const off = unusable(rule, direction, nic);
+  if (off !== undefined) return off;
+  const traffic = trafficOf(rule, packet);
+  const found = [traffic, matchAddress('source', rule.source, packet, names), matchAddress('dest', rule.dest, packet, names)];
+  const ignored = found.find((f) => f.result === 'ignored');
+  const no = found.find((f) => f.result === 'no-match');
+  const unknown = found.filter((f) => f.result === 'unknown');
+  if (ignored !== undefined) return ignored;
+  // A rule for another service is beside the point, but its addresses could now mean the opposite.
+  if (rule.unknown !== undefined && traffic.result !== 'no-match')
+    return { result: 'unknown', why: unknownText('it', rule.unknown) };
+  if (no !== undefined) return no;
+  if (unknown.length > 0) return { result: 'unknown', why: unknown.map((f) => f.why).join('; ') };
+  return found.find((f) => f.result === 'partly') ?? { result: 'match' };
+}
+
+/** Returns the reason why a rule can't apply regardless of the packet's protocol and addresses, or undefined if it might apply. */
+export function unusable(
+  rule: FirewallRule,
+  direction: 'in' | 'out' | 'forward',
+  nic: string | undefined,
+): RuleMatch | undefined {
+  if (rule.type !== 'group' && !isForDirection(rule, direction)) return { result: 'no-match', why: 'for another direction' };
+  if (!rule.enabled) return { result: 'off', why: 'the rule is disabled' };
+  if (rule.errors !== undefined) return { result: 'ignored', why: `invalid rule: ${rule.errors}` };
+  if (nic !== undefined && rule.iface !== undefined && rule.iface !== nic)
+    return { result: 'no-match', why: `only on ${rule.iface}` };
+  return undefined;
+}
+
+const MATCH: RuleMatch = { result: 'match', why: '' };
+
+/** Compares protocol, ports and ICMP type, including those of the rule's macro. */
+function trafficOf(rule: FirewallRule, packet: Packet): RuleMatch {
+  const own: Partial<MacroPattern> = {
+    ...(rule.proto === undefined ? {} : { proto: rule.proto }),
+    ...(rule.dport === undefined ? {} : { dport: rule.dport }),
+    ...(rule.sport === undefined ? {} : { sport: rule.sport }),
+    ...(rule.icmpType === undefined ? {} : { icmpType: rule.icmpType }),
+  };
+  if (rule.macro === undefined) return patternOf(own, packet);
+  const patterns = macroPatterns(rule.macro, packet.family);
+  if (patterns === undefined) return { result: 'unknown', why: `the ports of macro ${rule.macro} are unknown to this server` };
+  const results = patterns.map((pattern) => patternOf({ ...pattern, ...own }, packet));
+  return (
+    results.find((r) => r.result === 'match') ??
+    results.find((r) => r.result === 'unknown') ?? { result: 'no-match', why: `not ${rule.macro} traffic` }
+  );
+}
+
+function patternOf(pattern: Partial<MacroPattern>, packet: Packet): RuleMatch {
+  const { proto, sport } = pattern;
+  // Older rules give the ICMP type as the destination port.
+  const isIcmp = protoName(proto ?? '').startsWith('icmp');
+  const dport = isIcmp ? undefined : pattern.dport;
+  const icmpType = pattern.icmpType ?? (isIcmp ? pattern.dport : undefined);
+  if (proto === undefined) {
+    // iptables can't match ports without a protocol, so the firewall skips such a rule.
+    return dport === undefined && sport === undefined
+      ? MATCH
+      : { result: 'ignored', why: 'invalid rule: ports without a protocol' };
+  }
+  if (![ANY_PROTOCOL, packet.proto].includes(protoName(proto)))
+    return { result: 'no-match', why: `only matches ${protoName(proto)}` };
+  const port =
+    dport === undefined || packet.port === undefined
+      ? dport === undefined
+        ? 'inside'
+        : 'partly'
+      : portsRelation(dport, packet.port, packet.port);
+  const client = sport === undefined ? 'inside' : portsRelation(sport, ...CLIENT_PORTS);
+  const type = icmpType === undefined ? 'inside' : icmpRelation(icmpType);
+  if (port === 'outside') return { result: 'no-match', why: `only matches port ${dport}` };
+  if (client === 'outside') return { result: 'no-match', why: `only matches source port ${sport}` };
+  if (type === 'outside') return { result: 'no-match', why: `only matches ICMP ${icmpType}` };
+  if (port === 'partly') return { result: 'unknown', why: `port ${dport} is an unknown name or list` };
+  if (client === 'partly') return { result: 'unknown', why: `it depends on the source port (${sport})` };
+  return type === 'partly' ? { result: 'unknown', why: `ICMP type ${icmpType} is unknown to this server` } : MATCH;
+}
+
+/** Whether a rule's ICMP type covers ping, which sends an echo request. */
+function icmpRelation(type: string): Relation {
+  if (['any', 'echo-request', '8', '8/0', '128', '128/0', 'ping'].includes(type)) return 'inside';
+  return /^\d+(?:\/\d+)?$/.test(type) || /^[a-z-]+$/.test(type) ? 'outside' : 'partly';
+}
+
+export function matchAddress(side: 'source' | 'dest', spec: string | undefined, packet: Packet, names: FirewallNames): RuleMatch {
+  if (spec === undefined) return MATCH;
+  const word = side === 'source' ? 'source' : 'destination';
+  const target = resolve(spec, names);
+  if (target.kind === 'missing') return { result: 'ignored', why: `invalid rule: ${spec} does not exist` };
+  if (target.kind === 'hidden') return { result: 'unknown', why: `${target.what} can't be read` };
+  const addresses = packet[side];
+  if (addresses.length === 0) return { result: 'unknown', why: `the ${word} address is not known` };
+  const relations = addresses.map((a) => relationToSet(a, target.entries));
+  if (relations.every((r) => r === 'inside')) return MATCH;
+  if (target.unread !== undefined) return { result: 'unknown', why: `${target.unread} can't be read` };
+  if (relations.every((r) => r === 'outside')) return { result: 'no-match', why: `${word} not in "${spec}"` };
+  const why = `only part of the ${word} is in ${spec}`;
+  // A guest with several addresses uses one of them, and nothing shows which.
+  const isRange = side === 'source' && addresses.length === 1;
+  return isRange ? { result: 'partly', why, part: { name: spec, entries: target.entries } } : { result: 'unknown', why };
+}
+
+type Target =
+  | { readonly kind: 'missing' }
+  | { readonly kind: 'hidden'; readonly what: string }
+  | {
+      readonly kind: 'known';
+      readonly entries: readonly SetEntry[];
+      /** An entry that may hold more addresses. */
+      readonly unread?: string | undefined;
+    };
+
+/**
+ * Resolves a rule's source or destination: `198.51.100.7` (or a list of these), `alias`, `dc/alias`, `guest/alias`, `+set`,
+ * `+dc/set`, `+guest/set` or `+sdn/...`.
+ */
+function resolve(spec: string, names: FirewallNames): Target {
+  if (spec.startsWith('+')) return resolveSet(spec.slice(1), names);
+  const ranges: IpRange[] = [];
+  for (const part of spec.split(',')) {
+    const range = parseIpRange(part);
+    const found = range ?? resolveAlias(part.trim(), names);
+    if (found === 'missing') return { kind: 'missing' };
+    if (found === 'hidden') return { kind: 'hidden', what: `alias ${part.trim()}` };
+    ranges.push(found);
+  }
+  return { kind: 'known', entries: ranges.map((range) => ({ range, nomatch: false })) };
+}
+
+/** The addresses that a rule's source or destination names, or undefined if they can't all be read. */
+export function rangesOf(spec: string, names: FirewallNames): readonly IpRange[] | undefined {
+  const target = resolve(spec, names);
+  if (target.kind !== 'known' || target.unread !== undefined) return undefined;
+  return target.entries.filter(({ nomatch }) => !nomatch).map(({ range }) => range);
+}
+
+function resolveAlias(reference: string, names: FirewallNames): IpRange | 'hidden' | 'missing' {
+  const { scopes, name } = scopesOf(reference);
+  for (const scope of scopes) {
+    const cidr = names.alias(scope, name);
+    if (cidr === 'hidden') return 'hidden';
+    if (cidr !== 'missing') return parseIpRange(cidr) ?? 'hidden';
+  }
+  return 'missing';
+}
+
+function resolveSet(reference: string, names: FirewallNames): Target {
+  // The API doesn't list the sets that SDN creates from its subnets and addresses.
+  if (reference.startsWith('sdn/')) return { kind: 'hidden', what: `SDN set +${reference}` };
+  const { scopes, name } = scopesOf(reference);
+  for (const scope of scopes) {
+    const set = names.set(scope, name);
+    if (set === 'hidden') return { kind: 'hidden', what: `IP set +${reference}` };
+    if (set === 'missing') continue;
+    const entries: SetEntry[] = [];
+    let unread: string | undefined;
+    for (const { cidr, nomatch } of set) {
+      const range = parseIpRange(cidr) ?? resolveAlias(cidr, scope === 'dc' ? datacenterOnly(names) : names);
+      const what = `${cidr} in IP set +${reference}`;
+      if (range === 'hidden' && nomatch) return { kind: 'hidden', what };
+      if (range === 'hidden') unread = what;
+      else if (range !== 'missing') entries.push({ range, nomatch });
+    }
+    return { kind: 'known', entries, unread };
+  }
+  return { kind: 'missing' };
+}
+
+/** Whether the sender is in an IP set; `missing` if there is no such set. */
+export function sourceInSet(
+  packet: Packet,
+  scope: Scope,
+  name: string,
+  names: FirewallNames,
+): 'yes' | 'no' | 'unknown' | 'missing' {
+  const set = names.set(scope, name);
+  if (set === 'missing') return 'missing';
+  const found = matchAddress('source', `+${scope}/${name}`, packet, names);
+  if (found.result === 'match') return 'yes';
+  return found.result === 'unknown' || found.result === 'partly' ? 'unknown' : 'no';
+}

@@ -1,0 +1,43 @@
+/** The rules that a node applies to packets bound for itself, in their order. */
+
+import { type FirewallRule, parseFirewallRules } from '../../pve/firewall/read-rules.ts';
+import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import type { ChainRule } from './chain.ts';
+import type { Packet } from './match.ts';
+import { type FirewallNames, LOCAL_NETWORK, MANAGEMENT } from './names.ts';
+import type { NodeFirewall } from './read-path-facts.ts';
+
+/** SSH, the SPICE proxy, consoles, the web interface and migration. */
+const MANAGEMENT_PORTS = '22,3128,5900:5999,8006,60000:60050';
+const COROSYNC_PORTS = '5404:5405';
+
+/** Undefined if the node's or the datacenter's rules can't be read. Built-in rules for other protocols are left out. */
+export function nodeRules(firewall: NodeFirewall, names: FirewallNames, { proto }: Packet): readonly ChainRule[] | undefined {
+  const { own, datacenter, interfaces } = firewall;
+  if (own === undefined || datacenter === undefined) return undefined;
+  const listed = (list: string, rules: readonly FirewallRule[]): readonly ChainRule[] =>
+    rules.map((rule) => {
+      const iface = interfaces.find(({ altNames }) => altNames.includes(rule.iface ?? ''))?.name ?? rule.iface;
+      return { ...rule, iface, place: `${list}:${rule.pos}` };
+    });
+  const builtIn = (...rows: readonly Readonly<Record<string, string>>[]): readonly ChainRule[] =>
+    parseFirewallRules(rows.map((row) => ({ ...row, action: 'ACCEPT' })))
+      .filter((rule) => rule.proto === proto)
+      .map((rule) => ({ ...rule, place: 'built-in' }));
+  const managers = names.set('dc', MANAGEMENT) === 'missing' ? `dc/${LOCAL_NETWORK}` : `+dc/${MANAGEMENT}`;
+  return [
+    ...builtIn({ proto: 'igmp' }),
+    ...listed('node', own.rules),
+    ...listed('dc', datacenter.rules),
+    ...builtIn({ proto: 'tcp', dport: MANAGEMENT_PORTS, source: managers }, ...corosyncRules(firewall)),
+  ];
+}
+
+/** On each link, a node accepts corosync from the other nodes' addresses on that link. */
+function corosyncRules({ node, corosync }: NodeFirewall): readonly Readonly<Record<string, string>>[] {
+  const isAddress = (text: string): boolean => parseIpRange(text) !== undefined;
+  return [...(corosync.find((member) => member.node === node)?.links ?? [])].flatMap(([link, dest]) => {
+    const peers = corosync.flatMap((member) => (member.node === node ? [] : (member.links.get(link) ?? []))).filter(isAddress);
+    return peers.length > 0 && isAddress(dest) ? [{ proto: 'udp', dport: COROSYNC_PORTS, source: peers.join(','), dest }] : [];
+  });
+}

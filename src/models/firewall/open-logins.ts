@@ -1,0 +1,37 @@
+/** The nodes on which anyone on the internet can try to log in. */
+
+import { type LevelRules, levelEnabled, policies, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { type LoadedNames, namesOf, UNREAD_NAMES } from './names.ts';
+import { inboundRules, isManagedByEveryone, ruleForStrangers, WEB_PORT } from './open-ports.ts';
+import { type PublicUplink, publicUplinks } from './reach.ts';
+
+/** What stands between a stranger and the nodes. Parts that weren't read are `undefined`. */
+export interface Defences {
+  readonly networks: ReadonlyMap<string, NodeNetwork> | undefined;
+  readonly clusterFirewall: LevelRules | undefined;
+  readonly nodeFirewalls?: ReadonlyMap<string, LevelRules> | undefined;
+  readonly securityGroups?: readonly SecurityGroup[] | undefined;
+  readonly firewallNames?: LoadedNames | undefined;
+}
+
+/** Returns their public addresses. A firewall that wasn't read is no evidence that it keeps anyone out. */
+export function openLogins(defences: Defences, port: number = WEB_PORT): readonly string[] {
+  const addresses = [...(defences.networks ?? [])].flatMap(([node, network]) => {
+    const open = publicUplinks(network).find((uplink) => letsStrangersIn(defences, node, uplink, port));
+    return open?.address ?? [];
+  });
+  return [...new Set(addresses)];
+}
+
+function letsStrangersIn(defences: Defences, node: string, uplink: PublicUplink, port: number): boolean {
+  const { clusterFirewall, nodeFirewalls, securityGroups, firewallNames = UNREAD_NAMES } = defences;
+  const own = nodeFirewalls?.get(node) ?? { options: {}, rules: [] };
+  if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options)) return true;
+  if (!levelEnabled('node', own.options)) return true;
+  const names = namesOf(firewallNames, undefined);
+  const rules = inboundRules([...own.rules, ...clusterFirewall.rules], securityGroups);
+  const deciding = ruleForStrangers(rules, names, uplink, port);
+  if (deciding !== undefined) return deciding.action === 'ACCEPT';
+  return isManagedByEveryone(names) || policies('cluster', clusterFirewall.options).in === 'ACCEPT';
+}

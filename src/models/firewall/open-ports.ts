@@ -1,0 +1,125 @@
+/** What the rules open to everyone, above all the ports for remote access and databases. */
+
+import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
+import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { matchAddress, matchRule, type Packet, sourceInSet } from './match.ts';
+import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
+import type { PublicUplink } from './reach.ts';
+
+export const SSH_PORT = 22;
+export const WEB_PORT = 8006;
+const ADMIN_PORTS = [
+  ...[SSH_PORT, 23, 445, 623, 3128, 3306, 3389, 5432, 5900, 6379, WEB_PORT, 27017].map((port) => ({ proto: 'tcp', port })),
+  ...[623, 3389].map((port) => ({ proto: 'udp', port })),
+];
+type Service = (typeof ADMIN_PORTS)[number];
+
+/** Addresses from all over the internet. A source that holds them all is everyone, whatever few it leaves out. */
+const STRANGERS: readonly { readonly family: Family; readonly addresses: readonly string[] }[] = [
+  { family: 4, addresses: ['11.0.0.1', '61.0.0.1', '121.0.0.1', '151.0.0.1', '211.0.0.1'] },
+  { family: 6, addresses: ['2001:200::1', '2600::1', '2a00::1', '2c00::1'] },
+];
+
+export interface Opening {
+  readonly rule: FirewallRule;
+  readonly ports: readonly number[];
+  /** For example, `port 8006` or `everything`. */
+  readonly what: string;
+  /** Whether an earlier rule keeps some sources out, which shows that all the others are meant. */
+  readonly hasExceptions: boolean;
+  /** Whether another rule allows the same port for some sources only, and this one makes that pointless. */
+  readonly undoesLimit: boolean;
+}
+
+/** One opening for each port that a rule names, or one for a rule that names none. */
+export function openingsIn(rules: readonly FirewallRule[], names: FirewallNames): readonly Opening[] {
+  const inbound = rules.filter((rule) => rule.enabled && isForDirection(rule, 'in'));
+  return inbound.flatMap((rule, index): Opening[] => {
+    if (rule.action !== 'ACCEPT') return [];
+    const open = ADMIN_PORTS.filter((service) => takesEveryone(rule, service, names));
+    const namesPorts = (rule.dport ?? rule.macro) !== undefined;
+    return [...groupBy(open, ({ port }) => (namesPorts ? `port ${port}` : allOf(rule)))].flatMap(
+      ([what, services]): Opening[] => {
+        const concerns = (other: FirewallRule): boolean => services.some((service) => coversService(other, service, names));
+        const blocking = inbound.slice(0, index).filter((other) => other.action !== 'ACCEPT' && concerns(other));
+        const isBlocked = (service: Service): boolean =>
+          blocking.some((other) => other.iface === undefined && other.dest === undefined && takesEveryone(other, service, names));
+        if (services.every(isBlocked)) return [];
+        if (blocking.some(({ unknown }) => unknown !== undefined)) return [];
+        const isLimit = (other: FirewallRule): boolean =>
+          other.action === 'ACCEPT' && other.source !== undefined && other !== rule && (other.dport ?? other.macro) !== undefined;
+        const ports = [...new Set(services.map(({ port }) => port))];
+        const undoesLimit = inbound.some((other) => isLimit(other) && concerns(other));
+        return [{ rule, ports, what, hasExceptions: blocking.length > 0, undoesLimit }];
+      },
+    );
+  });
+}
+
+/** The inbound rules that are in force, with each group's rules in its place. A group that wasn't read has none. */
+export function inboundRules(rules: readonly FirewallRule[], groups: readonly SecurityGroup[] = []): readonly FirewallRule[] {
+  const isInForce = ({ enabled, errors }: FirewallRule): boolean => enabled && errors === undefined;
+  const inserted = (rule: FirewallRule): readonly FirewallRule[] =>
+    insertedBy(rule, groups.find(({ name }) => name === rule.action)?.rules ?? []);
+  return rules
+    .filter(isInForce)
+    .flatMap((rule) => (rule.type === 'group' ? inserted(rule) : [rule]))
+    .filter((rule) => isInForce(rule) && isForDirection(rule, 'in'));
+}
+
+/** The first rule that takes everyone's connections to a TCP port of this uplink, going by its known settings. */
+export function ruleForStrangers(
+  rules: readonly FirewallRule[],
+  names: FirewallNames,
+  { iface, address }: PublicUplink,
+  port: number,
+): FirewallRule | undefined {
+  const dest = [address].flatMap((own) => parseIpRange(own) ?? []);
+  const packets = packetsFor({ proto: 'tcp', port }).filter(({ family }) => family === dest[0]?.family);
+  return rules
+    .filter((rule) => rule.iface === undefined || [iface.name, ...iface.altNames].includes(rule.iface))
+    .find((rule) =>
+      packets.some(
+        (packet) => matchRule({ ...rule, unknown: undefined }, { ...packet, dest }, names, 'in', undefined).result === 'match',
+      ),
+    );
+}
+
+/** Whether a rule's source is the whole IPv4 internet, whatever traffic it is for. */
+export function isFromEveryone({ source }: FirewallRule, names: FirewallNames): boolean {
+  const packets = packetsFor({ proto: 'tcp', port: SSH_PORT }).filter(({ family }) => family === 4);
+  return packets.every((packet) => matchAddress('source', source, packet, names).result === 'match');
+}
+
+/** Whether a rule is for this service, whatever its source. */
+export function coversService(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
+  return takesEveryone({ ...rule, source: undefined, unknown: undefined }, service, names);
+}
+
+export function coversAdminPort(rule: FirewallRule): boolean {
+  return ADMIN_PORTS.some((service) => coversService(rule, service, namesOf(UNREAD_NAMES, undefined)));
+}
+
+/** Nodes always accept SSH and the web interface from the IP set `management`. */
+export function isManagedByEveryone(names: FirewallNames): boolean {
+  return packetsFor({ proto: 'tcp', port: SSH_PORT }).some((packet) => sourceInSet(packet, 'dc', MANAGEMENT, names) === 'yes');
+}
+
+function packetsFor(service: Service): readonly Packet[] {
+  return STRANGERS.map(({ family, addresses }) => ({
+    ...service,
+    family,
+    source: addresses.flatMap((address) => parseIpRange(address) ?? []),
+    dest: [],
+  }));
+}
+
+function takesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
+  const anyTarget = { ...rule, dest: undefined };
+  return packetsFor(service).some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
+}
+
+function allOf({ proto }: FirewallRule): string {
+  return proto === undefined ? 'everything' : `all ${proto} ports`;
+}

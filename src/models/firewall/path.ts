@@ -1,0 +1,212 @@
+import { boolOf } from '../../api/lenient.ts';
+import type { FirewallOptions, FirewallRule } from '../../pve/firewall/read-rules.ts';
+import { blocks, type ChainRule, type LevelResult, policyOf, single, undecided, walk } from './chain.ts';
+import { forwardLevels, type RouterSide } from './forward-rules.ts';
+import { type Packet, sourceInSet } from './match.ts';
+import type { FirewallNames, Groups } from './names.ts';
+import type { VnetFirewall } from './read-path-facts.ts';
+
+/** A guest's firewall as it applies to one interface. Parts that can't be read are `undefined`. */
+export interface GuestSide {
+  /** The display name, such as `guest 100`. */
+  readonly label: string;
+  /** The interface's configuration key, e.g. `net0`. */
+  readonly nic: string;
+  /** The interface's `firewall` flag. */
+  readonly nicFirewall: boolean | undefined;
+  readonly linkDown: boolean;
+  readonly options: FirewallOptions | undefined;
+  readonly rules: readonly FirewallRule[] | undefined;
+  readonly names: FirewallNames;
+  /** Whether the IP filter lets the guest send from its address; undefined without a filter. */
+  readonly ipfilter: 'no' | 'yes' | 'unknown' | undefined;
+}
+
+/** The firewall of an interface's VNet. */
+export interface VnetSide extends Pick<VnetFirewall, 'label' | 'options' | 'rules' | 'nftables'> {
+  readonly names: FirewallNames;
+}
+
+/** A node's firewall as it applies to one interface. Parts that can't be read are `undefined`. */
+interface NodeSide {
+  readonly node: string;
+  readonly nic: string | undefined;
+  readonly isOn: boolean | undefined;
+  /** In the order in which the node applies them. */
+  readonly rules: readonly ChainRule[] | undefined;
+  /** The datacenter's options, which hold the policy of all nodes. */
+  readonly options: FirewallOptions | undefined;
+}
+
+export interface PathFacts {
+  readonly packet: Packet;
+  /** Whether the datacenter firewall is enabled; if not, nothing is filtered at any level. Undefined if unreadable. */
+  readonly datacenterOn: boolean | undefined;
+  readonly groups: Groups;
+  readonly names: FirewallNames;
+  /** Undefined if the source isn't a guest in this cluster. */
+  readonly from: GuestSide | undefined;
+  readonly vnets: readonly VnetSide[];
+  readonly routers: readonly RouterSide[];
+  readonly to: GuestSide | NodeSide;
+}
+
+/** Whether Proxmox VE's firewall lets the packet through. */
+export type PathVerdict =
+  'allowed' | 'blocked' | `${'allowed' | 'blocked'}, except from some sources` | 'not filtered' | 'unknown';
+
+export interface PathResult {
+  readonly verdict: PathVerdict;
+  /** The level and rule that decided the verdict. */
+  readonly by: string;
+  readonly levels: readonly LevelResult[];
+}
+
+/** Follows a packet from its source to an interface: out of the source guest, through VNets and nodes, into the guest or node. */
+export function tracePath(facts: PathFacts): PathResult {
+  const unplugged = unpluggedLevel(facts);
+  if (unplugged !== undefined) return { verdict: 'blocked', by: `${unplugged.level}: ${unplugged.by}`, levels: [unplugged] };
+  if (facts.datacenterOn === false) {
+    const by = 'the datacenter firewall is off, so nothing is filtered anywhere';
+    return {
+      verdict: 'not filtered',
+      by,
+      levels: [single('datacenter', 'firewall option', 'unfiltered', 'the firewall is off')],
+    };
+  }
+  const levels = [
+    ...(facts.from === undefined ? [] : [guestLevel(facts.from, 'out', facts)]),
+    ...facts.vnets.map((vnet) => vnetLevel(vnet, facts)),
+    ...facts.routers.flatMap((router) => forwardLevels(router, facts)),
+    'node' in facts.to ? nodeLevel(facts.to, facts) : guestLevel(facts.to, 'in', facts),
+  ];
+  const verdict = verdictOf(levels);
+  if (facts.datacenterOn === undefined && verdict.verdict !== 'unknown' && levels.some((l) => blocks(l) || l.hasExceptions)) {
+    const by = `can't tell whether the datacenter firewall is on; if it is: ${verdict.by}`;
+    return { verdict: 'unknown', by, levels };
+  }
+  return { ...verdict, levels };
+}
+
+/** An unplugged interface passes no traffic, regardless of the firewall. */
+function unpluggedLevel({ from, to }: PathFacts): LevelResult | undefined {
+  if (from?.linkDown === true)
+    return single(`${from.label} ${from.nic} out`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
+  if ('node' in to || !to.linkDown) return undefined;
+  return single(`${to.label} ${to.nic} in`, 'link_down', 'drop', 'the interface is unplugged (link_down)');
+}
+
+function verdictOf(levels: readonly LevelResult[]): Omit<PathResult, 'levels'> {
+  const by = (deciding: readonly LevelResult[]): string => deciding.map((l) => `${l.level}: ${l.by}`).join('; ');
+  const blocking = levels.find((l) => blocks(l) && !l.hasExceptions);
+  if (blocking !== undefined) return { verdict: 'blocked', by: by([blocking]) };
+  const limiting = levels.filter((l) => l.hasExceptions);
+  const unknown = levels.filter((l) => l.outcome === 'unknown');
+  if (unknown.length > 0) return { verdict: 'unknown', by: by([...unknown, ...limiting]) };
+  if (limiting.some(blocks)) return { verdict: 'blocked, except from some sources', by: by(limiting) };
+  if (limiting.length > 0) return { verdict: 'allowed, except from some sources', by: by(limiting) };
+  const accepting = levels.filter((l) => l.outcome === 'accept');
+  return accepting.length === 0 ? { verdict: 'not filtered', by: by(levels) } : { verdict: 'allowed', by: by(accepting) };
+}
+
+function guestLevel(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
+  const result = guestRules(side, direction, facts);
+  return direction === 'in' && side.nicFirewall !== false ? withBlacklistCaveat(result, facts) : result;
+}
+
+function nodeLevel({ node, nic, isOn, rules, options }: NodeSide, facts: PathFacts): LevelResult {
+  const level = `node ${node}${nic === undefined ? '' : ` ${nic}`} inbound`;
+  if (isOn === undefined) return single(level, 'firewall option', 'unknown', "the node's firewall options can't be read");
+  if (!isOn) return single(level, 'firewall option', 'unfiltered', "the node's firewall is off");
+  const before = implicitInboundRules(level, facts);
+  if (before?.outcome === 'drop') return before;
+  if (rules === undefined || options === undefined)
+    return single(level, 'rules', 'unknown', "the node's or the datacenter's rules can't be read");
+  if (nic === undefined && rules.some(({ enabled, type, iface }) => enabled && type !== 'out' && iface !== undefined))
+    return single(level, 'rules', 'unknown', "some rules apply to one interface only, and the node's interfaces are not known");
+  const policy = policyOf(options, 'policy_in', 'DROP');
+  const result = walk({ level, rules, policy, direction: 'in', nic, names: facts.names }, facts);
+  return withBlacklistCaveat(afterImplicit(before, result), facts);
+}
+
+function withBlacklistCaveat(result: LevelResult, facts: PathFacts): LevelResult {
+  if (!isPartlyListed(facts) || (blocks(result) && !result.hasExceptions)) return result;
+  return { ...result, by: `${result.by}, but packets from addresses in the datacenter's blacklist IP set are dropped` };
+}
+
+/** True if the blacklist is readable but the match is inconclusive, e.g. because it lists only some of the source's addresses. */
+function isPartlyListed({ packet, names }: PathFacts): boolean {
+  const content = names.set('dc', 'blacklist');
+  return Array.isArray(content) && sourceInSet(packet, 'dc', 'blacklist', names) === 'unknown';
+}
+
+function guestRules(side: GuestSide, direction: 'in' | 'out', facts: PathFacts): LevelResult {
+  const level = `${side.label} ${side.nic} ${direction}bound`;
+  if (side.nicFirewall === false) return single(level, "interface's firewall flag", 'unfiltered', `${side.nic} has firewall=0`);
+  const { options } = side;
+  const before = direction === 'in' ? implicitInboundRules(level, facts) : implicitOutboundRules(level, side);
+  // The blacklist applies to every interface with firewall=1, even if the guest's firewall is off.
+  if (direction === 'in' && side.nicFirewall === true && before?.outcome === 'drop') return before;
+  const on = options === undefined ? undefined : (boolOf(options['enable']) ?? false);
+  if (on === false) {
+    const off = single(level, 'firewall option', 'unfiltered', "the guest's firewall is off");
+    if (direction === 'out' || before === undefined) return off;
+    const by = side.nicFirewall === undefined ? `${before.by}, which applies if the interface has firewall=1` : before.by;
+    return { ...before, outcome: 'unknown', by: `${off.by}; ${by}`, steps: [...before.steps, ...off.steps].map(undecided) };
+  }
+  if (on === undefined || options === undefined)
+    return single(level, 'firewall option', 'unknown', "the guest's firewall options can't be read");
+  if (side.nicFirewall === undefined)
+    return single(level, "interface's firewall flag", 'unknown', "the guest's configuration can't be read");
+  if (dhcp(options, direction, facts.packet)) return single(level, 'dhcp option', 'accept', 'the dhcp option allows DHCP');
+  if (before !== undefined && before.outcome !== 'unknown') return before;
+  if (side.rules === undefined) return single(level, 'rules', 'unknown', "the guest's rules can't be read");
+  const policy = policyOf(options, direction === 'in' ? 'policy_in' : 'policy_out', direction === 'in' ? 'DROP' : 'ACCEPT');
+  return afterImplicit(before, walk({ level, rules: side.rules, policy, direction, nic: side.nic, names: side.names }, facts));
+}
+
+/** Combines the result of the rules with that of an earlier filter which may or may not have dropped the packet. */
+function afterImplicit(before: LevelResult | undefined, result: LevelResult): LevelResult {
+  if (before === undefined || (blocks(result) && !result.hasExceptions))
+    return { ...result, steps: [...(before?.steps ?? []), ...result.steps] };
+  const by = result.outcome === 'unknown' || result.hasExceptions ? `${result.by}; ${before.by}` : before.by;
+  return { ...before, by, steps: [...before.steps, ...result.steps].map(undecided) };
+}
+
+/** Packets from addresses in the datacenter's `blacklist` IP set are dropped before the guest's rules are checked. */
+function implicitInboundRules(level: string, facts: PathFacts): LevelResult | undefined {
+  if (isPartlyListed(facts)) return undefined;
+  const listed = sourceInSet(facts.packet, 'dc', 'blacklist', facts.names);
+  const what = 'datacenter blacklist IP set';
+  if (listed === 'yes') return single(level, what, 'drop', "the source is in the datacenter's blacklist IP set");
+  return listed === 'unknown'
+    ? single(level, what, 'unknown', "can't tell whether the source is in the datacenter's blacklist IP set")
+    : undefined;
+}
+
+/** With an IP filter, a guest can send only from its own addresses. */
+function implicitOutboundRules(level: string, side: GuestSide): LevelResult | undefined {
+  if (side.ipfilter === 'no')
+    return single(level, 'IP filter', 'drop', `the IP filter on ${side.nic} does not allow its address`);
+  if (side.ipfilter !== 'unknown') return undefined;
+  return single(level, 'IP filter', 'unknown', `it is not known whether the IP filter on ${side.nic} allows its address`);
+}
+
+function dhcp(options: FirewallOptions, direction: 'in' | 'out', packet: Packet): boolean {
+  if (packet.proto !== 'udp' || boolOf(options['dhcp']) === false) return false;
+  const [server, client] = packet.family === 4 ? [67, 68] : [547, 546];
+  return packet.port === (direction === 'out' ? server : client);
+}
+
+function vnetLevel(side: VnetSide, facts: PathFacts): LevelResult {
+  const { label: level, options } = side;
+  if (options === undefined) return single(level, 'firewall option', 'unknown', "the VNet's firewall can't be read");
+  if (boolOf(options['enable']) !== true) return single(level, 'firewall option', 'unfiltered', "the VNet's firewall is off");
+  if (side.nftables === false)
+    return single(level, "node's nftables option", 'unfiltered', 'the node does not use nftables, so VNet rules have no effect');
+  if (side.nftables === undefined)
+    return single(level, "node's nftables option", 'unknown', 'it is not known whether the node uses nftables');
+  if (side.rules === undefined) return single(level, 'rules', 'unknown', "the VNet's rules can't be read");
+  const policy = policyOf(options, 'policy_forward', 'ACCEPT');
+  return walk({ level, rules: side.rules, policy, direction: 'forward', nic: undefined, names: side.names }, facts);
+}

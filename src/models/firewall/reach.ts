@@ -1,0 +1,84 @@
+/** Who can send packets to a node or a guest, going by their addresses. */
+
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { isPublic, isWithin } from '../../pve/inventory/ip-ranges.ts';
+import { isWayOut } from '../../pve/nodes/network-faults.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+
+/**
+ * - `public`: the internet, as an address shows
+ * - `unknown`: perhaps the internet, as with DHCP or a network that wasn't read
+ * - `private`: the network behind its gateway
+ * - `inner`: only a VPN or a network without a gateway
+ */
+export type Reach = 'public' | 'unknown' | 'private' | 'inner';
+
+const WIDEST_FIRST: readonly Reach[] = ['public', 'unknown', 'private', 'inner'];
+
+export function mayBePublic(reach: Reach): boolean {
+  return reach === 'public' || reach === 'unknown';
+}
+
+function isIpv4(address: string): boolean {
+  return isWithin(address, ['0.0.0.0/0']);
+}
+
+function isPublicIpv4(address: string): boolean {
+  return isIpv4(address) && isPublic(address);
+}
+
+/** Where the internet reaches a node. */
+export interface PublicUplink {
+  readonly iface: NodeInterface;
+  /** Without the prefix length. */
+  readonly address: string;
+}
+
+/**
+ * The way out decides. Storage networks are often given any numbers, and a home router hands out global IPv6 addresses but lets
+ * nothing in, so IPv6 counts only where there is no way out by IPv4.
+ */
+export function publicUplinks(network: NodeNetwork | undefined): readonly PublicUplink[] {
+  const live = network?.interfaces.filter(({ active, autostart }) => active || autostart) ?? [];
+  const among = (interfaces: readonly NodeInterface[], fits: (address: string) => boolean): readonly PublicUplink[] =>
+    interfaces.flatMap((iface) => iface.addresses.filter(fits).map((cidr) => ({ iface, address: cidr.replace(/\/.*/, '') })));
+  const waysOut = live.filter(isWayOut);
+  if (waysOut.length > 0 || network?.hidesBridges === true) return among(waysOut, isPublicIpv4);
+  // A node with only IPv6, or one whose routes are set by commands of another form.
+  const routed = live.filter(({ gateways, options }) => gateways.length > 0 || options.some((line) => /\broute\b/.test(line)));
+  return among(routed, isPublic);
+}
+
+/** The reach of a node, or of one of its interfaces. */
+export function reachOf(network: NodeNetwork | undefined, iface?: string): Reach {
+  const own =
+    network?.interfaces.filter(({ name, altNames }) => iface === undefined || [name, ...altNames].includes(iface)) ?? [];
+  const addresses = own.flatMap((each) => each.addresses);
+  if (publicUplinks(network).length > 0 && addresses.some(isPublic)) return 'public';
+  if (network === undefined || network.hidesBridges === true) return iface === undefined ? 'unknown' : 'private';
+  if (addresses.some(isPublicIpv4) || own.some(({ method }) => method === 'dhcp')) return 'unknown';
+  return iface === undefined || own.some(({ gateways }) => gateways.length > 0) ? 'private' : 'inner';
+}
+
+/** These interfaces give away the network that they are on. */
+export function publicNicsAmong(nics: readonly GuestNic[]): readonly GuestNic[] {
+  return nics.filter(({ ip = '' }) => isPublicIpv4(ip));
+}
+
+/** @param publicNics those of all guests */
+export function guestReach(nics: readonly GuestNic[], network: NodeNetwork | undefined, publicNics: readonly GuestNic[]): Reach {
+  const besideNode: Reach = mayBePublic(reachOf(network)) ? 'unknown' : 'private';
+  const ofNetwork = ({ bridge, vlan }: GuestNic): Reach => {
+    if (publicNics.some((other) => other.bridge === bridge && other.vlan === vlan)) return 'public';
+    const ofBridge = reachOf(network, bridge ?? '');
+    // A bridge without ports lies behind the node, as with NAT on a rented server.
+    const isBehindNode = network?.interfaces.some(({ name, ports }) => name === bridge && ports.length === 0) === true;
+    return isBehindNode || (ofBridge === 'public' && vlan === undefined) ? ofBridge : besideNode;
+  };
+  const reaches = nics.map((nic): Reach => {
+    const reach = ofNetwork(nic);
+    const hasPrivateAddress = nic.ip !== undefined && isIpv4(nic.ip) && !isPublic(nic.ip);
+    return reach === 'public' && hasPrivateAddress ? 'unknown' : reach;
+  });
+  return WIDEST_FIRST.find((reach) => reaches.includes(reach)) ?? besideNode;
+}

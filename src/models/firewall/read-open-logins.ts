@@ -1,0 +1,32 @@
+import { eachNode } from '../../api/fan-out.ts';
+import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { levelEnabled, readLevelRules, readSecurityGroups } from '../../pve/firewall/read-rules.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { readDatacenterNames } from './names.ts';
+import { openLogins } from './open-logins.ts';
+import { publicUplinks } from './reach.ts';
+
+/** Takes one request per node. The firewall is read only if a node has a public address. */
+export async function readOpenLogins(call: Call, inventory: Inventory): Promise<Reading<readonly string[]>> {
+  const read = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
+  const networks = new Map(read.results.map(({ item, data }) => [item, data.data]));
+  const gaps = [read.gaps, ...read.results.map(({ data }) => data)];
+  const exposed = [...networks.keys()].filter((node) => publicUplinks(networks.get(node)).length > 0);
+  if (exposed.length === 0) return withGaps([], ...gaps);
+
+  const datacenter = await attempt({}, () => readLevelRules(call, { scope: 'cluster' }));
+  const clusterFirewall = datacenter.data;
+  if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options))
+    return withGaps(openLogins({ networks, clusterFirewall }), ...gaps, datacenter);
+
+  const [own, groups, names] = await Promise.all([
+    eachNode(call, exposed, (_, node) => readLevelRules(call, { scope: 'node', node })),
+    attemptReading(() => readSecurityGroups(call)),
+    readDatacenterNames(call, clusterFirewall.rules),
+  ]);
+  const nodeFirewalls = new Map(own.results.map(({ item, data }) => [item, data]));
+  const defences = { networks, clusterFirewall, nodeFirewalls, securityGroups: groups.data, firewallNames: names.data };
+  return withGaps(openLogins(defences), ...gaps, own.gaps, groups, names);
+}

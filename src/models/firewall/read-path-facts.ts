@@ -1,0 +1,322 @@
+import { boolOf, listOf, textOf } from '../../api/lenient.ts';
+import { attempt, attemptReading, complete, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import {
+  type FirewallOptions,
+  type FirewallRule,
+  type LevelRules,
+  levelEnabled,
+  readFirewallOptions,
+  readFirewallRules,
+  readLevelRules,
+  type SetLevel,
+} from '../../pve/firewall/read-rules.ts';
+import { type GuestNetwork, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
+import { parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
+import { type CorosyncNode, parseCorosyncNodes, readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type NodeInterface, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import {
+  type AliasesAndSets,
+  type FirewallNames,
+  type Groups,
+  LOCAL_NETWORK,
+  type LoadedNames,
+  MANAGEMENT,
+  namesOf,
+  readAliasesAndSets,
+  readGroups,
+  readSets,
+  referredSets,
+} from './names.ts';
+import { forwardRulesOf, NO_ROUTING, type Routing, readRouting } from './read-routing.ts';
+
+/** The firewall of one guest, with its interfaces and addresses. Parts that can't be read are `undefined`. */
+export interface GuestFirewall {
+  readonly guest: Guest;
+  readonly network: GuestNetwork;
+  readonly options: FirewallOptions | undefined;
+  readonly rules: readonly FirewallRule[] | undefined;
+  readonly aliasesAndSets: AliasesAndSets;
+  /** Why the guest's live addresses weren't queried. */
+  readonly addressGaps: Gaps;
+}
+
+/**
+ * Reads every level at which Proxmox VE filters a packet bound for a guest. Takes about 20 requests for two guests, plus 3 per VNet
+ * and one per security group or IP set used in the rules (at most 40 groups, and 40 sets per level).
+ *
+ * Source: firewall options, rules, aliases and IP sets for the datacenter (Sys.Audit on /) and the guests (VM.Audit); the guests'
+ * configurations and live addresses; VNets and their rules (SDN.Audit); the nodes' firewalls and networks (Sys.Audit).
+ */
+export async function readPath(call: Call, target: Guest, source: Guest | undefined): Promise<Reading<PathReading>> {
+  const [datacenter, to, from] = await Promise.all([
+    readDatacenter(call),
+    readGuestFirewall(call, target),
+    source === undefined ? undefined : readGuestFirewall(call, source),
+  ]);
+  const fromData = from?.data;
+  const ends = fromData === undefined ? [to.data] : [fromData, to.data];
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, ends)]);
+  const rules = [...[...ends, ...vnets.data].flatMap((level) => level.rules ?? []), ...forwardRulesOf(routing.data)];
+  const groups = await readUsedGroups(call, datacenter.data, rules);
+  const all = withGroupRules(rules, groups.data);
+  const [opened, ofTarget, ofSource] = await Promise.all([
+    openSets(call, datacenter.data.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
+    openGuestSets(call, to.data, all),
+    fromData === undefined ? undefined : openGuestSets(call, fromData, all),
+  ]);
+  const needsNetwork = opened.data.contents.has(MANAGEMENT) && opened.data.aliases?.has(LOCAL_NETWORK) !== true;
+  const [toNetwork, fromNetwork] = await Promise.all(
+    [target, source].map((guest) =>
+      needsNetwork && guest ? attemptReading(() => readLocalNetwork(call, guest.node)) : undefined,
+    ),
+  );
+  const data: PathReading = {
+    datacenterOn: datacenter.data.on,
+    groups: groups.data,
+    names: namesOf(opened.data, undefined, toNetwork?.data),
+    vnets: vnets.data,
+    routing: routing.data,
+    to: { firewall: to.data, names: namesOf(opened.data, ofTarget.data, toNetwork?.data) },
+    from:
+      fromData === undefined || ofSource === undefined
+        ? undefined
+        : { firewall: fromData, names: namesOf(opened.data, ofSource.data, fromNetwork?.data) },
+  };
+  const sides = [from, ofSource, toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
+  return withGaps(data, datacenter, to, vnets, routing, groups, opened, ofTarget, ...sides);
+}
+
+/** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
+export interface NodeFirewall {
+  readonly node: string;
+  readonly interfaces: readonly NodeInterface[];
+  readonly own: LevelRules | undefined;
+  readonly datacenter: LevelRules | undefined;
+  readonly corosync: readonly CorosyncNode[];
+}
+
+export interface NodePathReading extends Omit<PathReading, 'to'> {
+  readonly to: NodeFirewall;
+}
+
+/** Like `readPath`, for a packet bound for a node. It also reads the datacenter's rules and the cluster's links. */
+export async function readNodePath(call: Call, node: string, source: Guest | undefined): Promise<Reading<NodePathReading>> {
+  const [datacenter, shared, own, network, localNetwork, corosync, from] = await Promise.all([
+    readDatacenter(call),
+    attempt({}, () => readLevelRules(call, { scope: 'cluster' })),
+    attempt({ node }, () => readLevelRules(call, { scope: 'node', node })),
+    attemptReading(() => readNodeNetwork(call, node), { node }),
+    attemptReading(() => readLocalNetwork(call, node)),
+    attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
+    source === undefined ? undefined : readGuestFirewall(call, source),
+  ]);
+  const ends = from === undefined ? [] : [from.data];
+  // A guest reaches its own node without being forwarded.
+  const remote = ends.filter(({ guest }) => guest.node !== node);
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, remote)]);
+  const levels = [own.data, shared.data, ...ends, ...vnets.data];
+  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(routing.data)];
+  const groups = await readUsedGroups(call, datacenter.data, rules);
+  const all = withGroupRules(rules, groups.data);
+  const [opened, ofSource] = await Promise.all([
+    openSets(call, datacenter.data.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
+    from === undefined ? undefined : openGuestSets(call, from.data, all),
+  ]);
+  const data: NodePathReading = {
+    datacenterOn: datacenter.data.on,
+    groups: groups.data,
+    names: namesOf(opened.data, undefined, localNetwork.data),
+    vnets: vnets.data,
+    routing: { ...routing.data, routers: routing.data.routers.filter((router) => router.node !== node) },
+    to: {
+      node,
+      interfaces: network.data?.interfaces ?? [],
+      own: own.data,
+      datacenter: shared.data,
+      corosync: corosync.data ?? [],
+    },
+    from: from && { firewall: from.data, names: namesOf(opened.data, ofSource?.data, localNetwork.data) },
+  };
+  const ofSender = [from, ofSource].map((reading) => reading ?? NO_GAPS);
+  return withGaps(data, datacenter, shared, own, network, localNetwork, corosync, vnets, routing, groups, opened, ...ofSender);
+}
+
+async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: readonly GuestFirewall[]): Promise<Reading<Routing>> {
+  if (on === false || ends.length === 0) return complete(NO_ROUTING);
+  const nodes = [...new Set(ends.map(({ guest }) => guest.node))];
+  const hasVnets = ends.some(({ network }) => network.nics.some(({ bridge }) => mayBeVnet(bridge)));
+  return readRouting(call, { nodes, hasVnets, seesDatacenter: visible });
+}
+
+async function readUsedGroups(call: Call, { visible }: Datacenter, rules: readonly FirewallRule[]): Promise<Reading<Groups>> {
+  const named = [...new Set(rules.filter((r) => r.type === 'group' && r.enabled).map((r) => r.action))];
+  return visible ? readGroups(call, named) : { data: new Map(named.map((name) => [name, 'hidden' as const])), ...NO_GAPS };
+}
+
+function withGroupRules(rules: readonly FirewallRule[], groups: Groups): readonly FirewallRule[] {
+  return [...rules, ...[...groups.values()].flatMap((group) => (group === 'hidden' ? [] : group))];
+}
+
+/** The network that holds a node's cluster address. */
+async function readLocalNetwork(call: Call, node: string): Promise<Reading<string | undefined>> {
+  const [{ members }, network] = await Promise.all([readClusterStatus(call), readNodeNetwork(call, node)]);
+  const own = parseIpRange(members.find((member) => member.node === node)?.ip ?? '');
+  const holdsNode = (cidr: string): boolean => {
+    const range = parseIpRange(cidr);
+    return own !== undefined && range !== undefined && relationOf(own, range) === 'inside';
+  };
+  return withGaps(network.data.interfaces.flatMap(({ addresses }) => addresses).find(holdsNode), network);
+}
+
+interface Datacenter {
+  readonly visible: boolean;
+  readonly on: boolean | undefined;
+  readonly aliasesAndSets: AliasesAndSets;
+}
+
+async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
+  if (!(await call.rights.has('Sys.Audit', '/'))) {
+    const hidden = [
+      {
+        what: "the datacenter firewall's status, security groups, aliases and IP sets",
+        privilege: 'Sys.Audit',
+        path: '/',
+      },
+    ];
+    return {
+      data: { visible: false, on: undefined, aliasesAndSets: { aliases: undefined, sets: undefined } },
+      problems: [],
+      coverage: 'partial',
+      hidden,
+    };
+  }
+  const [options, aliasesAndSets] = await Promise.all([
+    attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
+    readAliasesAndSets(call, { scope: 'cluster' }),
+  ]);
+  const on = options.data === undefined ? undefined : levelEnabled('cluster', options.data);
+  return withGaps({ visible: true, on, aliasesAndSets: aliasesAndSets.data }, options, aliasesAndSets);
+}
+
+async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<GuestFirewall>> {
+  const { node, vmid, type } = guest;
+  const level = { scope: 'guest', node, vmid, type } as const;
+  const where = { node, vmid };
+  const [network, options, rules, aliasesAndSets] = await Promise.all([
+    readGuestNetwork(call, guest),
+    attempt(where, () => readFirewallOptions(call, level)),
+    attempt(where, () => readFirewallRules(call, level)),
+    readAliasesAndSets(call, level),
+  ]);
+  const { data, ...missing } = network;
+  // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
+  const failed = !data.nicsKnown || missing.problems.length > 0;
+  return withGaps(
+    {
+      guest,
+      network: data,
+      options: options.data,
+      rules: rules.data,
+      aliasesAndSets: aliasesAndSets.data,
+      addressGaps:
+        failed || missing.why === undefined ? NO_GAPS : { ...missing, why: missing.why.map((why) => `guest ${vmid}: ${why}`) },
+    },
+    failed ? missing : NO_GAPS,
+    options,
+    rules,
+    aliasesAndSets,
+  );
+}
+
+async function openSets(
+  call: Call,
+  aliasesAndSets: AliasesAndSets,
+  level: SetLevel,
+  wanted: readonly string[],
+): Promise<Reading<LoadedNames>> {
+  const existing = [...new Set(wanted)].filter((name) => aliasesAndSets.sets?.has(name) === true);
+  const { data, ...gaps } = await readSets(call, level, existing);
+  return { data: { ...aliasesAndSets, contents: data }, ...gaps };
+}
+
+function openGuestSets(call: Call, firewall: GuestFirewall, rules: readonly FirewallRule[]): Promise<Reading<LoadedNames>> {
+  const { node, vmid, type } = firewall.guest;
+  const filters = firewall.network.nics.map((nic) => `ipfilter-${nic.key}`);
+  return openSets(call, firewall.aliasesAndSets, { scope: 'guest', node, vmid, type }, [
+    ...referredSets(rules).guest,
+    ...filters,
+  ]);
+}
+
+/** The firewall of a VNet on one node. Parts that can't be read are `undefined`. */
+export interface VnetFirewall {
+  readonly vnet: string;
+  readonly node: string;
+  readonly label: string;
+  readonly options: FirewallOptions | undefined;
+  readonly rules: readonly FirewallRule[] | undefined;
+  /** Whether nftables is enabled on the node. VNet rules have no effect without it. */
+  readonly nftables: boolean | undefined;
+}
+
+/** A `vmbrN` bridge is local to the node; any other name may be a VNet. */
+function mayBeVnet(bridge: string | undefined): bridge is string {
+  return bridge !== undefined && !/^vmbr\d+/.test(bridge);
+}
+
+async function readVnets(call: Call, guests: readonly GuestFirewall[]): Promise<Reading<readonly VnetFirewall[]>> {
+  const bridges = new Map(
+    guests.flatMap(({ guest, network }) =>
+      network.nics.flatMap((nic) =>
+        mayBeVnet(nic.bridge) ? [[`${nic.bridge} ${guest.node}`, { vnet: nic.bridge, node: guest.node }] as const] : [],
+      ),
+    ),
+  );
+  if (bridges.size === 0) return { data: [], ...NO_GAPS };
+  const [list, coverage] = await Promise.all([
+    attempt(
+      {},
+      async () =>
+        new Set(listOf((await call.get('/cluster/sdn/vnets', {})).data, 'VNets').flatMap((row) => textOf(row['vnet']) ?? [])),
+    ),
+    call.rights.canSeeAll({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'VNets and their firewalls' }),
+  ]);
+  const sides: VnetFirewall[] = [];
+  const gaps: Gaps[] = [list];
+  for (const { vnet, node } of bridges.values()) {
+    const label = `VNet ${vnet}`;
+    if (list.data?.has(vnet) !== true) {
+      // If the VNet list is complete, any bridge not on it is an ordinary node bridge.
+      if (list.data !== undefined && coverage.coverage === 'complete') continue;
+      gaps.push(coverage);
+      sides.push({ vnet, node, label, options: undefined, rules: undefined, nftables: undefined });
+      continue;
+    }
+    const level = { scope: 'vnet', vnet } as const;
+    const [options, rules, host] = await Promise.all([
+      attempt({}, () => readFirewallOptions(call, level)),
+      attempt({}, () => readFirewallRules(call, level)),
+      attempt({ node }, () => readFirewallOptions(call, { scope: 'node', node })),
+    ]);
+    // Releases before 8.3 have no firewall for VNets.
+    const old = options.problems.some((p) => p.kind === 'unsupported-by-this-release');
+    if (old) continue;
+    const nftables = host.data === undefined ? undefined : (boolOf(host.data['nftables']) ?? false);
+    gaps.push(options, rules, host);
+    sides.push({ vnet, node, label, options: options.data, rules: rules.data, nftables });
+  }
+  return { data: sides, ...mergeGaps(...gaps) };
+}
+
+/** All the firewall settings that affect the packet. */
+export interface PathReading {
+  readonly datacenterOn: boolean | undefined;
+  readonly groups: Groups;
+  readonly names: FirewallNames;
+  readonly vnets: readonly VnetFirewall[];
+  readonly routing: Routing;
+  readonly to: { readonly firewall: GuestFirewall; readonly names: FirewallNames };
+  readonly from: { readonly firewall: GuestFirewall; readonly names: FirewallNames } | undefined;
+}

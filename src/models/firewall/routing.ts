@@ -1,0 +1,127 @@
+/** Which nodes route a packet. The API shows no routing table, so this goes by the guests' gateways and the nodes' addresses. */
+
+import { commaList } from '../../api/lenient.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { type IpRange, isWithin, parseIpRange, relationToAny } from '../../pve/inventory/ip-ranges.ts';
+import { leavesNode } from '../../pve/nodes/network-faults.ts';
+import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
+import type { Sdn, SdnObject } from '../../pve/sdn/read-sdn.ts';
+import type { RouterSide } from './forward-rules.ts';
+import type { Packet } from './match.ts';
+import type { Router, Routing } from './read-routing.ts';
+
+/** The interface of a guest at one end of a path. */
+export interface GuestEnd {
+  readonly node: string;
+  /** Undefined if the guest's configuration can't be read. */
+  readonly nic: GuestNic | undefined;
+  /** Its addresses, with their prefix length if it is known. */
+  readonly cidrs: readonly string[];
+}
+
+interface Path {
+  readonly packet: Packet;
+  readonly from: GuestEnd | undefined;
+  readonly to: GuestEnd | undefined;
+}
+
+/** An address of a node. */
+interface Leg {
+  readonly iface: string;
+  readonly cidr: string;
+  /** `client`: that network has another router. `router`: the node is set up to route it. */
+  readonly role: 'client' | 'router' | 'unknown';
+}
+
+/** Lines that an interface gets in a routed or masqueraded set-up. */
+const ROUTING_OPTION = /ip[_-]forward|\.forwarding|\/forwarding|masquerade|\bsnat\b|\bip (?:-[46] )?route add/i;
+/** In these zones, the nodes hold the subnets' gateway addresses. */
+const ROUTED_ZONES: readonly (string | undefined)[] = ['simple', 'evpn'];
+
+/** The guests' own nodes, and any other that may route the packet. */
+export function routersOn(path: Path, { routers, sdn }: Routing): readonly RouterSide[] {
+  const { packet, from, to } = path;
+  return routers.flatMap((router): RouterSide[] => {
+    const answers = [
+      from && routesFor(router, from, packet.dest, packet, sdn),
+      to && routesFor(router, to, packet.source, packet, sdn),
+    ];
+    const routes = isOneNetwork(path) ? 'no' : ((['yes', 'maybe'] as const).find((answer) => answers.includes(answer)) ?? 'no');
+    return routes === 'no' && ![from?.node, to?.node].includes(router.node) ? [] : [{ ...router, routes }];
+  });
+}
+
+function isOneNetwork({ packet, from, to }: Path): boolean {
+  const subnets = (end: GuestEnd | undefined): readonly string[] => end?.cidrs.filter((cidr) => cidr.includes('/')) ?? [];
+  if (subnets(to).length > 0 && packet.source.length > 0) return liesIn(packet.source, subnets(to));
+  if (subnets(from).length > 0 && packet.dest.length > 0) return liesIn(packet.dest, subnets(from));
+  return from?.nic !== undefined && to?.nic !== undefined && from.nic.bridge === to.nic.bridge && from.nic.vlan === to.nic.vlan;
+}
+
+function liesIn(addresses: readonly IpRange[], subnets: readonly string[]): boolean {
+  const ranges = subnets.flatMap((subnet) => parseIpRange(subnet) ?? []);
+  return addresses.some((address) => relationToAny(address, ranges) === 'inside');
+}
+
+/** Whether the node is the gateway between a guest and its peer. */
+function routesFor(
+  { node, network }: Router,
+  end: GuestEnd,
+  peer: readonly IpRange[],
+  { family }: Packet,
+  sdn: Sdn | undefined,
+): RouterSide['routes'] {
+  const isHome = node === end.node;
+  const { nic } = end;
+  if (network === undefined || network.hidesBridges === true || nic?.bridge === undefined) return isHome ? 'maybe' : 'no';
+  const { interfaces } = network;
+  const isListed = interfaces.some(({ name }) => name === nic.bridge);
+  const zone = zoneOf(nic.bridge, sdn);
+  if (isHome && !isListed && zone === undefined) return 'maybe';
+  if (!isHome && commaList(zone?.settings.get('exitnodes')).includes(node)) return 'maybe';
+  const isRoutedZone = isHome && ROUTED_ZONES.includes(zone?.type);
+  const ofZone = isRoutedZone ? gatewaysOf(nic.bridge, sdn) : [];
+  // Its subnets may not have been read.
+  if (isRoutedZone && ofZone.length === 0) return 'maybe';
+
+  const reachable = interfaces.filter(({ name }) => isHome || leavesNode(name, interfaces));
+  const legs = [...reachable.flatMap(legsOf), ...ofZone];
+  const segment = nic.vlan === undefined ? nic.bridge : `${nic.bridge}.${nic.vlan}`;
+  const beside = legs
+    .filter(({ cidr }) => parseIpRange(cidr)?.family === family)
+    .filter(({ iface, cidr }) => (isHome && iface === segment) || end.cidrs.some((own) => isWithin(own, [cidr])));
+  if (end.cidrs.length === 0 && beside.some(({ cidr }) => liesIn(peer, [cidr]))) return 'no';
+
+  const gateway = family === 4 ? nic.gateway : nic.gateway6;
+  // A node's link-local addresses aren't listed.
+  if (gateway !== undefined && !isWithin(gateway, ['fe80::/10']))
+    return legs.some(({ cidr }) => isWithin(cidr, [gateway])) ? 'yes' : 'no';
+  if (isHome && beside.some(({ role }) => role === 'router')) return 'yes';
+  if (beside.length > 0) return beside.every(({ role }) => role === 'client') ? 'no' : 'maybe';
+  const isEnclosed = isListed ? !leavesNode(nic.bridge, interfaces) : isRoutedZone;
+  return isHome && isEnclosed ? 'maybe' : 'no';
+}
+
+function legsOf(iface: NodeInterface): readonly Leg[] {
+  return iface.addresses.map((cidr) => ({ iface: iface.name, cidr, role: roleOf(iface) }));
+}
+
+function roleOf({ gateways, options }: NodeInterface): Leg['role'] {
+  const isSetUp = options.some((line) => ROUTING_OPTION.test(line));
+  if (gateways.length === 0) return isSetUp ? 'router' : 'unknown';
+  return isSetUp ? 'unknown' : 'client';
+}
+
+function zoneOf(vnet: string, sdn: Sdn | undefined): SdnObject | undefined {
+  const zone = sdn?.vnets?.find(({ id }) => id === vnet)?.settings.get('zone');
+  return sdn?.zones?.find(({ id }) => id === zone);
+}
+
+function gatewaysOf(vnet: string, sdn: Sdn | undefined): readonly Leg[] {
+  return (sdn?.subnets ?? []).flatMap((subnet): Leg[] => {
+    const gateway = subnet.settings.get('gateway');
+    // A subnet's id ends in its prefix length.
+    const cidr = `${gateway}/${subnet.id.split('-').at(-1)}`;
+    return subnet.vnet === vnet && gateway !== undefined ? [{ iface: vnet, cidr, role: 'router' }] : [];
+  });
+}

@@ -1,0 +1,268 @@
+import { boolOf } from '../../api/lenient.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { levelEnabled } from '../../pve/firewall/read-rules.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { type Family, type IpRange, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type Packet, sourceInSet } from './match.ts';
+import type { FirewallNames } from './names.ts';
+import { nodeRules } from './node-rules.ts';
+import { type GuestSide, type PathFacts, type PathResult, tracePath } from './path.ts';
+import type { GuestFirewall, NodeFirewall, NodePathReading, PathReading, VnetFirewall } from './read-path-facts.ts';
+import { type GuestEnd, routersOn } from './routing.ts';
+
+/** The connection to trace, apart from its target. */
+export interface Connection {
+  /** A guest in this cluster, or an address range. */
+  readonly source: { readonly guest: Guest } | { readonly range: IpRange };
+  readonly nic: string | undefined;
+  readonly proto: string;
+  readonly port: number | undefined;
+}
+
+export interface PathQuestion extends Connection {
+  readonly target: Guest;
+}
+
+/** The result for one interface of the target. */
+export interface TracedNic {
+  readonly nic: string;
+  readonly bridge: string | undefined;
+  /** The interface's IPv4 or IPv6 addresses, whichever the packet uses. */
+  readonly addresses: readonly string[];
+  /** The sending interface, if the source is a guest. */
+  readonly from: string | undefined;
+  readonly result: PathResult;
+}
+
+export interface TracedPath {
+  readonly traces: readonly TracedNic[];
+  readonly family: Family;
+  readonly sourceAddresses: readonly string[];
+  /** All of the target's interfaces, for use in error messages. */
+  readonly targetNics: readonly { readonly key: string }[] | undefined;
+  /** Interfaces that were skipped because they are unplugged. */
+  readonly unplugged: readonly string[];
+  /** Why a guest's live addresses weren't queried. Only relevant if the verdict depends on them. */
+  readonly addressGaps: Gaps;
+}
+
+/** Maximum number of interfaces to check on each side. */
+const MAX_NICS = 8;
+
+/** Traces the packet through each possible pair of interfaces, up to `MAX_NICS` on each side. */
+export function traceAll(question: PathQuestion, world: PathReading): TracedPath {
+  const target = world.to.firewall;
+  const family = 'range' in question.source ? question.source.range.family : familyOf(target, world.from?.firewall);
+  const nics = nicsOf(target, question.nic).slice(0, MAX_NICS);
+  const traces = nics.flatMap((nic) => {
+    const senders = world.from === undefined ? [undefined] : sendersFor(nic, world.from.firewall).slice(0, MAX_NICS);
+    return senders.map((sender): TracedNic => {
+      const facts = factsFor(question, world, family, nic, sender);
+      return {
+        nic: nic?.key ?? '?',
+        bridge: nic?.bridge,
+        addresses: addressesOf(target, nic, family),
+        from: sender?.key,
+        result: tracePath(facts),
+      };
+    });
+  });
+  const sender = world.from?.firewall;
+  return {
+    traces,
+    family,
+    sourceAddresses: sourceAddressesOf(sender, family),
+    targetNics: target.network.nicsKnown ? target.network.nics : undefined,
+    unplugged: question.nic === undefined ? unpluggedOf(target) : [],
+    addressGaps: mergeGaps(target.addressGaps, sender?.addressGaps ?? NO_GAPS),
+  };
+}
+
+/** Traces the packet to each of the node's interfaces that has an address, as if it arrived on that interface. */
+export function traceToNode(connection: Connection, world: NodePathReading): TracedPath {
+  const { node, interfaces, own, datacenter } = world.to;
+  const sender = world.from?.firewall;
+  const family = 'range' in connection.source ? connection.source.range.family : 4;
+  const senders = sender === undefined ? [undefined] : nicsOf(sender, undefined).slice(0, MAX_NICS);
+  const traces = entrancesOf(world.to, connection.nic, family).flatMap(({ nic, addresses }) =>
+    senders.map((from): TracedNic => {
+      const facts = leaving(connection, world, family, from, addresses, undefined);
+      const isOn = own && levelEnabled('node', own.options);
+      const to = { node, nic, isOn, rules: nodeRules(world.to, world.names, facts.packet), options: datacenter?.options };
+      return { nic: nic ?? '?', bridge: undefined, addresses, from: from?.key, result: tracePath({ ...facts, to }) };
+    }),
+  );
+  return {
+    traces,
+    family,
+    sourceAddresses: sourceAddressesOf(sender, family),
+    targetNics: interfaces.map(({ name }) => ({ key: name })),
+    unplugged: [],
+    addressGaps: sender?.addressGaps ?? NO_GAPS,
+  };
+}
+
+/** A way into a node. */
+interface Entrance {
+  readonly nic: string | undefined;
+  readonly addresses: readonly string[];
+}
+
+function entrancesOf(
+  { interfaces, own, datacenter }: NodeFirewall,
+  only: string | undefined,
+  family: Family,
+): readonly Entrance[] {
+  const all = interfaces.map(({ name, addresses, method }) => ({
+    nic: name,
+    addresses: addresses.map(plain).filter((address) => parseIpRange(address)?.family === family),
+    usesDhcp: family === 4 && method === 'dhcp',
+  }));
+  if (only === undefined) {
+    const addressed = all.filter(({ addresses, usesDhcp }) => addresses.length > 0 || usesDhcp);
+    return addressed.length > 0 ? addressed : [{ nic: undefined, addresses: [] }];
+  }
+  const listed = all.filter(({ nic }) => nic === only);
+  // The API doesn't list a VPN's interface, but a rule may name it.
+  const isNamed = [own, datacenter].some((level) => level?.rules.some(({ iface }) => iface === only));
+  return listed.length === 0 && isNamed ? [{ nic: only, addresses: [] }] : listed;
+}
+
+function sourceAddressesOf(sender: GuestFirewall | undefined, family: Family): readonly string[] {
+  return sender === undefined ? [] : [...new Set(nicsOf(sender, undefined).flatMap((nic) => addressesOf(sender, nic, family)))];
+}
+
+/** IPv4, unless both ends are known to have only IPv6. */
+function familyOf(target: GuestFirewall, sender: GuestFirewall | undefined): Family {
+  const only6 = (g: GuestFirewall): boolean => {
+    const all = g.network.addresses.flatMap((a) => parseIpRange(plain(a.address)) ?? []);
+    return all.length > 0 && all.every((range) => range.family === 6);
+  };
+  return only6(target) && (sender === undefined || only6(sender)) ? 6 : 4;
+}
+
+function plain(address: string): string {
+  return address.split('/')[0] ?? address;
+}
+
+/** Returns the interfaces to check, or a single undefined entry if the configuration can't be read. */
+function nicsOf(firewall: GuestFirewall, only: string | undefined): readonly (GuestNic | undefined)[] {
+  const { network } = firewall;
+  if (!network.nicsKnown) return [undefined];
+  if (only !== undefined) return network.nics.filter((nic) => nic.key === only);
+  const plugged = network.nics.filter((nic) => !nic.linkDown);
+  return plugged.length > 0 ? plugged : network.nics;
+}
+
+/** Lists the interfaces that were skipped because they are unplugged. If every interface is unplugged, nothing is skipped. */
+function unpluggedOf({ network }: GuestFirewall): readonly string[] {
+  const down = network.nics.filter((nic) => nic.linkDown).map((nic) => nic.key);
+  return down.length < network.nics.length ? down : [];
+}
+
+/** Returns the sender's interfaces on the same bridge and VLAN as `nic`, falling back to all of its interfaces. */
+function sendersFor(nic: GuestNic | undefined, sender: GuestFirewall): readonly (GuestNic | undefined)[] {
+  const all = nicsOf(sender, undefined);
+  const near = all.filter((s) => s !== undefined && nic !== undefined && s.bridge === nic.bridge && s.vlan === nic.vlan);
+  return near.length > 0 ? near : all;
+}
+
+function addressesOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
+  return cidrsOf(firewall, nic, family).map(plain);
+}
+
+/** The addresses in use on an interface, or else the configured ones, with their prefix length if it is known. */
+function cidrsOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): readonly string[] {
+  const all = firewall.network.addresses.filter(
+    (a) => (nic === undefined || a.nic === nic.key) && parseIpRange(plain(a.address))?.family === family,
+  );
+  const live = all.filter(({ source }) => source !== 'config');
+  return (live.length > 0 ? live : all).map((a) => a.address);
+}
+
+function endOf(firewall: GuestFirewall, nic: GuestNic | undefined, family: Family): GuestEnd {
+  return { node: firewall.guest.node, nic, cidrs: cidrsOf(firewall, nic, family) };
+}
+
+function factsFor(
+  question: PathQuestion,
+  world: PathReading,
+  family: Family,
+  nic: GuestNic | undefined,
+  sender: GuestNic | undefined,
+): PathFacts {
+  const target = endOf(world.to.firewall, nic, family);
+  const facts = leaving(question, world, family, sender, target.cidrs.map(plain), target);
+  return { ...facts, to: sideOf(world.to, nic, facts.packet, false) };
+}
+
+/**
+ * The packet and what it passes before it reaches its target.
+ *
+ * @param target undefined for a node
+ */
+function leaving(
+  { source, proto, port }: Connection,
+  world: Omit<PathReading, 'to'>,
+  family: Family,
+  sender: GuestNic | undefined,
+  destination: readonly string[],
+  target: GuestEnd | undefined,
+): Omit<PathFacts, 'to'> {
+  const ranges = (addresses: readonly string[]): readonly IpRange[] => addresses.flatMap((a) => parseIpRange(a) ?? []);
+  const { from, datacenterOn, groups, names } = world;
+  const origin = from && endOf(from.firewall, sender, family);
+  const packet: Packet = {
+    family,
+    source: 'range' in source ? [source.range] : ranges(origin?.cidrs.map(plain) ?? []),
+    dest: ranges(destination),
+    proto: proto === 'icmp' && family === 6 ? 'icmpv6' : proto,
+    port,
+  };
+  const passed = new Set([origin, target].flatMap((end) => (end === undefined ? [] : vnetsOf(world, end))));
+  const vnets = [...passed].map((vnet) => ({ ...vnet, names }));
+  const routers = routersOn({ packet, from: origin, to: target }, world.routing);
+  return { packet, datacenterOn, groups, names, from: from && sideOf(from, sender, packet, true), vnets, routers };
+}
+
+function vnetsOf({ vnets }: Pick<PathReading, 'vnets'>, end: GuestEnd): readonly VnetFirewall[] {
+  return vnets.filter(({ vnet, node }) => vnet === end.nic?.bridge && node === end.node);
+}
+
+function sideOf(
+  side: { readonly firewall: GuestFirewall; readonly names: FirewallNames },
+  nic: GuestNic | undefined,
+  packet: Packet,
+  sends: boolean,
+): GuestSide {
+  const { firewall, names } = side;
+  return {
+    label: `guest ${firewall.guest.vmid}`,
+    nic: nic?.key ?? '(interface unknown)',
+    nicFirewall: nic?.firewall,
+    linkDown: nic?.linkDown ?? false,
+    options: firewall.options,
+    rules: firewall.rules,
+    names,
+    ipfilter: sends && nic !== undefined ? ipFilter(firewall, nic, packet, names) : undefined,
+  };
+}
+
+/**
+ * Whether a guest's IP filter lets it send from its address. An IP set such as `ipfilter-net0` applies even if the `ipfilter`
+ * option is off. The option alone acts as an empty set, and a container's configured addresses are always added.
+ */
+function ipFilter(firewall: GuestFirewall, nic: GuestNic, packet: Packet, names: FirewallNames): GuestSide['ipfilter'] {
+  const name = `ipfilter-${nic.key}`;
+  const set = names.set('guest', name);
+  if (set === 'hidden' || (set === 'missing' && firewall.options === undefined)) return 'unknown';
+  if (set === 'missing' && boolOf(firewall.options?.['ipfilter']) !== true) return undefined;
+  const configured = firewall.guest.type === 'lxc' ? [nic.ip, nic.ip6].map((address) => plain(address ?? '')) : [];
+  const own = configured.filter((cidr) => parseIpRange(cidr) !== undefined).map((cidr) => ({ cidr, nomatch: false }));
+  const allowed = [...(set === 'missing' ? [] : set), ...own];
+  // An empty filter drops everything, whichever address the guest has.
+  if (allowed.length === 0) return 'no';
+  const found = sourceInSet(packet, 'guest', name, { ...names, set: () => allowed });
+  return found === 'missing' ? undefined : found;
+}

@@ -1,0 +1,26 @@
+/** A fencing leaves traces on every node. Here it gets an event of its own, and its traces are recognised. */
+
+import { FENCING_SPAN, type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { minuteOf } from '../metrics/observation-text.ts';
+import { isOfCorosync } from './shared-parts.ts';
+import type { TimelineEvent } from './timeline.ts';
+
+/** The nodes notice a lost link within this many seconds of each other. */
+const NOTICED_WITHIN = 10;
+
+export function fencingEvent(fencing: Fencing): TimelineEvent {
+  const { node, time } = fencing;
+  const what = wholeFencingText(fencing, `at ${minuteOf(time).slice(11)}`);
+  return { time, source: 'ha', grade: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
+}
+
+/** What corosync, Ceph and HA logged about the loss of the node, and the failed starts of its guests. */
+export function isTraceOf({ node, from, time: fencedAt, recoveries }: Fencing, event: TimelineEvent): boolean {
+  const { time, vmid, lines, source } = event;
+  if (time < from - NOTICED_WITHIN || time > fencedAt + FENCING_SPAN) return false;
+  if (vmid !== undefined) return recoveries.some((recovery) => recovery.vmid === vmid);
+  if (source === 'ha') return event.node === node;
+  const isOfCluster = lines?.family === 'cluster' || isOfCorosync(lines) || lines?.program.startsWith('pve-ha-') === true;
+  return isOfCluster && time <= fencedAt + MINUTE;
+}

@@ -1,0 +1,198 @@
+/** Finds the incidents among a timeline's events. */
+
+import { canEndNode, groupIntoIncidents, rankOfIncident, type Symptom, type Symptoms, spanOf } from '../../logs/incidents.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+import { isTraceOf } from './fencing-events.ts';
+import { groupBySharedPart, type PartInUse, partOfBoot, partsOf, withoutOverlaps } from './shared-parts.ts';
+import { GRADES, type Grade, type TimelineEvent } from './timeline.ts';
+
+/** The events that have one cause, on any node. Its period ends with the last time that it came back. */
+export interface Incident extends Period {
+  readonly grade: Grade;
+  /** Its most telling event. For a boot, that is the trouble just before the node went down, or else the boot itself. */
+  readonly lead: TimelineEvent;
+  readonly boot: TimelineEvent | undefined;
+  /** Its errors, its warnings and its boot, most telling first. */
+  readonly events: readonly TimelineEvent[];
+  /** Each time that it came, oldest first. */
+  readonly episodes: readonly Period[];
+  readonly parts: readonly PartInUse[];
+  /** Lower is more telling. */
+  readonly rank: number;
+}
+
+interface Seen extends Symptom {
+  readonly event: TimelineEvent;
+}
+
+/** Trouble that begins this shortly before a node goes down belongs to its boot. An info as near belongs to an incident. */
+const NEAR = 15 * MINUTE;
+
+/** More than any `rankOfIncident`. A boot without a cause ranks so, and an abrupt one moves ahead of everything else. */
+const LAST_RANK = 100;
+
+/**
+ * Most telling first.
+ *
+ * @param events in time order
+ */
+export function incidentsIn(events: readonly TimelineEvent[]): readonly Incident[] {
+  const fencings = events.filter(({ fencing }) => fencing !== undefined);
+  // What a node logged before it went down stays with its boot, as the likely cause.
+  const fencingOf = (event: TimelineEvent): TimelineEvent | undefined =>
+    event.grade === 'info' || event.after !== undefined
+      ? undefined
+      : fencings.findLast(
+          ({ node, fencing }) => fencing && (event.node !== node || event.source === 'ha') && isTraceOf(fencing, event),
+        );
+  const traces = groupBy(events, fencingOf);
+  const ofNodes = [...groupBy(traces.get(undefined) ?? [], ({ node }) => node).values()].flatMap(incidentsOfNode);
+  const ofFencings = fencings.map((event) => incidentOfFencing(event, traces.get(event) ?? [], events));
+  return groupBySharedPart([...ofFencings, ...ofNodes])
+    .map(joined)
+    .sort(byRank);
+}
+
+function byRank(a: Incident, b: Incident): number {
+  return a.rank - b.rank || a.from - b.from;
+}
+
+/** A fencing and its traces on the other nodes. It shares the node's next boot with that boot's own incident. */
+function incidentOfFencing(event: TimelineEvent, traces: readonly TimelineEvent[], all: readonly TimelineEvent[]): Incident {
+  const from = event.fencing?.from ?? event.time;
+  const boot = all.find(({ after, node, time }) => after !== undefined && node === event.node && time > from);
+  const events = [...new Set([event, ...traces])];
+  const span = spanOf(events.map(({ time }) => ({ from: time, to: time })));
+  const parts = boot === undefined || (boot.lastSeen ?? 0) > event.time ? [] : [partOfBoot(boot)];
+  return { ...span, grade: 'error', lead: event, boot: undefined, events, episodes: [span], parts, rank: -LAST_RANK };
+}
+
+/** The most telling of the incidents of one cause leads them all. */
+function joined(incidents: readonly [Incident, ...Incident[]]): Incident {
+  if (incidents.length === 1) return incidents[0];
+  const ranked = incidents.toSorted(byRank);
+  const { lead } = ranked.find(({ lead, boot }) => lead !== boot) ?? incidents[0];
+  const boot = incidents.find((one) => one.boot !== undefined)?.boot;
+  const span = spanOf(incidents);
+  return {
+    ...span,
+    grade: worstOf(incidents.map(({ grade }) => grade)),
+    lead,
+    boot,
+    events: [...new Set(ranked.flatMap(({ events }) => events))],
+    episodes: boot === undefined ? withoutOverlaps(incidents.flatMap(({ episodes }) => episodes)) : [span],
+    parts: incidents.flatMap(({ parts }) => parts),
+    rank: Math.min(...incidents.map(({ rank }) => rank)),
+  };
+}
+
+/** Sets apart, among the errors, those that took a node or a guest down, that are unmistakable faults, or that go on. */
+export function isSerious({ grade, events }: Incident): boolean {
+  const isOutage = ({ after, source, outage }: TimelineEvent): boolean =>
+    after === 'abrupt' || source === 'ha' || outage !== undefined;
+  const goesOn = ({ keepsFailing, lines }: TimelineEvent): boolean => keepsFailing === true || lines?.isOngoingError === true;
+  return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
+}
+
+/** The problem that the headline names. A boot has a clause of its own there. */
+export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
+  return incidents.find(({ lead, boot }) => lead !== boot)?.lead;
+}
+
+function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
+  const boots = events.filter(({ after }) => after !== undefined);
+  const symptoms = events.filter(({ grade, after }) => grade !== 'info' && after === undefined).flatMap(symptomsOf);
+  const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
+  const found = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
+  const causes = boots.map((boot) => causeOf(boot, found.get(boot) ?? []));
+  const others = [...found.values()].flat().filter((incident) => !causes.includes(incident));
+  return [
+    ...boots.map((boot, at) => incidentOfBoot(boot, causes[at])),
+    ...[...groupBy(others, ([{ event }]) => event).values()].map(incidentOf),
+  ];
+}
+
+/** Each time that an event came can belong to another incident. */
+function symptomsOf(event: TimelineEvent): readonly Seen[] {
+  const { time, grade: level, vmid, lines, source, outage, episodes = [{ from: time, to: time }] } = event;
+  const isOfTask = lines?.isOfTask ?? ['task', 'replication', 'log'].includes(source);
+  const kind = { isOfTask, isOfClusterLog: source === 'log', isOutage: outage !== undefined };
+  return episodes.map((episode) => ({ ...episode, ...kind, level, vmid, lines, event }));
+}
+
+function causeOf(boot: TimelineEvent, before: readonly Symptoms<Seen>[]): Symptoms<Seen> | undefined {
+  const { after, wasQuiet, lastSeen } = boot;
+  // Only the journal tells when a node went down, and the boot's own row says what asked for a clean shutdown.
+  if (after === 'clean' || wasQuiet === true || lastSeen === undefined) return undefined;
+  const isLast = ({ lines, from, to }: Seen): boolean =>
+    lines !== undefined && canEndNode(lines) && lastSeen - (lines.fault === undefined ? from : to) <= NEAR;
+  const last = before.filter((incident) => incident[0].lines !== undefined && incident.some(isLast));
+  return last.toSorted((a, b) => rankOfIncident(a) - rankOfIncident(b))[0];
+}
+
+function incidentOfBoot(boot: TimelineEvent, cause: Symptoms<Seen> | undefined): Incident {
+  const before = cause === undefined ? undefined : incidentOf([cause]);
+  const from = before?.from ?? boot.time;
+  const rank = before?.rank ?? LAST_RANK;
+  return {
+    from,
+    to: boot.time,
+    grade: worstOf([boot.grade, before?.grade]),
+    lead: before?.lead ?? boot,
+    boot,
+    events: [...(before?.events ?? []), boot],
+    episodes: [{ from, to: boot.time }],
+    parts: [partOfBoot(boot)],
+    rank: boot.after === 'abrupt' ? rank - 2 * LAST_RANK : rank,
+  };
+}
+
+/** @param times the same incident, each time that it came, oldest first */
+function incidentOf(times: readonly [Symptoms<Seen>, ...Symptoms<Seen>[]]): Incident {
+  const events = [...new Set(times.flat().map(({ event }) => event))];
+  const onsets = events.flatMap(({ failingSince: at }) => (at === undefined ? [] : [{ from: at, to: at }]));
+  const own = times.map(spanOf);
+  const episodes = [...onsets.filter(({ from }) => from < spanOf(own).from), ...own];
+  return {
+    ...spanOf(episodes),
+    grade: worstOf(events.map(({ grade }) => grade)),
+    lead: times[0][0].event,
+    boot: undefined,
+    events,
+    episodes,
+    parts: times.flatMap((symptoms) => symptoms.flatMap((symptom) => partsOf(symptom, symptom === symptoms[0]))),
+    rank: Math.min(...times.map(rankOfIncident)),
+  };
+}
+
+function worstOf(grades: readonly (Grade | undefined)[]): Grade {
+  return GRADES.find((grade) => grades.includes(grade)) ?? 'info';
+}
+
+/**
+ * The incident of each event that has one. Trouble that came in several belongs to the one that it leads.
+ *
+ * @param incidents most telling first
+ */
+export function incidentByEvent(
+  events: readonly TimelineEvent[],
+  incidents: readonly Incident[],
+): ReadonlyMap<TimelineEvent, Incident> {
+  const ofInfos = events.flatMap((event) => {
+    const incident = event.grade === 'info' && !event.isRoutine && incidents.find((one) => isContextOf(event, one));
+    return incident ? [[event, incident] as const] : [];
+  });
+  const lastWins = incidents.toReversed();
+  const ofMembers = lastWins.flatMap((incident) => incident.events.map((event) => [event, incident] as const));
+  return new Map([...ofInfos, ...ofMembers, ...lastWins.map((incident) => [incident.lead, incident] as const)]);
+}
+
+/** A cause needn't sound like trouble, and what people did just then is part of the story. */
+function isContextOf({ node, vmid, time }: TimelineEvent, { lead, boot, episodes }: Incident): boolean {
+  const starts = episodes.map(({ from }) => from);
+  const isOfOtherGuest = vmid !== undefined && lead.vmid !== undefined && vmid !== lead.vmid && boot === undefined;
+  const moments = boot === undefined ? starts : [...starts, boot.lastSeen ?? boot.time, boot.time];
+  return node === lead.node && !isOfOtherGuest && moments.some((moment) => Math.abs(moment - time) <= NEAR);
+}

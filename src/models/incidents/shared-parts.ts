@@ -1,0 +1,92 @@
+/** Incidents have one cause if they concern the same part at the same time: a storage, an OSD, corosync, a guest or a boot. */
+
+import type { LineGroup } from '../../logs/digest.ts';
+import { AT_ONCE, spanOf } from '../../logs/incidents.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { storagePattern } from '../../pve/related-lines/guest-patterns.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { Period } from '../../util/time/period.ts';
+import type { TimelineEvent } from './timeline.ts';
+
+/** A part, and when it had a problem. Its key is the same on every node that shares it. */
+export interface PartInUse extends Period {
+  readonly key: string;
+  /** Two guests that hang needn't do so because of a storage that they share. Something else must report it. */
+  readonly isOnlyNeeded?: boolean | undefined;
+}
+
+/** Adds the name of its guest, and the storages that it reports a problem with. */
+export function withNames(event: TimelineEvent, { guests, storages }: Inventory): TimelineEvent {
+  if (event.grade === 'info') return event;
+  const error = event.lines?.example ?? event.reason ?? '';
+  // The plugin for backup servers begins its errors with the storage's name.
+  const isNamed = (storage: string): boolean =>
+    error.includes(storage) && (error.startsWith(`${storage}: `) || new RegExp(storagePattern(storage)).test(error));
+  return {
+    ...event,
+    guestName: guests.find(({ vmid }) => vmid === event.vmid)?.name,
+    storages: event.storages ?? storages.filter(({ node, storage }) => node === event.node && isNamed(storage)),
+  };
+}
+
+export function isOfCorosync(lines: LineGroup | undefined): boolean {
+  return ['corosync', 'pmxcfs'].includes(lines?.program ?? '') || lines?.example?.includes("cfs-lock '") === true;
+}
+
+/** @param leads whether the event leads its incident. A node's incident includes many guests, and isn't about any of them. */
+export function partsOf({ event, from, to }: Period & { readonly event: TimelineEvent }, leads: boolean): readonly PartInUse[] {
+  const { node, vmid, lines, storages = [] } = event;
+  const ofStorages = storages.map(({ storage, shared, isOnlyNeeded }) => {
+    const key = shared ? `storage ${storage}` : `storage ${storage} on ${node}`;
+    return { key, from, to, isOnlyNeeded };
+  });
+  const daemons = [
+    ...(lines?.names.filter((name) => name.startsWith('osd.')) ?? []),
+    ...(isOfCorosync(lines) ? ['corosync'] : []),
+  ];
+  // A complaint that the cluster has lived with for days would take in all that happens to it meanwhile.
+  const ofDaemons = lines?.isOld === true ? [] : daemons.map((key) => ({ key, from, to }));
+  const ofGuest = leads && vmid !== undefined ? [{ key: `guest ${vmid}`, from, to: from }] : [];
+  // Guests of one node that fail together, in the very same words, do so for one reason.
+  const isOfGuestLine = ofGuest.length > 0 && lines?.example !== undefined;
+  const ofWords = isOfGuestLine ? [{ key: `line on ${node}: ${lines.example}`, from, to: from }] : [];
+  return [...ofStorages, ...ofDaemons, ...ofGuest, ...ofWords];
+}
+
+export function partOfBoot({ node, time }: TimelineEvent): PartInUse {
+  return { key: `boot of ${node} at ${time}`, from: time, to: time };
+}
+
+/** Each group keeps the order that its members were given in. */
+export function groupBySharedPart<T extends { readonly parts: readonly PartInUse[] }>(all: readonly T[]): readonly [T, ...T[]][] {
+  const joinedTo = new Map<T, T>();
+  function rootOf(one: T): T {
+    const next = joinedTo.get(one);
+    return next === undefined ? one : rootOf(next);
+  }
+  const uses = all.flatMap((owner) => owner.parts.map((part) => ({ ...part, owner })));
+  for (const atOneTime of [...groupBy(uses, ({ key }) => key).values()].flatMap(overlapping)) {
+    const cause = atOneTime.find(({ isOnlyNeeded }) => isOnlyNeeded !== true);
+    if (cause === undefined) continue;
+    const root = rootOf(cause.owner);
+    for (const { owner } of atOneTime) if (rootOf(owner) !== root) joinedTo.set(rootOf(owner), root);
+  }
+  return [...groupBy(all, rootOf).values()];
+}
+
+/** Oldest first. */
+export function withoutOverlaps(periods: readonly Period[]): readonly Period[] {
+  return overlapping(periods).map(spanOf);
+}
+
+/** Groups the periods that overlap, or nearly do. */
+function overlapping<T extends Period>(periods: readonly T[]): readonly [T, ...T[]][] {
+  const groups: [T, ...T[]][] = [];
+  let end = Number.NEGATIVE_INFINITY;
+  for (const period of periods.toSorted((a, b) => a.from - b.from)) {
+    if (period.from > end + AT_ONCE) groups.push([period]);
+    else groups.at(-1)?.push(period);
+    end = Math.max(end, period.to);
+  }
+  return groups;
+}

@@ -1,0 +1,99 @@
+/** The events of a timeline, whatever their source, and their order. */
+
+import { byText } from '../../api/lenient.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import type { Fencing } from '../../pve/ha/fencings.ts';
+import { startTicks } from '../../pve/tasks/read-tasks.ts';
+import type { Period } from '../../util/time/period.ts';
+
+export const GRADES = ['error', 'warning', 'info'] as const;
+export type Grade = (typeof GRADES)[number];
+
+export const EVENT_SOURCES = [
+  'kernel',
+  'journal',
+  'metrics',
+  'ha',
+  'boot',
+  'task',
+  'replication',
+  'log',
+  'guest',
+  'update',
+] as const;
+export type EventSource = (typeof EVENT_SOURCES)[number];
+
+interface StoragePart {
+  readonly storage: string;
+  readonly shared: boolean;
+  /** True if the event doesn't show that the storage has a problem. */
+  readonly isOnlyNeeded?: boolean;
+}
+
+export interface TimelineEvent {
+  /** In seconds since the epoch. */
+  readonly time: number;
+  readonly source: EventSource;
+  readonly grade: Grade;
+  readonly node: string | undefined;
+  readonly vmid: number | undefined;
+  readonly what: string;
+  /** What kind of event it is, in words that quote no log. For a boot, what forced the shutdown. */
+  readonly name?: string | undefined;
+  /** What `what` gives as the reason, whole: a task's error, or a finding's evidence. */
+  readonly reason?: string | undefined;
+  /** Its guest's name. */
+  readonly guestName?: string | undefined;
+  /** The storages that it names or, for a VM that hangs, that it needs. */
+  readonly storages?: readonly StoragePart[] | undefined;
+  /** Set if it is a guest that went down without a task, or has stopped responding. */
+  readonly outage?: 'down' | 'hung';
+  /** True for a failure that has repeated, and has not been followed by a success. */
+  readonly keepsFailing?: boolean;
+  /** For a job that has failed ever since: its last success, or the start of the period. */
+  readonly failingSince?: number | undefined;
+  readonly upid?: string;
+  /** Each time that it came, if that can be more than once. Of a repeated task, only the first and the last run. */
+  readonly episodes?: readonly Period[];
+  /** How many runs of a task it stands for. */
+  readonly runs?: number;
+  /** The lines of the journal that it stands for. */
+  readonly lines?: LineGroup;
+  /** Their place in their node's digest: 0 is the most telling. */
+  readonly place?: number;
+  /** Set if it is a node's boot. */
+  readonly after?: 'clean' | 'abrupt' | 'unknown';
+  /** For a boot, the time of the node's last line before it. */
+  readonly lastSeen?: number | undefined;
+  /** True for a boot after an abrupt end with nothing unusual before it. */
+  readonly wasQuiet?: boolean | undefined;
+  /** Set if it is the fencing of its node. */
+  readonly fencing?: Fencing;
+  /** True for what happens every day. It is shown only if there is room. */
+  readonly isRoutine?: boolean;
+}
+
+/** Orders the events of one moment, causes first: the journal's lines as the digest ranks them, and then the other sources. */
+export function turnOf({ source, place }: Pick<TimelineEvent, 'source' | 'place'>): number {
+  return place === undefined ? EVENT_SOURCES.indexOf(source) : -1 / (place + 1);
+}
+
+/** Such lines can be a fault that doesn't sound like one. */
+export function isStriking({ lines }: TimelineEvent): boolean {
+  return lines?.category === 'burst' || lines?.isUnexplained === true;
+}
+
+/** Merges all events within the period, both ends included, in time order. */
+export function mergeEvents(span: Period, ...lists: readonly (readonly TimelineEvent[])[]): readonly TimelineEvent[] {
+  return lists
+    .flat()
+    .filter((e) => e.time >= span.from && e.time <= span.to)
+    .sort(
+      (a, b) =>
+        a.time - b.time ||
+        turnOf(a) - turnOf(b) ||
+        byText(a.node, b.node) ||
+        startTicks(a.upid) - startTicks(b.upid) ||
+        byText(a.what, b.what),
+    );
+}

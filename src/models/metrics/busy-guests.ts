@@ -1,0 +1,152 @@
+/** Which of a node's guests rose when the node did. */
+
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import { during, type Period, periodOf, widened } from '../../util/time/period.ts';
+import { type Explained, isAccountedFor, momentsOf } from './explain.ts';
+import type { Change, Observation } from './observe.ts';
+import { median, quantile, spreadOf } from './shape/samples.ts';
+
+export interface BusyGuest {
+  readonly guest: Guest;
+  readonly series: GuestSeries;
+  /** CPU in cores, memory in bytes, and the others in bytes per second. */
+  readonly level: number;
+  readonly usual: number;
+}
+
+/** The guests that rose with a node or a storage, and how many were compared. */
+export interface Compared {
+  readonly risen: readonly BusyGuest[];
+  readonly compared: number;
+}
+
+export interface GuestHistory {
+  readonly guest: Guest;
+  readonly points: readonly Point[];
+}
+
+const MIB = 2 ** 20;
+
+/** The smallest rise of a guest that can move its node. Small random writes keep a disk busy at a few MiB/s. */
+const LEAST = { cpu: 0.3, mem: 512 * MIB, diskwrite: 2 * MIB, diskread: 2 * MIB, netin: 5 * MIB, netout: 5 * MIB };
+type GuestSeries = keyof typeof LEAST;
+
+const DISK: readonly GuestSeries[] = ['diskwrite', 'diskread'];
+
+/** What a guest does to move each series of its node. */
+const DRIVERS: Readonly<Record<string, readonly GuestSeries[]>> = {
+  cpu: ['cpu'],
+  pressurecpusome: ['cpu'],
+  iowait: DISK,
+  pressureiosome: DISK,
+  loadavg: ['cpu', ...DISK],
+  memused: ['mem'],
+  swapused: ['mem'],
+  pressurememorysome: ['mem'],
+  netin: ['netin'],
+  netout: ['netout'],
+};
+
+const SPREADS = 3;
+/** A guest that rose by less than this share of the largest rise is a bystander. */
+const MIN_SHARE = 0.2;
+export const MAX_BUSY_GUESTS = 4;
+/** A guest's usual level is taken from this far around the peak, since it may be new, or have had other work before. */
+const NEAR = 12 * HOUR;
+/** In a climb, this share of it at the end is compared with as much at the start. */
+const EDGE = 1 / 8;
+
+/** Whether guests can be behind an observation of their node. */
+export function isLoad(observation: Observation): observation is Extract<Observation, Change> {
+  if (!('series' in observation)) return false;
+  return (
+    DRIVERS[observation.series.name] !== undefined && (observation.kind !== 'step' || observation.after > observation.before)
+  );
+}
+
+/** A mild peak that a task accounts for isn't worth a request for each guest. */
+export function isWorthComparing(one: Explained): boolean {
+  return isLoad(one.observation) && (one.observation.isSevere || !isAccountedFor(one));
+}
+
+/** Each guest once, with the series that best matches the node's, the largest rise first. */
+export function busyGuestsOf(
+  observation: Extract<Observation, Change>,
+  histories: readonly GuestHistory[],
+): readonly BusyGuest[] {
+  const times = timesOf(observation);
+  const drivers = new Set([observation, ...observation.along].flatMap(({ series }) => DRIVERS[series.name] ?? []));
+  const found = [...drivers].flatMap((series) => {
+    const least = LEAST[series] * Math.min(sizeOf(observation), 1);
+    const risen = histories
+      .flatMap((history) => riseOf(history, series, times, least) ?? [])
+      .sort((a, b) => gainOf(b) - gainOf(a));
+    const largest = Math.max(...risen.map(gainOf));
+    return risen.filter((one) => gainOf(one) >= largest * MIN_SHARE);
+  });
+  return found.filter((one) => found.find(({ guest }) => guest === one.guest) === one).slice(0, MAX_BUSY_GUESTS);
+}
+
+/** How a rise compares with a marked one. A faint one takes less of a guest. */
+function sizeOf(change: Change): number {
+  if (change.kind === 'climb' || change.kind === 'plateau') return 1;
+  const rise = change.kind === 'step' ? change.after - change.before : change.top - change.usual;
+  return rise / change.series.least;
+}
+
+/** When the node's level was high, and the period from which a guest's usual level is taken. */
+interface Times {
+  readonly moments: readonly Period[];
+  readonly near: Period;
+}
+
+function timesOf(observation: Extract<Observation, Change>): Times {
+  if (observation.kind === 'climb') {
+    const { from, to } = observation.highest;
+    const edge = (to - from) * EDGE;
+    return { moments: [{ from: to - edge, to }], near: { from, to: from + edge } };
+  }
+  const moments = observation.kind === 'step' ? [{ from: observation.to, to: Number.POSITIVE_INFINITY }] : momentsOf(observation);
+  return { moments, near: widened(periodOf(moments), NEAR) };
+}
+
+/** The time whose guests count: a rhythm's last peak, the top of a climb, or else the start. */
+export function loadedAt(observation: Observation): number {
+  return ('series' in observation ? timesOf(observation).moments.at(-1)?.from : undefined) ?? observation.from;
+}
+
+export function gainOf({ level, usual }: BusyGuest): number {
+  return level - usual;
+}
+
+function riseOf(
+  { guest, points }: GuestHistory,
+  series: GuestSeries,
+  { moments, near }: Times,
+  least: number,
+): BusyGuest | undefined {
+  const samples = intervalsOf(points).map(({ from, to, point }) => ({ from, to, level: levelOf(point, series) }));
+  const met = moments.map((moment) => during(samples, moment)).filter((run) => run.length > 0);
+  const inside = new Set(met.flat());
+  const others = during(samples, near).flatMap((sample) => (inside.has(sample) ? [] : sample.level));
+  if (met.length === 0 || others.length === 0) return undefined;
+  // The first and last intervals of a peak hold only a part of it.
+  const level = median(
+    met.map((run) =>
+      quantile(
+        run.map((sample) => sample.level),
+        0.75,
+      ),
+    ),
+  );
+  const usual = median(others);
+  return level - usual >= Math.max(least, SPREADS * spreadOf(others)) ? { guest, series, level, usual } : undefined;
+}
+
+/** A guest that is off uses nothing. */
+function levelOf({ values }: Point, series: GuestSeries): number {
+  if (series === 'cpu') return (values.get('cpu') ?? 0) * (values.get('maxcpu') ?? 1);
+  return (series === 'mem' ? values.get('memhost') : undefined) || (values.get(series) ?? 0);
+}

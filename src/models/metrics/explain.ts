@@ -1,0 +1,202 @@
+/** Sets an observation beside what else went on at its time. Only the times are compared: none of this proves a cause. */
+
+import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
+import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does, movesData, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
+import { during, lengthOf, overlapOf, type Period, widened } from '../../util/time/period.ts';
+import { isMeasured } from './gaps.ts';
+import { isGap, isStall, type Observation } from './observe.ts';
+import type { Rhythm } from './shape/rhythms.ts';
+import { zfsCacheAt } from './watched.ts';
+
+export interface Explained {
+  readonly observation: Observation;
+  /** Whose history shows it. */
+  readonly target: MetricsTarget;
+  /** The tasks that ran at its time, best match first. Undefined if the tasks of that time aren't known. */
+  readonly tasks: readonly Task[] | undefined;
+  /** For a peak: the daily rhythm that a longer history shows it to be part of. */
+  readonly recurs?: Rhythm | undefined;
+  /** For a gap or an end: the node just then. */
+  readonly host?: Host | undefined;
+  /** Set if only the week's history shows it. */
+  readonly isOfWeek?: true;
+  /** Set in an answer about a guest, if it is its node's history that shows it. */
+  readonly isOfHost?: true;
+}
+
+export type Found = Omit<Explained, 'tasks'>;
+
+interface Host {
+  /** True if the node recorded nothing either. */
+  readonly wasSilent: boolean;
+  /** The share of its memory in use just before, and the bytes of that which ZFS would have given back. */
+  readonly memory: number | undefined;
+  readonly cache: number;
+}
+
+export interface TasksAt {
+  readonly tasks: readonly Task[];
+  /** No task since this time is missing. Infinite if the token can't see them all. */
+  readonly completeSince: number;
+}
+
+const MAX_TASKS = 3;
+/** A node goes on recording for this long after it has stopped its guests. */
+const LAG = 3 * MINUTE;
+/** A node records again within this many seconds of its boot. */
+export const BOOT_TAKES = 10 * MINUTE;
+/** A task that didn't begin with a peak must have run for this share of it. */
+const MIN_COVER = 0.25;
+const MARGIN = 10 * MINUTE;
+
+/** The times at which something happened: a rhythm's peaks, a climb's resets, the start of a gap. */
+export function momentsOf(observation: Observation): readonly Period[] {
+  const { from, interval } = observation;
+  switch (observation.kind) {
+    case 'rhythm':
+      return observation.times;
+    case 'climb':
+      return observation.resets;
+    case 'gap':
+    case 'end':
+      return observation.isFirst ? [] : [{ from, to: from + interval }];
+    default:
+      return [observation];
+  }
+}
+
+/** A period that shows an observation, or the last time of a rhythm, with a little of what came before and after. */
+export function closeUpOf(observation: Observation): Period {
+  const last = observation.kind === 'rhythm' ? observation.times.at(-1) : undefined;
+  return widened(last ?? observation, Math.max(observation.interval, MARGIN));
+}
+
+/** The tasks that ran at the time of an observation. Where it has several times, one task stands for each kind that ran at most of them. */
+export function tasksAt(observation: Observation, target: MetricsTarget, tasks: readonly Task[]): readonly Task[] {
+  const moments = momentsOf(observation);
+  const matches = tasks
+    .filter((task) => canAffect(task, target, observation))
+    .flatMap((task) => {
+      const met = moments.filter((moment) => ranAt(task, moment, observation, target));
+      return met.map((moment) => ({ task, moment, overlap: overlapOf(runOf(task), moment) }));
+    });
+  return [...groupBy(matches, ({ task }) => `${task.type} ${task.id}`).values()]
+    .filter((runs) => new Set(runs.map(({ moment }) => moment)).size >= moments.length / 2)
+    .map(([newest]) => newest)
+    .sort((a, b) => b.overlap - a.overlap)
+    .slice(0, MAX_TASKS)
+    .map(({ task }) => task);
+}
+
+export function withTasks(found: Found, read: TasksAt | undefined): Explained {
+  const met = tasksAt(found.observation, found.target, read?.tasks ?? []);
+  const newest = momentsOf(found.observation).at(-1);
+  const isKnown = met.length > 0 || (read !== undefined && newest !== undefined && read.completeSince <= newest.from);
+  return { ...found, tasks: isKnown ? met : undefined };
+}
+
+/** The task to name beside an observation where there is room for only one. A new level outlasts any task. */
+export function leadingTask({ observation, target, tasks = [] }: Explained): Task | undefined {
+  if (observation.kind === 'step') return undefined;
+  const isOwn = (task: Task): boolean => target.kind === 'guest' && taskVmid(task) === target.vmid;
+  return tasks.find((task) => isGap(observation) || isOwn(task) || ranThrough(task, observation));
+}
+
+export function isAccountedFor(explained: Explained): boolean {
+  return leadingTask(explained) !== undefined;
+}
+
+/** A coarse history doesn't show when in an interval something happened, so a short task in it may have run hours apart. */
+export function overlapsForSure(task: Task, observation: Observation): boolean {
+  return observation.interval <= MINUTE || ranThrough(task, observation);
+}
+
+function ranThrough(task: Task, observation: Observation): boolean {
+  return momentsOf(observation).some((moment) => covers(task, moment));
+}
+
+export function comesDaily({ observation, recurs }: Pick<Explained, 'observation' | 'recurs'>): boolean {
+  const rhythm = observation.kind === 'rhythm' ? observation : recurs;
+  return rhythm?.every === DAY;
+}
+
+/** Whether something that still goes on began within one interval of a boot or a start. */
+export function beganAt(observation: Observation, start: number | undefined): boolean {
+  if (start === undefined || isGap(observation) || observation.isFirst) return false;
+  const { kind, from, interval, isOngoing } = observation;
+  const lasts = kind === 'step' || isOngoing;
+  // In a history of days, the same interval means nothing.
+  return lasts && interval <= 3 * HOUR && Math.abs(start - from) <= interval;
+}
+
+function canAffect(task: Task, target: MetricsTarget, observation: Observation): boolean {
+  if (does(task, 'console', 'update-packages')) return false;
+  // A task that failed leaves no new level behind.
+  if (observation.kind === 'step' && task.state === 'failed') return false;
+  if (target.kind !== 'guest') return true;
+  if (isStall(observation) && movesData(task)) return true;
+  // Backup jobs and bulk actions name no guest.
+  return task.id === undefined || taskVmid(task) === target.vmid;
+}
+
+function ranAt(task: Task, moment: Period, observation: Observation, target: MetricsTarget): boolean {
+  const { interval } = observation;
+  const run = runOf(task);
+  if (covers(task, moment)) return true;
+  if (isGap(observation)) {
+    // Recording can have stopped in the last interval that has a measurement.
+    const from = moment.from - interval - (does(task, 'stop-all') ? LAG : 0);
+    return stops(task, target) && overlapOf(run, { from, to: moment.to }) >= 0;
+  }
+  // A change late in a long interval hardly moves its average, and shows only in the next.
+  const from = moment.from - (interval > MINUTE ? interval : 0);
+  return run.to >= from && run.from >= moment.from - interval - LAG && run.from <= moment.from + interval;
+}
+
+/** Whether a task is an order after which a node or guest records nothing, or next to nothing. */
+export function stops(task: Task, target: MetricsTarget): boolean {
+  return target.kind === 'guest' ? stopsGuest(task) || does(task, 'pause') : does(task, 'stop-all');
+}
+
+function covers(task: Task, moment: Period): boolean {
+  return overlapOf(runOf(task), moment) >= lengthOf(moment) * MIN_COVER;
+}
+
+function runOf({ start = 0, end = start, state }: Task): Period {
+  return { from: start, to: state === 'running' ? Number.POSITIVE_INFINITY : end };
+}
+
+/** What a node's history shows for the start of a gap in its own history, or in that of one of its guests. */
+export function hostAt(ofNode: readonly Point[], { from, to, interval }: Observation): Host | undefined {
+  const intervals = intervalsOf(ofNode);
+  const next = during(intervals, { from, to: Math.min(to, from + interval + LAG) });
+  if (next.length === 0) return undefined;
+  // An average would hide a last spike, and the gap's first interval may hold it.
+  const around = during(intervals, { from: from - 2 * interval, to: from + interval });
+  const [fullest] = around
+    .map(({ point }) => point.highest ?? point.values)
+    .sort((a, b) => (b.get('memused') ?? 0) - (a.get('memused') ?? 0));
+  const used = fullest?.get('memused');
+  const total = fullest?.get('memtotal');
+  return {
+    wasSilent: next.some(({ point }) => !isMeasured(point)),
+    memory: used !== undefined && total ? used / total : undefined,
+    cache: fullest === undefined ? 0 : zfsCacheAt(fullest),
+  };
+}
+
+/** The daily rhythm that a peak is one time of, among the observations of a longer history. */
+export function rhythmOf(peak: Observation, longer: readonly Observation[]): (Observation & Rhythm) | undefined {
+  if (peak.kind !== 'peak') return undefined;
+  return longer
+    .filter((other) => other.kind === 'rhythm')
+    .find(({ series, along, times, every }) => {
+      const isSameSeries = [series, ...along.map((one) => one.series)].includes(peak.series);
+      // The longer history may end before the newest peak.
+      const next = times.slice(-1).map(({ from, to }) => ({ from: from + every, to: to + every }));
+      return isSameSeries && during([...times, ...next], peak).length > 0;
+    });
+}

@@ -1,0 +1,53 @@
+/** The limits that a guest's configuration sets, in the levels of its metrics. */
+
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Ceiling } from './shape/plateaus.ts';
+
+/** What Proxmox VE calls MB/s. */
+const MIB = 2 ** 20;
+const THROTTLE = /^(m?)bps(_rd|_wr)?=([\d.]+)$/;
+
+/**
+ * Limits on operations per second are left out, because the metrics count only bytes.
+ *
+ * @param cpus the number of which its CPU usage is a share
+ */
+export function ceilingsOf(config: GuestConfig, cpus: number | undefined): readonly Ceiling[] {
+  const all = [...config.disks.flatMap(throttlesOf), ...config.nics.flatMap(ratesOf), ...cpuCeilings(config, cpus)];
+  return all.filter(({ level }) => level > 0);
+}
+
+function throttlesOf({ key, options }: GuestDisk): readonly Ceiling[] {
+  return options.flatMap((value): readonly Ceiling[] => {
+    const [, mega, direction, amount] = THROTTLE.exec(value) ?? [];
+    if (amount === undefined) return [];
+    const limit = { level: Number(amount) * (mega === 'm' ? MIB : 1), setting: { key, value } };
+    if (direction === undefined) return [{ ...limit, of: ['diskread', 'diskwrite'] }];
+    return [{ ...limit, of: [direction === '_rd' ? 'diskread' : 'diskwrite'] }];
+  });
+}
+
+function ratesOf({ key, rate = 0 }: GuestNic): readonly Ceiling[] {
+  return ['netin', 'netout'].map((name) => ({ of: [name], level: rate * MIB, setting: { key, value: `rate=${rate}` } }));
+}
+
+function cpuCeilings(config: GuestConfig, cpus: number | undefined): readonly Ceiling[] {
+  if (!cpus) return [];
+  const { cpuLimit = 0 } = summarizeConfig(config);
+  const affinity = config.values.get('affinity') ?? '';
+  const limitOf = (cores: number, value: string): Ceiling => ({
+    of: ['cpu'],
+    level: cores / cpus,
+    setting: { key: 'its CPU time', value },
+  });
+  const limits = [limitOf(cpuLimit, `cpulimit=${cpuLimit}`), limitOf(coresIn(affinity), `affinity=${affinity}`)];
+  return cpus > 1 ? [...limits, { of: ['cpu'], level: 1 / cpus, setting: undefined }] : limits;
+}
+
+/** The size of a set such as `0,4-7`. */
+function coresIn(set: string): number {
+  const ranges = [...set.matchAll(/(\d+)(?:-(\d+))?/g)];
+  return ranges.reduce((sum, [, low, high = low]) => sum + Number(high) - Number(low) + 1, 0);
+}

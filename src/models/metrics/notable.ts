@@ -1,0 +1,188 @@
+/** Which observations deserve a line in an answer that wasn't asked about the past. */
+
+import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
+import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { DAY, MINUTE } from '../../util/time/durations.ts';
+import { during, lengthOf, overlapOf } from '../../util/time/period.ts';
+import { isCpuRise } from './cpu-rise.ts';
+import { type Explained, type Found, rhythmOf } from './explain.ts';
+import { isMeasured } from './gaps.ts';
+import { type Change, type Observation, observe } from './observe.ts';
+import { type Ceiling, hasPausedBefore } from './shape/plateaus.ts';
+import { median } from './shape/samples.ts';
+import { samplesOf } from './watched.ts';
+
+/** A shorter peak is ordinary work. */
+const MIN_PEAK = 10 * MINUTE;
+/** A guest's memory and CPU are there to be used, so it takes longer for that to be odd. */
+const MIN_GUEST_PEAK = 60 * MINUTE;
+/** A peak must stay near the level that is noticeable, and not just touch it. */
+const HELD = 0.75;
+/** A climb that ends above this share, again and again or still rising, is heading for trouble. */
+const HIGH = 0.85;
+/** From this share on, a guest's memory is full. */
+const FULL = 0.95;
+/** From this IO delay on, guests stall. No backup makes that ordinary. */
+const STALLED = 0.5;
+
+type Subject = Exclude<MetricsTarget, { kind: 'storage' }>;
+
+/** What is known of a guest apart from its history. */
+export interface GuestNow {
+  readonly ceilings?: readonly Ceiling[] | undefined;
+  /** If so, whatever has changed and still goes on is worth a line, however mild. */
+  readonly isSlowOrFrozen?: boolean;
+}
+
+/** What is worth a line, judged by the history alone: all that stands out in the day, and what takes a week to show and still holds. */
+export function notableIn(
+  target: Subject,
+  day: readonly Point[],
+  week: readonly Point[],
+  { ceilings, isSlowOrFrozen = false }: GuestNow = {},
+): readonly Found[] {
+  const ofWeek = observe(week, target.kind);
+  const lasting = ofWeek.filter((one) => isNotable(one, target) && stillHolds(one, ofWeek, day));
+  const climbs = lasting.filter(({ kind }) => kind === 'climb');
+  const recent = observe(day, target.kind, undefined, { ceilings })
+    .filter(
+      (one) => (isNotable(one, target) && !isUsualPause(one, week)) || (goesOn(one) && (isSlowOrFrozen || mayBePaging(one, day))),
+    )
+    .filter((one) => !climbs.some((climb) => isSameSeries(one, climb)))
+    .map((observation) => ({ observation, target, recurs: rhythmOf(observation, ofWeek) }))
+    .filter((found) => !isDailyWork(found));
+  const isListed = (one: Observation): boolean =>
+    recent.some(
+      ({ observation, recurs }) => recurs === one || (one.kind === observation.kind && overlapOf(one, observation) > 0),
+    );
+  return [
+    ...recent,
+    ...lasting.filter((one) => !isListed(one)).map((observation): Found => ({ observation, target, isOfWeek: true })),
+  ];
+}
+
+function isNotable(observation: Observation, target: Subject): boolean {
+  if (!('series' in observation)) return observation.isSevere;
+  if (observation.kind === 'climb') return isHeadingForTrouble(observation, target);
+  return [observation, ...observation.along].some(
+    (change) => isNoticeable(change, target) || (target.kind === 'node' && isCpuRise(change)),
+  );
+}
+
+function goesOn(observation: Observation): boolean {
+  return observation.kind === 'peak' && observation.isOngoing && lengthOf(observation) >= MIN_PEAK;
+}
+
+/** Full memory is ordinary for a guest, and so is work on its disks, but paging looks like both at once. */
+function mayBePaging(observation: Observation, day: readonly Point[]): boolean {
+  const names = 'series' in observation ? [observation, ...observation.along].map(({ series }) => series.name) : [];
+  if (!names.includes('diskread') || !names.includes('diskwrite')) return false;
+  return (samplesOf(day, 'guest', 'mem').at(-1)?.average ?? 0) >= FULL;
+}
+
+function isUsualPause(observation: Observation, week: readonly Point[]): boolean {
+  if (observation.kind !== 'plateau') return false;
+  const isPause = (one: Change): boolean =>
+    one.kind === 'plateau' && one.ceiling === undefined && hasPausedBefore(one, samplesOf(week, 'guest', one.series.name));
+  return isPause(observation) && observation.along.every((one) => isPause(one) || !isNoticeableAlone(one));
+}
+
+function isNoticeableAlone({ kind, isSevere }: Change): boolean {
+  return kind === 'plateau' || isSevere;
+}
+
+function isHeadingForTrouble(climb: Extract<Observation, { kind: 'climb' }>, target: Subject): boolean {
+  if (climb.top < HIGH) return false;
+  if (climb.resets.length >= 2) return true;
+  // In the hours after its start, a VM fills its memory with cache.
+  const mayBeCache = target.kind === 'guest' && target.type === 'qemu' && lengthOf(climb.highest) < DAY;
+  return climb.isOngoing && !mayBeCache;
+}
+
+/** A guest's own work that comes every day, such as a nightly job, once it is over. */
+function isDailyWork({ observation, target, recurs }: Found): boolean {
+  if (target.kind !== 'guest' || recurs === undefined || observation.kind !== 'peak' || observation.isOngoing) return false;
+  const hadToWait = [observation, ...observation.along].some(({ series, isSevere }) => isSevere && series.stalls === true);
+  return !hadToWait && lengthOf(observation) <= 2 * median(recurs.times.map(lengthOf));
+}
+
+function isNoticeable(change: Change, target: Subject): boolean {
+  const { name, stalls, noticeable = Number.POSITIVE_INFINITY } = change.series;
+  if (change.kind === 'plateau') return true;
+  // A guest fills its memory with cache, so reaching the top says nothing.
+  if (!change.isSevere || name === 'mem') return false;
+  const isOwnWork = target.kind === 'guest' && stalls !== true;
+  if (change.kind === 'rhythm') return !isOwnWork;
+  if (change.kind !== 'peak') return true;
+  if (change.held < noticeable * HELD) return false;
+  return isOwnWork ? lengthOf(change) >= MIN_GUEST_PEAK : lengthOf(change) >= MIN_PEAK || change.alike > 0;
+}
+
+function stillHolds(observation: Observation, all: readonly Observation[], day: readonly Point[]): boolean {
+  const dayBegan = day[0]?.time ?? 0;
+  switch (observation.kind) {
+    case 'end':
+      return !day.some(isMeasured);
+    case 'plateau':
+      // The day's history shows a later one, and knows better whether it still goes on.
+      return observation.from <= dayBegan + DAY / 2;
+    case 'step': {
+      const later = all.filter((other) => other.kind === 'step' && other.from > observation.from);
+      return observation.to <= dayBegan && !later.some((step) => isSameSeries(step, observation));
+    }
+    case 'rhythm':
+    case 'climb':
+      // A rhythm may pause for the weekend, and a climb needs time to show after its reset.
+      return observation.to >= dayBegan - 2 * DAY;
+    default:
+      return false;
+  }
+}
+
+function isSameSeries(a: Observation, b: Observation): boolean {
+  return 'series' in a && 'series' in b && a.series === b.series;
+}
+
+/** Whether a guest had to wait during an observation of its node. A node that is merely full slows nobody. */
+export function slowedGuest(ofNode: Observation, ofGuest: readonly Point[]): boolean {
+  if (!('series' in ofNode)) return false;
+  const wasBusy = [ofNode, ...ofNode.along].some(({ isSevere, series }) => isSevere && series.fills !== true);
+  return wasBusy && during(intervalsOf(ofGuest), ofNode).some(({ point }) => isMeasured(point));
+}
+
+/**
+ * Whether an observation is just the trace of an order or a routine: a planned reboot, a guest that was stopped, or a backup as on other days.
+ *
+ * @param earlier the node's tasks of the days before
+ */
+export function isOrdinary({ observation, target, tasks = [] }: Explained, earlier: readonly Task[]): boolean {
+  if (observation.kind === 'gap' || observation.kind === 'end') {
+    const isOver = observation.kind === 'gap';
+    if (target.kind === 'node') return isOver && tasks.some((task) => does(task, 'stop-all'));
+    // A backup in stop mode leaves a gap. One that leaves the guest off isn't ordinary.
+    return tasks.some((task) => stopsGuest(task) || (isOver && isUsualBackup(task, earlier)));
+  }
+  if (observation.kind === 'plateau') {
+    if (observation.ceiling === undefined) return tasks.some((task) => does(task, 'pause', 'suspend'));
+    // A limit that a backup reaches is doing its job, but only while the backup runs.
+    return tasks.some((task) => task.state === 'running' && isUsualBackup(task, earlier));
+  }
+  if (observation.kind !== 'peak' && observation.kind !== 'rhythm') return false;
+  if (observation.series.name === 'iowait' && observation.top >= STALLED) return false;
+  const [best] = tasks;
+  return best !== undefined && isUsualBackup(best, earlier);
+}
+
+function isUsualBackup(task: Task, tasks: readonly Task[]): boolean {
+  if (!does(task, 'backup') || task.state === 'failed') return false;
+  const { id, start = 0 } = task;
+  const before = tasks.filter((t) => t.type === task.type && t.id === id && hasSucceeded(t) && (t.start ?? 0) < start - DAY / 2);
+  // Only a job's task names no guest. A single guest's first backup was somebody's idea.
+  if (before.length === 0) return id === undefined;
+  return durationOf(task) <= 2 * median(before.map(durationOf)) + MIN_PEAK;
+}
+
+function durationOf({ start = 0, end = start }: Task): number {
+  return end - start;
+}

@@ -1,0 +1,271 @@
+/** The one place that puts observations into words. */
+
+import {
+  counted,
+  formatBytes,
+  formatDuration,
+  formatNumber,
+  formatRate,
+  formatTime,
+  inSentence,
+  isoTime,
+  wholePercent,
+} from '../../answer/units.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { actionName, movesData } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY, MINUTE } from '../../util/time/durations.ts';
+import { lengthOf } from '../../util/time/period.ts';
+import type { BusyGuest, Compared } from './busy-guests.ts';
+import { type Explained, leadingTask, overlapsForSure } from './explain.ts';
+import { type Change, isGap, type Observation } from './observe.ts';
+import type { Circumstances } from './read-circumstances.ts';
+import type { Peak } from './shape/peaks.ts';
+import type { Plateau } from './shape/plateaus.ts';
+import type { Rhythm } from './shape/rhythms.ts';
+
+const NAMES: Readonly<Record<string, string>> = {
+  cpu: 'CPU',
+  iowait: 'IO delay',
+  pressurecpusome: 'CPU pressure',
+  pressureiosome: 'IO pressure',
+  pressurememorysome: 'memory pressure',
+  loadavg: 'load per CPU',
+  memused: 'memory',
+  mem: 'memory',
+  swapused: 'swap',
+  arcsize: "ZFS cache's share of memory",
+  rootused: 'root file system',
+  disk: 'root file system',
+  used: 'used space',
+  netin: 'incoming traffic',
+  netout: 'outgoing traffic',
+  diskread: 'disk reads',
+  diskwrite: 'disk writes',
+};
+const RATES = ['netin', 'netout', 'diskread', 'diskwrite'];
+
+const MAX_ALONG = 3;
+
+function seriesWords(name: string): string {
+  return NAMES[name] ?? name;
+}
+
+function levelText(name: string, level: number): string {
+  if (RATES.includes(name)) return formatRate(level);
+  return name === 'loadavg' ? formatNumber(Number(level.toFixed(1))) : wholePercent(level);
+}
+
+/** An observation without its time, such as `IO delay peaked at 52% for 1.3 h (usually 1%), with IO pressure at 90%`. */
+export function observationText(observation: Observation): string {
+  if (!('series' in observation)) {
+    if (observation.kind === 'end') return 'nothing has been recorded since then';
+    if (observation.isFirst && observation.isOngoing) return 'the history has no measurements';
+    // The node or guest may not have existed yet.
+    if (observation.isFirst) return `the history has no measurements before ${minuteOf(observation.to)}`;
+    return `nothing was recorded for ${formatDuration(lengthOf(observation))}`;
+  }
+  const along = observation.along.slice(0, MAX_ALONG).map(alongText);
+  return `${nameOf(observation)} ${shapeText(observation)}${along.length === 0 ? '' : `, with ${inSentence(along)}`}`;
+}
+
+/** Such as `IO delay peaked`. */
+export function observationName(observation: Observation): string {
+  if (!('series' in observation)) return observation.kind === 'end' ? 'metrics stopped' : 'a gap in the metrics';
+  return `${seriesWords(observation.series.name)} ${verbOf(observation)}`;
+}
+
+function verbOf(change: Change): string {
+  if (change.kind === 'step') return change.after > change.before ? 'rose' : 'fell';
+  if (change.kind === 'plateau') return change.ceiling === undefined ? 'dropped' : 'stayed at its limit';
+  return { peak: 'peaked', rhythm: 'peaked regularly', climb: 'climbed steadily' }[change.kind];
+}
+
+function nameOf(change: Change): string {
+  const { series, isLessCache } = change;
+  if (change.kind === 'plateau' && change.ceiling !== undefined) return inSentence(change.ceiling.of.map(seriesWords));
+  return `${seriesWords(series.name)}${isLessCache ? ' without the ZFS cache' : ''}`;
+}
+
+function shapeText(change: Extract<Observation, Change>): string {
+  const level = (value: number): string => levelText(change.series.name, value);
+  switch (change.kind) {
+    case 'peak': {
+      const more = change.alike === 0 ? '' : `; ${counted(change.alike, 'more peak')} like it`;
+      if (hasSpikeOnTop(change))
+        return `was at about ${level(change.held)} ${lengthText(change)} (usually ${level(change.usual)}; at most ${level(change.top)}${more})`;
+      // What is still filling up has no peak yet.
+      const verb = change.isOngoing && change.series.fills ? 'has been at up to' : 'peaked at';
+      return `${verb} ${level(change.top)} ${lengthText(change)} (usually ${level(change.usual)}${more})`;
+    }
+    case 'plateau': {
+      const usually = change.usual === undefined ? '' : ` (usually ${level(change.usual)})`;
+      const verb = change.ceiling === undefined ? 'dropped to' : 'stayed at';
+      return `${verb} ${heldText(change)} for ${change.isFirst ? 'at least ' : ''}${formatDuration(lengthOf(change))} so far${usually}`;
+    }
+    case 'step': {
+      const step = `${change.after > change.before ? 'rose' : 'fell'} from ${level(change.before)} to ${level(change.after)}`;
+      if (change.isRamp !== true) return step;
+      return `${step} in ${formatDuration(lengthOf(change))}${change.isOngoing ? ' so far' : `, until ${minuteOf(change.to)}`}`;
+    }
+    case 'rhythm':
+      return `peaks at about ${level(change.top)} ${rhythmText(change)} (otherwise ${level(change.usual)})`;
+    case 'climb': {
+      const { low, top, highest, resets, isOngoing } = change;
+      const last = resets.at(-1);
+      const fell =
+        last === undefined
+          ? ''
+          : `; it fell back ${resets.length === 1 ? 'at' : `${resets.length} times, last at`} ${minuteOf(last.from)}`;
+      const still = isOngoing ? `, and is ${last === undefined ? 'still climbing' : 'climbing again'}` : '';
+      return `climbed steadily from ${level(low)} to ${level(top)} in ${formatDuration(lengthOf(highest))}${fell}${still}`;
+    }
+  }
+}
+
+function lowText({ series, held }: Change & Plateau): string {
+  return held === 0 ? 'zero' : levelText(series.name, held);
+}
+
+function heldText(plateau: Change & Plateau): string {
+  const { series, held, ceiling } = plateau;
+  if (ceiling === undefined) return lowText(plateau);
+  const level = levelText(series.name, held);
+  const { setting } = ceiling;
+  return setting === undefined ? `one full core (${level})` : `the limit of ${setting.key} (${setting.value})`;
+}
+
+function lengthText(peak: Extract<Observation, { kind: 'peak' }>): string {
+  const length = formatDuration(lengthOf(peak));
+  if (peak.isBrief) return `briefly, at some point in the next ${length}`;
+  if (peak.isOngoing) return `for ${length} so far`;
+  if (peak.isFirst) return `for at least ${length}`;
+  // It may have filled only a part of its first and last interval.
+  return lengthOf(peak) <= 2 * peak.interval ? `for up to ${length}` : `for ${length}`;
+}
+
+function alongText(change: Change): string {
+  const level = (value: number): string => levelText(change.series.name, value);
+  if (change.kind === 'step') return `${nameOf(change)} from ${level(change.before)} to ${level(change.after)}`;
+  if (change.kind === 'plateau') return `${nameOf(change)} ${change.ceiling ? 'at' : 'down to'} ${heldText(change)}`;
+  return `${nameOf(change)} at ${level(change.kind === 'peak' && hasSpikeOnTop(change) ? change.held : change.top)}`;
+}
+
+/** In what fills up, the top is what counts, however short it was. */
+function hasSpikeOnTop({ hasSpike, series }: Change & Peak): boolean {
+  return hasSpike && series.fills !== true;
+}
+
+function rhythmText({ every, times, from, to }: Rhythm): string {
+  if (every !== DAY) return `every ${formatDuration(every)}, ${times.length} times`;
+  // The history's ends may cut the first and the last time short.
+  const typical = times[Math.floor(times.length / 2)] ?? { from, to };
+  const days = Math.round((to - from) / DAY) + 1;
+  const often = times.length >= days ? `${times.length} days running` : `on ${times.length} of ${days} days`;
+  return `daily between ${clockOf(typical.from)} and ${clockOf(typical.to)}, ${often}`;
+}
+
+/** The time to the minute, such as `2026-11-29T02:00Z`. */
+export function minuteOf(epochSeconds: number): string {
+  return `${isoTime(epochSeconds)?.slice(0, 16) ?? '?'}Z`;
+}
+
+function clockOf(epochSeconds: number): string {
+  return minuteOf(epochSeconds).slice(11);
+}
+
+/** Such as `restore (qmrestore 102) by root@pam`. */
+function taskText(task: Task): string {
+  const { type, id, user, state } = task;
+  const name = id === undefined ? type : `${type} ${id}`;
+  return `${movesData(task) ? `${actionName(task)} (${name})` : name}${user === undefined ? '' : ` by ${user}`}${state === 'failed' ? ', failed' : ''}`;
+}
+
+/** Such as `104 (db): disk writes 180 MiB/s, usually 1 MiB/s`. */
+export function busyGuestsText(risen: readonly BusyGuest[], compared: number): string {
+  if (risen.length === 0) return `none of the ${counted(compared, 'guest')} compared`;
+  const texts = risen.map(({ guest, series, level, usual }) => {
+    const amount = (value: number): string => {
+      if (series === 'cpu') return `${Number(value.toFixed(1))} cores`;
+      return series === 'mem' ? formatBytes(value) : formatRate(value);
+    };
+    return `${labelInSentence(guest)}: ${seriesWords(series)} ${amount(level)}, usually ${amount(usual)}`;
+  });
+  return texts.join('; ');
+}
+
+/** An observation without its time, with how it recurs and how its node was. */
+function explainedText({ observation, target, recurs, host }: Explained): string {
+  const parts = [observationText(observation)];
+  if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
+  if (host?.wasSilent === true) parts.push(`node ${target.node} recorded nothing then either`);
+  else if (host?.memory !== undefined) {
+    const cache = host.cache > 0 ? `, including ${formatBytes(host.cache)} of ZFS cache` : '';
+    parts.push(`just before, node ${target.node}'s memory was ${wholePercent(host.memory)} used${cache}`);
+  }
+  return parts.join('; ');
+}
+
+/** The same, with the boot or start at which it began. */
+export function circumstancesText(one: Circumstances): string {
+  return one.beganAtStart ? `${explainedText(one)}; ${startText(one)}` : explainedText(one);
+}
+
+function startText({ target, observation }: Explained): string {
+  const start = target.kind === 'guest' ? 'the guest was last started or migrated' : 'the node last booted';
+  return observation.interval > MINUTE ? `${start} ${withinText(observation)}` : `it began when ${start}`;
+}
+
+/** Such as `at that time: backup (vzdump)`, or `within 3 h of that: qmstart 102` if the history is too coarse to tell. */
+export function tasksThenText(observation: Observation, tasks: readonly Task[]): string {
+  const byTime = groupBy(tasks, (task) => (overlapsForSure(task, observation) ? 'at that time' : withinText(observation)));
+  return [...byTime].map(([when, some]) => `${when}: ${some.map(taskText).join('; ')}`).join('; ');
+}
+
+/** The same for one task, under a heading that says "then". */
+export function taskThenText(observation: Observation, task: Task): string {
+  return overlapsForSure(task, observation) ? taskText(task) : `${taskText(task)} (${withinText(observation)})`;
+}
+
+function withinText({ interval }: Observation): string {
+  return `within ${formatDuration(interval)} of that`;
+}
+
+/** For the headline of get_metrics. */
+export function leadText(one: Circumstances): string {
+  const { observation, guests, beganAtStart, recurs } = one;
+  const task = leadingTask(one);
+  const isShortened = 'series' in observation;
+  const what = observationText(isShortened ? { ...observation, along: [] } : observation);
+  const parts = [observation.kind === 'rhythm' ? what : `at ${minuteOf(observation.from)}, ${what}`];
+  if (recurs !== undefined) parts.push(`it peaks ${rhythmText(recurs)}`);
+  if (beganAtStart) parts.push(startText(one));
+  if (task !== undefined) parts.push(tasksThenText(observation, [task]));
+  // Beside a task, it is no news that no guest rose.
+  if (guests !== undefined && (guests.risen.length > 0 || task === undefined)) parts.push(`${risenText(guests)} rose with it`);
+  return parts.join('; ');
+}
+
+function risenText({ risen, compared }: Compared): string {
+  return risen.length === 0 ? busyGuestsText(risen, compared) : inSentence(risen.map(({ guest }) => labelInSentence(guest)));
+}
+
+/** One line of recent history, with its time. A rhythm has its times in its words. */
+export function historyLine(explained: Explained, nowMs: number): string {
+  const { kind, from } = explained.observation;
+  return kind === 'rhythm' ? historyText(explained) : `${formatTime(from, nowMs)}: ${historyText(explained)}`;
+}
+
+/** One line of recent history without its time, with the tasks of that time. */
+export function historyText(explained: Explained): string {
+  const { observation, target, tasks, host, isOfHost } = explained;
+  const line = `${isOfHost ? `on its node ${target.node}, ` : ''}${explainedText(explained)}`;
+  if (tasks === undefined) return line;
+  const parts = [line];
+  // If its node recorded nothing either, the guest may well have been running.
+  if (target.kind === 'guest' && isGap(observation) && host?.wasSilent !== true)
+    parts.push(observation.kind === 'end' ? 'no task stopped it' : 'no task explains the gap');
+  if (tasks.length > 0) parts.push(tasksThenText(observation, tasks));
+  return parts.join('; ');
+}

@@ -1,0 +1,154 @@
+/** What stands out in the history of a node, guest or storage. */
+
+import { intervalsOf, type MetricsTarget, type Point } from '../../pve/metrics/read-metrics.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { during, lengthOf, overlapOf, type Period, periodOf, widened } from '../../util/time/period.ts';
+import { type Gap, gapsOf } from './gaps.ts';
+import { type Ceiling, haltOf, type Plateau, plateauAt } from './shape/plateaus.ts';
+import { type Shape, shapesOf } from './shape/shapes.ts';
+import { samplesOf, WATCHED, type Watched, zfsCacheAt } from './watched.ts';
+
+/** A shape in one series. */
+export type Change = (Shape | Plateau) & {
+  readonly series: Watched;
+  /** Whether it reached a level that people notice. */
+  readonly isSevere: boolean;
+  /** True if the levels are those of a node's memory less its ZFS cache. */
+  readonly isLessCache: boolean;
+};
+
+interface Seen {
+  /** The length of the history's intervals at that time, in seconds: its times are no more exact. */
+  readonly interval: number;
+  /** True if it lasts to the end of the history. */
+  readonly isOngoing: boolean;
+  /** True if it reaches back to the start of the history, and so may have begun earlier. */
+  readonly isFirst: boolean;
+}
+
+export type Observation =
+  | (Gap & Seen & { readonly isSevere: boolean })
+  | (Change & Seen & { /** The other series that did the same at the same time. */ readonly along: readonly Change[] });
+
+/** Shorter gaps are normal, and the newest minutes are often still empty. */
+const MIN_GAP = { gap: 3 * MINUTE, end: 4 * MINUTE };
+/** In bytes per second: what a guest does that is merely alive, and what is left of that when it is not. */
+const [ALIVE, SILENT] = [500, 25];
+/** A limit is there to be reached, so it takes a while for that to be trouble. */
+const LONG_AT_LIMIT = 30 * MINUTE;
+/** What begins this close to a plateau is part of the same event. */
+const ONSET = 15 * MINUTE;
+
+/** What is known apart from the history itself. */
+interface Known {
+  /** A guest's limits. */
+  readonly ceilings?: readonly Ceiling[] | undefined;
+}
+
+/**
+ * Lists what stands out, the severe first and then the newest. Returns nothing for a history that is flat or merely noisy.
+ *
+ * @param period limits the result; what is usual is still taken from all the points
+ */
+export function observe(
+  points: readonly Point[],
+  kind: MetricsTarget['kind'],
+  period?: Period,
+  { ceilings = [] }: Known = {},
+): readonly Observation[] {
+  const intervals = intervalsOf(points);
+  const seen = (when: Period): Seen => ({
+    interval: lengthOf(during(intervals, when).at(-1) ?? when),
+    isOngoing: when.to >= periodOf(intervals).to,
+    isFirst: when.from <= periodOf(intervals).from,
+  });
+  const gaps = gapsOf(points)
+    .filter((gap) => lengthOf(gap) >= MIN_GAP[gap.kind])
+    .map((gap) => ({ ...gap, ...seen(gap), isSevere: !gap.isFirst }));
+  const hasCache = points.some(({ values }) => zfsCacheAt(values) > 0);
+  const plateaus = WATCHED[kind]
+    .flatMap((series) => plateauIn(points, kind, series, ceilings) ?? [])
+    .filter((plateau) => seen(plateau).isOngoing);
+  const shapes = WATCHED[kind].flatMap((series) => {
+    const samples = samplesOf(points, kind, series.name);
+    return shapesOf(samples, series).map((shape) => ({
+      ...shape,
+      series,
+      isSevere: isNoticed(shape, series),
+      isLessCache: hasCache && series.name === 'memused',
+    }));
+  });
+  const overlapsPlateau = (shape: Change): boolean =>
+    plateaus.some((plateau) => plateau.series === shape.series && beginTogether(plateau, shape));
+  const changes = [...plateaus, ...shapes.filter((shape) => !overlapsPlateau(shape))];
+  return [...gaps, ...together(changes).map((change) => ({ ...change, ...seen(change) }))]
+    .filter((one) => period === undefined || during(one.kind === 'rhythm' ? one.times : [one], period).length > 0)
+    .sort((a, b) => Number(b.isSevere) - Number(a.isSevere) || b.to - a.to);
+}
+
+export function isGap({ kind }: Observation): boolean {
+  return kind === 'gap' || kind === 'end';
+}
+
+/** Whether it is about waiting, whose cause may lie in any guest or task of the node. */
+export function isStall(observation: Observation): boolean {
+  return 'series' in observation && observation.series.stalls === true;
+}
+
+function plateauIn(
+  points: readonly Point[],
+  kind: MetricsTarget['kind'],
+  series: Watched,
+  ceilings: readonly Ceiling[],
+): Change | undefined {
+  const [capped] = ceilings
+    .filter(({ of }) => of[0] === series.name)
+    .flatMap((ceiling) => plateauAt(samplesOf(summed(points, ceiling.of), kind, series.name), ceiling) ?? []);
+  if (capped !== undefined) {
+    const isSevere = capped.ceiling?.setting !== undefined && lengthOf(capped) >= LONG_AT_LIMIT;
+    return { ...capped, series, isSevere, isLessCache: false };
+  }
+  const halt = series.ceases ? haltOf(samplesOf(points, kind, series.name), ALIVE) : undefined;
+  return halt && { ...halt, series, isSevere: halt.held <= SILENT, isLessCache: false };
+}
+
+/** The points with only the sum of some series, under the name of the first. */
+function summed(points: readonly Point[], names: Ceiling['of']): readonly Point[] {
+  return points.map(({ values, ...times }) => {
+    const sum = names.reduce((total, name) => total + (values.get(name) ?? 0), 0);
+    return { ...times, values: new Map(values.has(names[0]) ? [[names[0], sum]] : []) };
+  });
+}
+
+function beginTogether(a: Change, b: Change): boolean {
+  return [a, b].every(({ kind }) => kind !== 'rhythm' && kind !== 'climb') && Math.abs(a.from - b.from) <= ONSET;
+}
+
+function isNoticed(shape: Shape, { noticeable = Number.POSITIVE_INFINITY }: Watched): boolean {
+  if (shape.kind === 'step') return shape.after > shape.before && shape.after >= noticeable;
+  return shape.top >= noticeable;
+}
+
+/** One event shows in several series. The first of the severe ones leads, and the others go along. */
+function together(changes: readonly Change[]): readonly (Change & { readonly along: readonly Change[] })[] {
+  const events: (Change & { readonly along: Change[] })[] = [];
+  for (const change of changes.toSorted((a, b) => Number(b.isSevere) - Number(a.isSevere))) {
+    const event = events.find((lead) => coincide(lead, change) && !lead.along.some(({ series }) => series === change.series));
+    if (event === undefined) events.push({ ...change, along: [] });
+    else event.along.push(change);
+  }
+  return events;
+}
+
+function coincide(a: Change, b: Change): boolean {
+  if (a.series === b.series) return false;
+  if (a.kind === 'plateau' || b.kind === 'plateau') return beginTogether(a, b);
+  if (a.kind !== b.kind || a.kind === 'climb') return false;
+  if (a.kind === 'rhythm' && b.kind === 'rhythm') {
+    const shared = a.times.filter((time) => during(b.times, time).length > 0);
+    return shared.length > Math.max(a.times.length, b.times.length) / 2;
+  }
+  // Load and pressure are themselves averages, and lag behind.
+  const slack = a.kind === 'step' ? lengthOf(a) + 2 * MINUTE : MINUTE;
+  return overlapOf(widened(a, slack), b) >= Math.max(lengthOf(a), lengthOf(b)) / 3;
+}

@@ -1,0 +1,61 @@
+import { fanOut } from '../../api/fan-out.ts';
+import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readMetrics } from '../../pve/metrics/read-metrics.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { awayFor, isUsualAbsence } from './absences.ts';
+
+/** Maximum number of storages looked up in one call. Each costs up to two requests. */
+export const MAX_ABSENCES = 6;
+
+export interface Absence {
+  readonly storage: string;
+  /** The node whose history was read. */
+  readonly node: string;
+  readonly isUsual: boolean;
+  /** For at least how many seconds it has been away. */
+  readonly lasted: number;
+}
+
+/**
+ * Reads whether storages that are away now often are. One without a history is left out. The requests read files of the node, and
+ * don't touch the storage.
+ *
+ * Source: GET /nodes/{node}/storage/{storage}/rrddata and, if that has gaps, /nodes/{node}/rrddata.
+ */
+export async function readAbsences(
+  call: Call,
+  away: readonly Storage[],
+  { nodes }: Inventory,
+): Promise<Reading<readonly Absence[]>> {
+  const places = away.flatMap(({ storage, nodes: homes }) => {
+    const node = homes.find((home) => isOnline(nodes, home));
+    return node === undefined ? [] : [{ storage, node }];
+  });
+  const { results, gaps } = await fanOut(
+    call,
+    places.slice(0, MAX_ABSENCES),
+    (place) => place,
+    async ({ storage, node }) => {
+      const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
+      const hasGaps = points.some(({ values }) => values.size === 0);
+      const ofNode = await attempt({ node }, async () => (hasGaps ? readMetrics(call, { kind: 'node', node }, 'month') : []));
+      // Without the node's history, its own downtime would pass for the storage's sleep.
+      const isUsual = ofNode.data && isUsualAbsence(points, ofNode.data);
+      return withGaps(isUsual === undefined ? undefined : { storage, node, isUsual, lasted: awayFor(points) }, ofNode);
+    },
+  );
+  return withGaps(
+    results.flatMap(({ data }) => data.data ?? []),
+    gaps,
+    ...results.map(({ data }) => data),
+    truncationGaps(places.length > MAX_ABSENCES, `history was read for ${MAX_ABSENCES} of ${places.length} absent storages`),
+  );
+}
+
+/** Whether a storage is often away, on all of the nodes that were asked, or only on the given ones. Undefined if that isn't known. */
+export function isOftenAway(absences: readonly Absence[] = [], storage: string, nodes?: readonly string[]): boolean | undefined {
+  const own = absences.filter((one) => one.storage === storage && (nodes?.includes(one.node) ?? true));
+  return own.length === 0 ? undefined : own.every(({ isUsual }) => isUsual);
+}

@@ -1,0 +1,135 @@
+/** For get_metrics: what else went on at the time of each observation. Nothing is read for a history in which nothing stands out. */
+
+import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { intervalsOf, type MetricsTarget, type Point, readHistory, type Timeframe } from '../../pve/metrics/read-metrics.ts';
+import { nodeAt } from '../../pve/tasks/guest-moves.ts';
+import { during, lengthOf, widened } from '../../util/time/period.ts';
+import { busyGuestsOf, type Compared, isLoad, isWorthComparing, loadedAt } from './busy-guests.ts';
+import { beganAt, comesDaily, type Explained, hostAt, rhythmOf, withTasks } from './explain.ts';
+import { readMigrations } from './guest-location.ts';
+import { isGap, type Observation, observe } from './observe.ts';
+import { readHistoriesOf } from './read-guest-histories.ts';
+import { readTasksAt } from './read-tasks-at.ts';
+import { readWriters } from './read-writers.ts';
+
+export interface History {
+  readonly target: MetricsTarget;
+  readonly timeframe: Timeframe;
+  readonly points: readonly Point[];
+}
+
+export interface Circumstances extends Explained {
+  /** Undefined if no guest was compared. */
+  readonly guests?: Compared | undefined;
+  /** Whether it began when the node last booted or the guest last started. */
+  readonly beganAtStart?: boolean;
+}
+
+/** Keeps the order of the observations, except that what comes every day goes last. */
+export async function readCircumstances(
+  call: Call,
+  inventory: Inventory,
+  history: History,
+  observations: readonly Observation[],
+): Promise<Reading<readonly Circumstances[]>> {
+  const { target, timeframe } = history;
+  const { node } = target;
+  const wantsWeek =
+    target.kind !== 'storage' &&
+    ['hour', 'day', 'month'].includes(timeframe) &&
+    observations.some((one) => one.kind === 'peak' || isLoad(one));
+  const wantsHost = target.kind !== 'node' && observations.some(isGap);
+  const [tasks, week, host] = await Promise.all([
+    readTasksAt(call, inventory, node, observations),
+    wantsWeek ? attemptReading(() => readHistory(call, target, 'week'), { node }) : NOT_ASKED,
+    wantsHost ? attemptReading(() => readHistory(call, { kind: 'node', node }, timeframe), { node }) : NOT_ASKED,
+  ]);
+  const ofWeek: Week = { points: week.data ?? [], observations: observe(week.data ?? [], target.kind) };
+  const explained = observations.map((observation) => ({
+    ...withTasks({ observation, target }, tasks.data),
+    recurs: rhythmOf(observation, ofWeek.observations),
+    host: isGap(observation) ? hostAt(host.data ?? [], observation) : undefined,
+    beganAtStart: beganAt(observation, lastStartOf(target, inventory)),
+  }));
+  const oneOffsFirst = explained.toSorted((a, b) => Number(comesDaily(a)) - Number(comesDaily(b)));
+  const compared = await withGuests(call, inventory, history, ofWeek, oneOffsFirst);
+  return withGaps(compared.data, tasks, week, deniedAsHidden(host, "the node's metrics"), compared);
+}
+
+/** Undefined unless it is running. */
+export function lastStartOf(target: MetricsTarget, { nodes, guests, readAt }: Inventory): number | undefined {
+  if (target.kind === 'storage') return undefined;
+  const subject =
+    target.kind === 'guest'
+      ? guests.find(({ vmid }) => vmid === target.vmid)
+      : nodes.find(({ node, status }) => node === target.node && status === 'online');
+  return subject?.uptime ? readAt - subject.uptime : undefined;
+}
+
+interface Week {
+  readonly points: readonly Point[];
+  readonly observations: readonly Observation[];
+}
+
+async function withGuests(
+  call: Call,
+  inventory: Inventory,
+  history: History,
+  week: Week,
+  all: readonly Explained[],
+): Promise<Reading<readonly Circumstances[]>> {
+  const { target } = history;
+  if (target.kind === 'guest') return withGaps(all);
+  if (target.kind === 'node') return withBusyGuests(call, inventory, history, week, all);
+  const observations = all.map(({ observation }) => observation);
+  const writers = await readWriters(call, inventory, target, history, observations);
+  return withGaps(
+    all.map((one) => ({ ...one, guests: writers.data.get(one.observation) })),
+    writers,
+  );
+}
+
+/** Reads each guest's history once, chosen for the leading peak, and compares it with every peak that it can show. */
+async function withBusyGuests(
+  call: Call,
+  inventory: Inventory,
+  history: History,
+  week: Week,
+  all: readonly Explained[],
+): Promise<Reading<readonly Circumstances[]>> {
+  const lead = all.find(isWorthComparing);
+  if (lead === undefined) return withGaps(all);
+  const usesWeek = week.points.length < history.points.length && shows(week, lead);
+  const { timeframe, points } = usesWeek ? { timeframe: 'week' as const, points: week.points } : history;
+  const cf = needsMaximums(lead.observation, points) ? 'MAX' : 'AVERAGE';
+  const moves = await readMigrations(call, inventory, Math.min(...all.map(({ observation }) => observation.from)));
+  const wasThere = (guest: Guest, { observation }: Explained): boolean =>
+    nodeAt(guest, loadedAt(observation), moves.data) === history.target.node;
+  const guests = inventory.guests.filter((guest) => all.some((one) => wasThere(guest, one)));
+  const read = await readHistoriesOf(call, guests, { timeframe, cf, points: points.length });
+  const canCompare = (one: Explained): boolean =>
+    (!usesWeek || shows(week, one)) && (cf === 'MAX' || !needsMaximums(one.observation, points));
+  const compared = all.map((one) => {
+    const histories = read.data.filter(({ guest }) => wasThere(guest, one));
+    if (!isLoad(one.observation) || histories.length === 0 || !canCompare(one)) return one;
+    return { ...one, guests: { risen: busyGuestsOf(one.observation, histories), compared: histories.length } };
+  });
+  return withGaps(compared, moves, read);
+}
+
+function shows(week: Week, { observation, recurs }: Explained): boolean {
+  if (observation.from >= (week.points.at(-1)?.time ?? 0)) return false;
+  const atItsTime = during(week.observations, widened(observation, observation.interval));
+  // A daily rhythm says nothing about one of minutes.
+  if (observation.kind === 'rhythm') return atItsTime.some((one) => one.kind === 'rhythm' && one.every === observation.every);
+  return recurs !== undefined || atItsTime.some(({ kind }) => kind === observation.kind);
+}
+
+/** A peak that is shorter than an interval only shows in the maximums. */
+function needsMaximums(observation: Observation, points: readonly Point[]): boolean {
+  if (observation.kind === 'rhythm') return observation.isBrief;
+  const interval = Math.max(...during(intervalsOf(points), observation).map(lengthOf));
+  return observation.kind === 'peak' && (observation.isBrief || lengthOf(observation) < interval);
+}

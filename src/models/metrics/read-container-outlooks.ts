@@ -1,0 +1,25 @@
+import { shareOf } from '../../answer/units.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { readMetrics } from '../../pve/metrics/read-metrics.ts';
+import { forecast, type Outlook } from './forecast.ts';
+
+export const MAX_CONTAINER_HISTORIES = 5;
+
+/** Forecasts when the root disks of the fullest of these containers will be full, by vmid. The nodes' records answer, not the guests. */
+export async function readContainerOutlooks(
+  call: Call,
+  containers: readonly Guest[],
+): Promise<Reading<ReadonlyMap<number, Outlook>>> {
+  const fullestFirst = containers.toSorted((a, b) => (shareOf(b.disk, b.maxDisk) ?? 0) - (shareOf(a.disk, a.maxDisk) ?? 0));
+  const asked = fullestFirst.slice(0, MAX_CONTAINER_HISTORIES);
+  const read = async ({ node, vmid, type, disk = 0, maxDisk = 0 }: Guest): Promise<Outlook> => {
+    const history = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'month');
+    const points = history.flatMap(({ time, values }) => (values.has('disk') ? { time, used: values.get('disk') ?? 0 } : []));
+    return { forecast: disk < maxDisk ? forecast(points, maxDisk, maxDisk - disk) : undefined };
+  };
+  const { results, gaps } = await fanOut(call, asked, ({ node, vmid }) => ({ node, vmid }), read);
+  return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps);
+}

@@ -1,0 +1,63 @@
+import { shortList } from '../../answer/units.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
+import type { GuestHistory } from './busy-guests.ts';
+
+/** The budget of one call: a day of 9.x has 1,440 points, or half a megabyte, for each guest. */
+const MAX_GUESTS = 60;
+const MAX_POINTS = 30_000;
+const MAX_NAMED = 12;
+
+export interface HistoryChoice {
+  readonly timeframe: Timeframe;
+  readonly cf: Consolidation;
+  /** How many points such a history has. */
+  readonly points: number;
+}
+
+/**
+ * Reads the history of some guests, one request for each. The entry node answers from its own files, so
+ * neither the guests nor a node in distress are touched. The running and the large come first, and the gaps name those left out.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata.
+ */
+export async function readHistoriesOf(
+  call: Call,
+  candidates: readonly Guest[],
+  { timeframe, cf, points }: HistoryChoice,
+): Promise<Reading<readonly GuestHistory[]>> {
+  const guests = candidates.filter(({ template }) => !template).sort(likeliestFirst);
+  const budget = Math.min(MAX_GUESTS, Math.floor(MAX_POINTS / points));
+  const [out, coverage] = await Promise.all([
+    fanOut(
+      call,
+      guests.slice(0, budget),
+      ({ node, vmid }) => ({ node, vmid }),
+      ({ node, vmid, type }) => readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe, cf),
+    ),
+    guestCoverage(call),
+  ]);
+  const left = [...out.left, ...guests.slice(budget)].map(({ vmid }) => vmid);
+  const why = `${left.length} of ${guests.length} guests weren't compared with the rise: ${shortList(left, MAX_NAMED)}`;
+  const histories = out.results.map(({ item, data }) => ({ guest: item, points: data }));
+  return withGaps(histories, out.gaps, coverage, truncationGaps(left.length > 0, why));
+}
+
+/** The same for the guests that are on a node now. */
+export function readGuestHistories(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+  choice: HistoryChoice,
+): Promise<Reading<readonly GuestHistory[]>> {
+  const guests = inventory.guests.filter((guest) => guest.node === node);
+  return readHistoriesOf(call, guests, choice);
+}
+
+function likeliestFirst(a: Guest, b: Guest): number {
+  const isOff = ({ status }: Guest): number => Number(status === 'stopped');
+  return isOff(a) - isOff(b) || (b.maxCpu ?? 0) - (a.maxCpu ?? 0) || (b.maxMem ?? 0) - (a.maxMem ?? 0) || a.vmid - b.vmid;
+}

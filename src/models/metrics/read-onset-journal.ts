@@ -1,0 +1,133 @@
+/** For get_metrics: what the journal has from the time of the first observation that needs explaining. */
+
+import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Boot, LineGroup } from '../../logs/digest.ts';
+import { chronicText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { hostPaths } from '../../pve/guests/claimed-devices.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type NodeDigest, readShortDigest } from '../../pve/logs/read-digest.ts';
+import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
+import { linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { nodeAt } from '../../pve/tasks/guest-moves.ts';
+import { movesData } from '../../pve/tasks/task-types.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+import { isLoad } from './busy-guests.ts';
+import { BOOT_TAKES, isAccountedFor } from './explain.ts';
+import { readMigrations } from './guest-location.ts';
+import { minuteOf } from './observation-text.ts';
+import type { Observation } from './observe.ts';
+import type { Circumstances } from './read-circumstances.ts';
+
+export interface OnsetJournal {
+  readonly node: string;
+  readonly period: Period;
+  /** Most telling first. */
+  readonly lines: readonly LineGroup[];
+  /** The complaints that ordinary days have too. */
+  readonly chronic: readonly LineGroup[];
+  readonly boots: readonly Boot[];
+  /** False if a part of the period wasn't read, or is older than the journal. */
+  readonly isWhole: boolean;
+}
+
+/** A cause can be logged this long before its effect shows. */
+const LEAD_TIME = 15 * MINUTE;
+
+/** Whether the journal could add something. A mild peak of a guest's own, or one that a task or guest accounts for, is just work. */
+export function needsExplaining(one: Circumstances): boolean {
+  const { observation, target, guests } = one;
+  if (target.kind === 'storage') return false;
+  if (!('series' in observation)) return observation.isSevere && !isAccountedFor(one);
+  // What is logged every day isn't unusual, and a slow climb has no moment.
+  if (observation.kind === 'climb' || (observation.kind === 'rhythm' && observation.every === DAY)) return false;
+  if (observation.isSevere) return true;
+  return isLoad(observation) && guests?.risen.length === 0 && !isAccountedFor(one);
+}
+
+/** Its beginning and, for a gap, the boot that ends it. */
+export function onsetOf(observation: Observation, now: number): Period {
+  const { from, to, interval, kind } = observation;
+  const firstHour = from + interval + HOUR;
+  const end = kind === 'gap' ? Math.min(to + BOOT_TAKES, from + DAY) : firstHour;
+  const isOverSooner = kind === 'peak' && to < end;
+  return { from: from - interval - LEAD_TIME, to: Math.min(isOverSooner ? to + MINUTE : end, Math.floor(now)) };
+}
+
+/** Undefined if the journal wasn't read. */
+export async function readOnsetJournal(
+  call: Call,
+  inventory: Inventory,
+  circumstances: Circumstances,
+): Promise<Reading<OnsetJournal | undefined>> {
+  if (call.journal !== 'allowed') return NOT_ASKED;
+  const { target, observation } = circumstances;
+  const period = onsetOf(observation, call.now() / 1000);
+  const where = await readNodeAt(call, inventory, target, observation.from);
+  const node = where.data;
+  if (!isOnline(inventory.nodes, node)) return withGaps(undefined, where);
+  const digests = await readShortDigest(call, node, period);
+  const [digest] = digests.data;
+  // Without a journal, nothing rests on where the guest was.
+  if (digest === undefined) return withGaps(undefined, digests);
+  const isWhole = digest.isWhole && digest.from <= period.from;
+  const lines = await readLines(call, inventory, digest, circumstances);
+  return withGaps({ node, period, isWhole, ...lines.data, boots: digest.boots }, where, digests, lines);
+}
+
+/** A migration resets a guest's uptime, so one that has run since then hasn't moved. */
+async function readNodeAt(call: Call, inventory: Inventory, target: MetricsTarget, time: number): Promise<Reading<string>> {
+  if (target.kind !== 'guest') return withGaps(target.node);
+  const uptime = inventory.guests.find(({ vmid }) => vmid === target.vmid)?.uptime ?? 0;
+  if (inventory.readAt - uptime < time) return withGaps(target.node);
+  const moves = await readMigrations(call, inventory, time);
+  return withGaps(nodeAt(target, time, moves.data), moves);
+}
+
+/** A guest can be its node's victim, but not that of a storage that it doesn't use. */
+async function readLines(
+  call: Call,
+  inventory: Inventory,
+  digest: NodeDigest,
+  { target, tasks }: Circumstances,
+): Promise<Reading<Pick<OnsetJournal, 'lines' | 'chronic'>>> {
+  if (target.kind !== 'guest') return withGaps({ lines: digest.news, chronic: troubleIn(digest.chronic) });
+  const { node, vmid } = target;
+  const guest = inventory.guests.find((each) => each.vmid === vmid);
+  const needsConfig = guest !== undefined && digest.news.some(namesStorage);
+  const read = needsConfig ? await attempt({ node, vmid }, () => readGuestConfig(call, guest, { current: true })) : NOT_ASKED;
+  const config = read.data;
+  const { own, ofNode, chronic } = linesAboutGuest(digest, { vmid, config });
+  // A bind mount, a backup or a move can reach a storage that the configuration doesn't name.
+  const mayUseOthers = config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
+  const around = mayUseOthers ? ofNode : ofNode.filter((group) => !namesStorage(group));
+  const lines = [...new Set([...troubleIn(own), ...troubleIn(around), ...own])];
+  return withGaps({ lines, chronic }, deniedAsHidden(read, "the guest's configuration"));
+}
+
+function namesStorage({ example = '' }: LineGroup): boolean {
+  return example.includes("storage '");
+}
+
+/** The section `journal`; undefined if it would be empty. */
+export function onsetJournalText({ lines, boots, chronic }: OnsetJournal, nowMs: number): string | undefined {
+  const texts = [...summaryLines(lines, boots, nowMs), chronicText(chronic)].filter((text) => text !== undefined);
+  return nonEmpty(texts)?.join('\n');
+}
+
+export function onsetJournalNotes(
+  { node, period, isWhole, lines, boots }: OnsetJournal,
+  target: MetricsTarget,
+): readonly string[] {
+  const about = target.kind === 'guest' ? ' about this guest' : '';
+  const isQuiet = isWhole && lines.length === 0 && boots.length === 0;
+  return [
+    ...(node === target.node ? [] : [`The guest was on ${node} then, so the journal is that node's.`]),
+    ...(isQuiet
+      ? [`The journal of ${node} has nothing unusual${about} from ${minuteOf(period.from)} to ${minuteOf(period.to)}.`]
+      : []),
+  ];
+}

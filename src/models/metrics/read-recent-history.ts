@@ -1,0 +1,144 @@
+/** The line or two of recent history in the answer about one guest or node. */
+
+import { attempt, attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
+import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
+import { nodeAt } from '../../pve/tasks/guest-moves.ts';
+import { readTasks } from '../../pve/tasks/read-tasks.ts';
+import { stopsGuest } from '../../pve/tasks/task-types.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { isLoad } from './busy-guests.ts';
+import { type Explained, type Found, hostAt, tasksAt, withTasks } from './explain.ts';
+import { isMeasured } from './gaps.ts';
+import { type GuestNow, isOrdinary, notableIn, slowedGuest } from './notable.ts';
+import { isGap, observe } from './observe.ts';
+import { readTasksAt } from './read-tasks-at.ts';
+
+const MAX_LINES = 2;
+/** How far back earlier backups are looked for, to know how long one takes. */
+const USUAL_DAYS = 8 * DAY;
+
+/**
+ * Reads what is worth saying of a node's last day and week. Costs two requests, and one for the tasks if something stands out.
+ *
+ * Source: GET /nodes/{node}/rrddata, /nodes/{node}/tasks.
+ */
+export async function readNodeHistory(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Explained[]>> {
+  const target = { kind: 'node', node } as const;
+  const [day, week] = await Promise.all([readPoints(call, target, 'day'), readPoints(call, target, 'week')]);
+  const notable = await readNotable(call, inventory, node, notableIn(target, day.data, week.data));
+  return withGaps(notable.data.slice(0, MAX_LINES), day, week, notable);
+}
+
+/**
+ * Reads what is worth saying of a guest's last day and week, and of the times when its node made it wait. Costs three requests,
+ * which the entry node answers from its own files, and more only if something stands out.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, /nodes/{node}/rrddata, /nodes/{node}/tasks.
+ */
+export async function readGuestHistory(
+  call: Call,
+  inventory: Inventory,
+  guest: Guest,
+  now?: GuestNow,
+): Promise<Reading<readonly Explained[]>> {
+  if (guest.template) return withGaps([]);
+  const { node, vmid, type } = guest;
+  const target = { kind: 'guest', node, vmid, type } as const;
+  const host = { kind: 'node', node } as const;
+  const seesHost = (await call.rights.atVisible(`/nodes/${node}`)).has('Sys.Audit');
+  const [day, week, hostDay] = await Promise.all([
+    readPoints(call, target, 'day'),
+    readPoints(call, target, 'week'),
+    seesHost ? readPoints(call, host, 'day') : withGaps([]),
+  ]);
+  // Before 9.0, a day's history lags by up to an hour.
+  const stoppedLately = guest.status === 'stopped' && day.data.slice(-1).some(isMeasured);
+  const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
+  const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
+  const own = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day.data, week.data, now)];
+  const shared = notableIn(host, hostDay.data, [])
+    .filter(({ observation }) => slowedGuest(observation, day.data))
+    .map((found) => ({ ...found, isOfHost: true as const }));
+
+  // A mild change of its own mustn't push out its node's trouble.
+  const found = [...own, ...shared].sort((a, b) => Number(b.observation.isSevere) - Number(a.observation.isSevere));
+  const notable = await readNotable(call, inventory, node, found);
+  const lines = await withoutTimesElsewhere(call, inventory, guest, notable.data.slice(0, MAX_LINES));
+  const hosted = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
+  return withGaps(
+    hosted.map(({ data }) => data),
+    ...[day, week, hostDay, hour, notable, lines, ...hosted],
+  );
+}
+
+/** Adds to a gap how the node was, from its finest history of that time. */
+async function withHost(call: Call, line: Explained): Promise<Reading<Explained>> {
+  const { observation, target } = line;
+  if (!isGap(observation)) return withGaps(line);
+  const { node } = target;
+  const timeframe = finestTimeframe(await call.release(), observation.from - 2 * observation.interval, call.now() / 1000);
+  const { data = [], ...gaps } = await attemptReading(() => readHistory(call, { kind: 'node', node }, timeframe), { node });
+  return withGaps({ ...line, host: hostAt(data, observation) }, gaps);
+}
+
+/** The call that tells more about these lines, if there is one. */
+export function historyNext(lines: readonly Explained[]): readonly Words[] {
+  const first = lines.find(({ observation }) => !isGap(observation));
+  if (first === undefined) return [];
+  const { target, observation } = first;
+  const subject = target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
+  const timeframe = first.isOfWeek ? ' timeframe=week' : '';
+  const shows = target.kind === 'node' && isLoad(observation) ? 'names the guests that were busy then' : 'shows its history';
+  return [see('get_metrics', `${subject}${timeframe} ${shows}.`)];
+}
+
+async function readPoints(call: Call, target: MetricsTarget, timeframe: Timeframe): Promise<Reading<readonly Point[]>> {
+  const { data = [], ...gaps } = await attempt({ node: target.node }, () => readMetrics(call, target, timeframe));
+  return withGaps(data, deniedAsHidden(gaps, 'metrics'));
+}
+
+async function readNotable(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+  found: readonly Found[],
+): Promise<Reading<readonly Explained[]>> {
+  const observations = found.map(({ observation }) => observation);
+  const read = await readTasksAt(call, inventory, node, observations, USUAL_DAYS);
+  const explained = found.map((one) => withTasks(one, read.data));
+  return withGaps(
+    explained.filter((one) => !isOrdinary(one, read.data?.tasks ?? [])),
+    read,
+  );
+}
+
+/** A guest may have come from another node since: stopped there, or out of reach of this node's trouble. */
+async function withoutTimesElsewhere(
+  call: Call,
+  inventory: Inventory,
+  guest: Guest,
+  lines: readonly Explained[],
+): Promise<Reading<readonly Explained[]>> {
+  const gaps = lines.filter(({ observation, tasks }) => isGap(observation) && tasks !== undefined);
+  const ofHost = lines.filter(({ isOfHost }) => isOfHost);
+  const doubtful = [...gaps, ...ofHost];
+  if (doubtful.length === 0 || inventory.nodes.length === 1) return withGaps(lines);
+  const since = Math.min(...doubtful.map(({ observation }) => observation.from)) - DAY;
+  const read = await attemptReading(() => readTasks(call, inventory, { vmid: guest.vmid, completeSince: since, perNode: 50 }));
+  const tasks = read.data?.tasks ?? [];
+  const stopped = gaps.filter(({ observation, target }) => tasksAt(observation, target, tasks).some(stopsGuest));
+  const away = ofHost.filter(({ observation }) => nodeAt(guest, observation.to, tasks) !== guest.node);
+  const kept = lines.filter((line) => !stopped.includes(line) && !away.includes(line));
+  const onItsNode = (line: Explained): Explained => ({
+    ...line,
+    target: { ...line.target, node: nodeAt(guest, line.observation.from, tasks) },
+  });
+  return withGaps(
+    kept.map((line) => (gaps.includes(line) ? onItsNode(line) : line)),
+    read,
+  );
+}

@@ -1,0 +1,31 @@
+import { shareOf } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { forecastStorages, type StorageForecast } from './forecast.ts';
+import { readStorageHistories } from './read-storage-histories.ts';
+
+/** From this usage on, a file system's reserve may be all that is left. */
+const NEARLY_FULL = 0.85;
+
+/**
+ * Forecasts when storages will be full. Asking a node for free space makes it touch all its storages, which is slow if one hangs,
+ * so that is done only for storages that are growing or nearly full. The others have neither `free` nor `forecast`.
+ */
+export async function readSpaceOutlooks(
+  call: Call,
+  storages: readonly Storage[],
+  inventory: Inventory,
+): Promise<Reading<readonly StorageForecast[]>> {
+  const histories = await readStorageHistories(call, storages, inventory);
+  const unused = new Map(storages.map((s) => [s, (s.total ?? 0) - (s.used ?? 0)]));
+  const tight = forecastStorages(histories.data, unused)
+    .filter(
+      ({ storage, forecast }) => forecast?.trend === 'growing' || (shareOf(storage.used, storage.total) ?? 0) >= NEARLY_FULL,
+    )
+    .map(({ storage }) => storage);
+  const free = await readFreeSpace(call, tight, inventory);
+  return withGaps(forecastStorages(histories.data, free.data), free, histories);
+}

@@ -1,0 +1,49 @@
+import { fanOut } from '../../api/fan-out.ts';
+import { mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+
+/** Maximum number of storages whose history is read in one call, fullest first. */
+const MAX_HISTORIES = 60;
+
+export interface StorageHistory {
+  readonly storage: Storage;
+  /** The storage's usage over the last month; undefined if not read. */
+  readonly points: readonly Point[] | undefined;
+}
+
+/**
+ * Reads storage usage over the last month. Sends one request per storage, even if it is shared.
+ *
+ * Source: GET /nodes/{node}/storage/{storage}/rrddata?timeframe=month.
+ */
+export async function readStorageHistories(
+  call: Call,
+  storages: readonly Storage[],
+  inventory: Inventory,
+): Promise<Reading<readonly StorageHistory[]>> {
+  const online = new Set(onlineNodes(inventory));
+  const measured = storages
+    .flatMap((storage) => {
+      const node = storage.nodes.find((n) => online.has(n) && !storage.unreachableFrom.includes(n));
+      const { used, total } = storage;
+      const known = storage.state === 'available' && used !== undefined && total !== undefined;
+      return known && node !== undefined ? [{ storage, node, share: used / total }] : [];
+    })
+    .sort((a, b) => b.share - a.share);
+  const asked = measured.slice(0, MAX_HISTORIES);
+  const out = await fanOut(
+    call,
+    asked,
+    ({ node, storage }) => ({ node, storage: storage.storage }),
+    ({ node, storage }) => readMetrics(call, { kind: 'storage', node, storage: storage.storage }, 'month'),
+  );
+  const found = new Map(out.results.map((r) => [r.item.storage, r.data]));
+  const left = truncationGaps(
+    measured.length > asked.length,
+    `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`,
+  );
+  return { data: storages.map((storage) => ({ storage, points: found.get(storage) })), ...mergeGaps(out.gaps, left) };
+}

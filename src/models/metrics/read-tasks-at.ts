@@ -1,0 +1,37 @@
+import { attemptReading, NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readTasks } from '../../pve/tasks/read-tasks.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import { momentsOf, type TasksAt } from './explain.ts';
+import type { Observation } from './observe.ts';
+
+const MAX_TASKS = 1_000;
+
+/**
+ * Reads a node's tasks around some observations, in one request. Sends none if they have no time, or the node is offline.
+ *
+ * @param before how many seconds of earlier tasks to include
+ */
+export async function readTasksAt(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+  observations: readonly Observation[],
+  before = HOUR,
+): Promise<Reading<TasksAt | undefined>> {
+  const moments = observations.flatMap((one) => momentsOf(one).map(({ from, to }) => ({ from: from - one.interval, to })));
+  if (moments.length === 0 || !isOnline(inventory.nodes, node)) return NOT_ASKED;
+  const first = Math.min(...moments.map(({ from }) => from));
+  const since = first - before;
+  const until = Math.max(...moments.map(({ to }) => to)) + HOUR;
+  const query = { node, since, until, completeSince: first, perNode: MAX_TASKS };
+  const { data, ...gaps } = await attemptReading(() => readTasks(call, inventory, query));
+  if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
+  const oldest = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
+  const listedSince = data.more ? oldest : (data.keptSince.get(node) ?? 0);
+  const cut = truncationGaps(data.more && oldest > first, `only the newest ${MAX_TASKS} tasks of ${node} were read`);
+  const completeSince =
+    gaps.hidden.length + gaps.problems.length === 0 && gaps.coverage !== 'unknown' ? listedSince : Number.POSITIVE_INFINITY;
+  return withGaps({ tasks: data.tasks, completeSince }, gaps, cut);
+}

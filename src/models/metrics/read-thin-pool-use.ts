@@ -1,0 +1,75 @@
+import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { readThinPools, type ThinPool } from '../../pve/nodes/read-lvm.ts';
+import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { parseVolumes, type Volume } from '../../pve/storage/read-storage-content.ts';
+
+export interface ThinPoolUse extends ThinPool {
+  readonly node: string;
+  readonly storages: readonly string[];
+  /** Total provisioned size of the pool's volumes, in bytes; undefined unless all volumes could be read. */
+  readonly provisioned: number | undefined;
+}
+
+/**
+ * Reads the thin pools on the online nodes, including their provisioned size if the token can see all guest disks.
+ *
+ * Source: GET /nodes/{node}/disks/lvmthin (Sys.Audit on /), /nodes/{node}/storage/{storage}/content (rows need VM.Config.Disk).
+ */
+export async function readThinPoolUse(
+  call: Call,
+  inventory: Inventory,
+  definitions: readonly StorageDefinition[],
+  only: string | undefined,
+): Promise<Reading<readonly ThinPoolUse[]>> {
+  const thin = definitions.filter((d) => d.plugin === 'lvmthin' && d.enabled);
+  const online = onlineNodes(inventory).filter((node) => only === undefined || node === only);
+  const nodes = online.filter((node) => thin.some((d) => d.nodes.length === 0 || d.nodes.includes(node)));
+  if (nodes.length === 0) return { data: [], ...NO_GAPS };
+  if (!(await call.rights.has('Sys.Audit', '/'))) {
+    const hidden = [{ what: 'thin pools and their metadata', privilege: 'Sys.Audit', path: '/' }];
+    return { data: [], problems: [], coverage: 'partial', hidden };
+  }
+  const disks = await call.rights.canSeeAll({
+    privilege: 'VM.Config.Disk',
+    under: '/vms',
+    what: 'provisioned size of guest disks in thin pools',
+  });
+  const seesDisks = disks.coverage === 'complete';
+  const pools = await eachNode(call, nodes, readThinPools);
+  const items = pools.results.flatMap(({ item: node, data }) =>
+    data.map((pool) => ({ node, pool, on: storagesOn(pool, node, thin) })),
+  );
+  const promised = seesDisks
+    ? await fanOut(
+        call,
+        items.flatMap(({ node, on }) => on.map((storage) => ({ node, storage }))),
+        (at) => at,
+        async (at) => parseVolumes((await call.get('/nodes/{node}/storage/{storage}/content', at)).data),
+      )
+    : undefined;
+  const data = items.map(({ node, pool, on }): ThinPoolUse => {
+    const lists = on.map((s) => promised?.results.find((r) => r.item.node === node && r.item.storage === s)?.data);
+    const known = lists.length > 0 && lists.every((list) => list !== undefined);
+    return { ...pool, node, storages: on, provisioned: known ? provisionedSize(lists.flat()) : undefined };
+  });
+  // Mention that some volumes are hidden from the token, but don't mark the whole answer as incomplete.
+  const unseen: Gaps = { ...NO_GAPS, hidden: disks.hidden };
+  return { data, ...mergeGaps(pools.gaps, promised?.gaps ?? NO_GAPS, seesDisks ? NO_GAPS : unseen) };
+}
+
+/** The enabled storages that keep their volumes in a node's thin pool. */
+export function storagesOn(pool: ThinPool, node: string, definitions: readonly StorageDefinition[]): readonly string[] {
+  return definitions
+    .filter((d) => d.enabled && `${d.vgname}/${d.thinpool}` === pool.name && (d.nodes.length === 0 || d.nodes.includes(node)))
+    .map((d) => d.storage);
+}
+
+/** The total size of a thin pool's volumes. Storages that share a pool each list all of them, so each name counts once. */
+export function provisionedSize(volumes: readonly Pick<Volume, 'volid' | 'size'>[]): number {
+  const sizes = new Map(volumes.map(({ volid, size }) => [volumeName(volid), size ?? 0]));
+  return [...sizes.values()].reduce((sum, size) => sum + size, 0);
+}

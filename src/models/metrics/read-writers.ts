@@ -1,0 +1,85 @@
+import { shortList } from '../../answer/units.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { DiskKind } from '../../pve/guests/guest-disks.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { MetricsTarget, Point, Timeframe } from '../../pve/metrics/read-metrics.ts';
+import { HOUR } from '../../util/time/durations.ts';
+import { lengthOf } from '../../util/time/period.ts';
+import { type Compared, MAX_BUSY_GUESTS } from './busy-guests.ts';
+import type { Observation } from './observe.ts';
+import { type HistoryChoice, readHistoriesOf } from './read-guest-histories.ts';
+import { type Growth, growthOf, writersOf } from './writers.ts';
+
+type StorageTarget = Extract<MetricsTarget, { kind: 'storage' }>;
+
+const WRITTEN: readonly DiskKind[] = ['disk', 'root', 'mount'];
+/** The budget of one call, beside that for the histories. */
+const MAX_CONFIGS = 12;
+/** The week of 9.x has a quarter of the day's points, so more guests fit the budget. It shows a growth that lasts this long. */
+const WEEK = { points: 336, shows: 2 * HOUR };
+
+/**
+ * Finds the guests behind each rise of a storage's used space. The histories come first, so that only the configurations of the few
+ * that wrote enough are read. Sends no request without a rise, or for a storage that holds no disks.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, /nodes/{node}/{qemu,lxc}/{vmid}/config.
+ */
+export async function readWriters(
+  call: Call,
+  inventory: Inventory,
+  target: StorageTarget,
+  { timeframe, points }: { readonly timeframe: Timeframe; readonly points: readonly Point[] },
+  observations: readonly Observation[],
+): Promise<Reading<ReadonlyMap<Observation, Compared>>> {
+  const rises = observations.flatMap((observation) => {
+    const growth = growthOf(observation, points);
+    return growth === undefined ? [] : [{ observation, growth }];
+  });
+  const guests = guestsWithAccess(inventory, target);
+  if (rises.length === 0 || guests.length === 0) return withGaps(new Map());
+  const growths = rises.map(({ growth }) => growth);
+  const histories = await readHistoriesOf(call, guests, choiceFor(growths, timeframe, points.length));
+  if (histories.data.length === 0) return withGaps(new Map(), histories);
+  const found = rises.map(({ observation, growth }) => ({ observation, writers: writersOf(growth, histories.data) }));
+  const suspects = new Set(found.flatMap(({ writers }) => writers.map(({ guest }) => guest)));
+  const users = await readUsersOf(call, target.storage, [...suspects]);
+  const compared = found.flatMap(({ observation, writers }): [Observation, Compared][] => {
+    const risen = writers.filter(({ guest }) => users.data.get(guest) === true).slice(0, MAX_BUSY_GUESTS);
+    const isOpen = risen.length === 0 && writers.some(({ guest }) => !users.data.has(guest));
+    return isOpen ? [] : [[observation, { risen, compared: histories.data.length }]];
+  });
+  return withGaps(new Map(compared), histories, users);
+}
+
+function guestsWithAccess({ storages, guests }: Inventory, target: StorageTarget): readonly Guest[] {
+  const nodes = storages
+    .filter(({ storage, node, shared }) => storage === target.storage && (shared || node === target.node))
+    .filter(({ content }) => content.includes('images') || content.includes('rootdir'))
+    .map(({ node }) => node);
+  return guests.filter(({ node }) => nodes.includes(node));
+}
+
+function choiceFor(growths: readonly Growth[], timeframe: Timeframe, points: number): HistoryChoice {
+  const usesWeek = timeframe === 'day' && points > WEEK.points && growths.every((growth) => lengthOf(growth) >= WEEK.shows);
+  return usesWeek ? { timeframe: 'week', cf: 'AVERAGE', points: WEEK.points } : { timeframe, cf: 'AVERAGE', points };
+}
+
+/** Whether guests have a disk on a storage. Those whose configuration wasn't read are left out. */
+async function readUsersOf(call: Call, storage: string, guests: readonly Guest[]): Promise<Reading<ReadonlyMap<Guest, boolean>>> {
+  const out = await fanOut(
+    call,
+    guests.slice(0, MAX_CONFIGS),
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readGuestConfig(call, guest, { current: true }),
+  );
+  const users = out.results.map(({ item, data }): [Guest, boolean] => [
+    item,
+    data.disks.some((disk) => disk.storage === storage && WRITTEN.includes(disk.kind)),
+  ]);
+  const left = [...out.left, ...guests.slice(MAX_CONFIGS)].map(({ vmid }) => vmid);
+  const why = `more guests wrote then, but weren't checked for disks on ${storage}: ${shortList(left, MAX_CONFIGS)}`;
+  return withGaps(new Map(users), out.gaps, truncationGaps(left.length > 0, why));
+}

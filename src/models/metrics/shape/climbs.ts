@@ -1,0 +1,85 @@
+import { HOUR } from '../../../util/time/durations.ts';
+import { lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
+import { averagesOf, cutAt, median, quantile, type Sample } from './samples.ts';
+
+/** A steady rise, such as that of a leak. If it fell back and rose again, its period covers all the rises. */
+export interface Climb extends Period {
+  readonly kind: 'climb';
+  /** The highest rise, and the levels at which it began and ended. */
+  readonly highest: Period;
+  readonly low: number;
+  readonly top: number;
+  /** The times at which it fell back. */
+  readonly resets: readonly Period[];
+}
+
+interface Rise extends Period {
+  readonly low: number;
+  readonly top: number;
+}
+
+const MIN_SAMPLES = 6;
+const MIN_LENGTH = HOUR / 2;
+/** Noise has short rises too, so together they must take this share of the series. */
+const MIN_SHARE = 0.06;
+/** A rise is steady if each of its quarters adds at least this share of it. */
+const QUARTER = 0.08;
+
+/** Finds the steady rises of a series that measures a fill level, such as memory. */
+export function climbOf(samples: readonly Sample[], least: number): Climb | undefined {
+  const stretches = cutAt(samples, fallsOf(averagesOf(samples), least));
+  const climbing = stretches.flatMap((stretch, index) => {
+    const rise = riseOf(stretch, least);
+    const next = stretches[index + 1]?.[0];
+    return rise === undefined ? [] : [{ rise, reset: next && { from: periodOf(stretch).to, to: next.to } }];
+  });
+  const rises = climbing.map(({ rise }) => rise);
+  const [highest] = rises.toSorted((a, b) => b.top - a.top);
+  const climbed = rises.reduce((seconds, rise) => seconds + lengthOf(rise), 0);
+  if (highest === undefined || climbed < lengthOf(periodOf(samples)) * MIN_SHARE) return undefined;
+  const resets = climbing.flatMap(({ reset }) => reset ?? []);
+  const { from, to } = periodOf(rises);
+  const { low, top } = highest;
+  return { kind: 'climb', from, to: Math.max(to, periodOf(resets).to), low, top, highest, resets };
+}
+
+/** The indexes at which the level has fallen. The interval of a fall averages both levels, so a fall may take two. */
+function fallsOf(values: readonly number[], least: number): readonly number[] {
+  return values.flatMap((value, at) => {
+    const before = values[at - 1] ?? value;
+    const overTwo = Math.max((values[at - 2] ?? before) - value, before - (values[at + 1] ?? value));
+    const fall = before - value;
+    return fall >= least || (fall >= least / 2 && overTwo >= least) ? [at] : [];
+  });
+}
+
+function riseOf(stretch: readonly Sample[], least: number): Rise | undefined {
+  const values = averagesOf(stretch);
+  const low = median(values.slice(0, 3));
+  const top = median(values.slice(-3));
+  const height = top - low;
+  if (height < least) return undefined;
+  // It may have been level before it began to rise, and since it hit a ceiling.
+  const start = values.findLastIndex((value) => value <= low + height * 0.03);
+  const topped = values.findIndex((value, at) => at > start && value >= top - height * 0.03) + 1;
+  const end = values.length - topped <= Math.max(2, (topped - start) / 8) ? values.length : topped;
+  const rising = values.slice(start, end);
+  const period = periodOf(stretch.slice(start, end));
+  if (rising.length < MIN_SAMPLES || lengthOf(period) < MIN_LENGTH) return undefined;
+  const wasLevel = start === 0 || quantile(values.slice(0, start), 0.95) <= low + height / 4;
+  const staysLevel = end === values.length || quantile(values.slice(end), 0.05) >= top - height / 4;
+  if (!wasLevel || !staysLevel || !isSteady(rising, height)) return undefined;
+  return { ...period, low, top: Math.max(top, values.at(-1) ?? top) };
+}
+
+function isSteady(values: readonly number[], height: number): boolean {
+  const marks = [0, 1, 2, 3, 4].map((quarter) => Math.round(((values.length - 1) * quarter) / 4));
+  const levels = marks.map((at) => median(values.slice(Math.max(0, at - 1), at + 2)));
+  const gains = levels.slice(1).map((level, index) => level - (levels[index] ?? level));
+  let reached = Number.NEGATIVE_INFINITY;
+  const setbacks = values.map((value) => {
+    reached = Math.max(reached, value);
+    return reached - value;
+  });
+  return gains.every((gain) => gain >= height * QUARTER) && quantile(setbacks, 0.9) <= height / 6;
+}

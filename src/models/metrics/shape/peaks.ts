@@ -1,0 +1,82 @@
+import { HOUR, MINUTE } from '../../../util/time/durations.ts';
+import { during, lengthOf, type Period, periodOf } from '../../../util/time/period.ts';
+import { cutAtOutages, median, quantile, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
+
+/** A stretch well above the usual level. */
+export interface Peak extends Period {
+  readonly kind: 'peak';
+  readonly usual: number;
+  /** The highest minute. */
+  readonly top: number;
+  /** The level that it held: the median of its intervals' averages. */
+  readonly held: number;
+  /** True if it held its level for hours, and its top is far above that. */
+  readonly hasSpike: boolean;
+  /** True if it shows only in the maximums of a coarse history, so that it lasted a small part of its period. */
+  readonly isBrief: boolean;
+  /** How many more like it there are, where they are too many to list. */
+  readonly alike: number;
+}
+
+/** A peak rises by at least this many times the usual spread. */
+const SPREADS = 3;
+/** It also towers over the tallest of the noise. A few samples are more often chance than many, so they must rise further. */
+const TOWERS = { short: 3, long: 2 };
+const SHORT_SAMPLES = 3;
+/** A lull of up to this length doesn't end a peak. */
+const LULL = 3 * MINUTE;
+/** A peak this long has a level of its own, and a top that rises this many times as high is a spike on it. */
+const LONG_PEAK = { length: 2 * HOUR, samples: 4, spike: 1.5 };
+
+/**
+ * Finds the peaks of a series that keeps to one level.
+ *
+ * @param least the smallest rise that matters
+ */
+export function peaksOf(samples: readonly Sample[], least: number): readonly Peak[] {
+  const usual = median(samples.map(({ average }) => average));
+  const lasting = excursions(samples, ({ average }) => average, least).map((run) => peakOf(run, usual));
+  if (samples.every(({ average, highest }) => average === highest)) return lasting;
+  const brief = excursions(samples, ({ highest }) => highest, least)
+    .map((run) => ({ ...peakOf(run, usual), hasSpike: false, isBrief: true }))
+    .filter((peak) => during(lasting, peak).length === 0);
+  return [...lasting, ...brief].sort((a, b) => a.from - b.from);
+}
+
+export function peakOf(run: readonly Sample[], usual: number): Peak {
+  const held = median(run.map(({ average }) => average));
+  const top = topOf(run);
+  const isLong = run.length >= LONG_PEAK.samples && lengthOf(periodOf(run)) >= LONG_PEAK.length;
+  const hasSpike = isLong && top - usual > (held - usual) * LONG_PEAK.spike;
+  return { kind: 'peak', ...periodOf(run), usual, top, held, hasSpike, isBrief: false, alike: 0 };
+}
+
+function excursions(
+  samples: readonly Sample[],
+  levelOf: (sample: Sample) => number,
+  least: number,
+): readonly (readonly Sample[])[] {
+  const levels = samples.map(levelOf);
+  const usual = median(levels);
+  const needed = Math.max(least, SPREADS * spreadOf(levels));
+  const riseOf = (run: readonly Sample[]): number => Math.max(...run.map(levelOf)) - usual;
+  const above = runsOf(samples, (sample) => levelOf(sample) >= usual + needed * 0.6).flatMap(cutAtOutages);
+  const towering = (runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] => {
+    const inPeaks = new Set(runs.flat());
+    const noise = quantile(samples.filter((sample) => !inPeaks.has(sample)).map(levelOf), 0.99) - usual;
+    const kept = runs.filter((run) => riseOf(run) >= noise * (run.length <= SHORT_SAMPLES ? TOWERS.short : TOWERS.long));
+    // What doesn't tower is noise too, and raises the bar for the rest.
+    return kept.length === runs.length ? kept : towering(kept);
+  };
+  return towering(acrossLulls(above.filter((run) => riseOf(run) >= needed)));
+}
+
+function acrossLulls(runs: readonly (readonly Sample[])[]): readonly (readonly Sample[])[] {
+  const joined: Sample[][] = [];
+  for (const run of runs) {
+    const last = joined.at(-1);
+    if (last !== undefined && periodOf(run).from - periodOf(last).to <= LULL) last.push(...run);
+    else joined.push([...run]);
+  }
+  return joined;
+}

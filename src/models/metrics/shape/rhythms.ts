@@ -1,0 +1,110 @@
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { DAY, HOUR } from '../../../util/time/durations.ts';
+import { during, lengthOf, type Period, periodOf, widened } from '../../../util/time/period.ts';
+import { type Peak, peakOf } from './peaks.ts';
+import { averagesOf, median, quantile, runsOf, type Sample, spreadOf, topOf } from './samples.ts';
+
+/** A peak that returns like clockwork. Its period runs from the first time to the last. */
+export interface Rhythm extends Period {
+  readonly kind: 'rhythm';
+  /** In seconds. */
+  readonly every: number;
+  readonly times: readonly Period[];
+  readonly usual: number;
+  /** The top that it typically reaches. */
+  readonly top: number;
+  /** True if it shows only in the maximums of a coarse history. */
+  readonly isBrief: boolean;
+}
+
+const MIN_DAYS = 3;
+/** Longer intervals don't show the time of day. */
+const MAX_INTERVAL = 3 * HOUR;
+/** More busy times a day than this are a shorter rhythm, or noise. */
+const MAX_A_DAY = 3;
+const SPREADS = 4;
+const MIN_BEATS = 4;
+/** Low peaks must come more often to be told from chance. */
+const MIN_LOW_BEATS = 8;
+
+/** Finds the times of day at which a series is high on most days. */
+export function dailyRhythmsOf(all: readonly Sample[], least: number): readonly Rhythm[] {
+  const samples = all.filter((sample) => lengthOf(sample) <= MAX_INTERVAL);
+  if (lengthOf(periodOf(samples)) < MIN_DAYS * DAY) return [];
+  const lasting = dailyRhythms(samples, ({ average }) => average, least);
+  const brief = dailyRhythms(samples, ({ highest }) => highest, least).map((found) => ({ ...found, isBrief: true }));
+  const known = lasting.flatMap(({ times }) => times);
+  return [...lasting, ...brief.filter(({ times }) => times.every((time) => during(known, time).length === 0))];
+}
+
+function dailyRhythms(samples: readonly Sample[], levelOf: (sample: Sample) => number, least: number): readonly Rhythm[] {
+  const interval = median(samples.map(lengthOf));
+  const slots = [...groupBy(samples, ({ from }) => Math.floor((from % DAY) / interval))]
+    .filter(([, days]) => days.length >= MIN_DAYS)
+    .sort(([a], [b]) => a - b)
+    .map(([, days]) => ({ days, level: median(days.map(levelOf)) }));
+  const levels = slots.map(({ level }) => level);
+  const usual = quantile(levels, 0.25);
+  const noise = spreadOf(slots.flatMap(({ days, level }) => days.map((sample) => levelOf(sample) - level)));
+  const needed = Math.max(least, SPREADS * noise);
+  const busy = usual + needed * 0.6;
+  // The day begins at its quietest, so that a peak around midnight stays in one piece.
+  const quietest = levels.indexOf(Math.min(...levels));
+  const windows = runsOf([...slots.slice(quietest), ...slots.slice(0, quietest)], ({ level }) => level >= busy).filter((run) =>
+    run.some(({ level }) => level >= usual + needed),
+  );
+  if (windows.length > MAX_A_DAY) return [];
+  // After a step in the middle of the history, some times of day are high on most days without ever peaking.
+  const risesOverItsDay = (run: readonly Sample[]): boolean => {
+    const around = during(samples, widened(periodOf(run), DAY / 2));
+    return Math.max(...run.map(levelOf)) - quantile(around.map(levelOf), 0.1) >= busy - usual;
+  };
+  return windows.flatMap((window) => {
+    const inWindow = new Set(window.flatMap(({ days }) => days));
+    const times = runsOf(samples, (sample) => inWindow.has(sample))
+      .filter((run) => run.some((one) => levelOf(one) >= busy))
+      .filter(risesOverItsDay);
+    if (times.length < MIN_DAYS) return [];
+    const quiet = median(samples.filter((sample) => !inWindow.has(sample)).map(({ average }) => average));
+    return [rhythm(DAY, times.map(periodOf), quiet, times.map(topOf))];
+  });
+}
+
+/** A rhythm of minutes or hours. Its peaks needn't tower over the noise, and can follow each other closely. */
+export function shortBeatOf(samples: readonly Sample[], least: number): Rhythm | undefined {
+  const levels = averagesOf(samples);
+  const usual = median(levels);
+  const needed = Math.max(least, SPREADS * spreadOf(levels));
+  const runs = runsOf(samples, ({ average }) => average >= usual + needed * 0.6);
+  const peaks = runs.filter((run) => run.some(({ average }) => average >= usual + needed)).map((run) => peakOf(run, usual));
+  if (peaks.length < MIN_LOW_BEATS) return undefined;
+  const beat = beatOf(peaks, median(samples.map(lengthOf)));
+  return beat !== undefined && beat.every < DAY / MAX_A_DAY ? beat : undefined;
+}
+
+/**
+ * The rhythm of peaks that come at a fixed interval, such as those of an hourly job.
+ *
+ * @param grid the length of a sample: a period that isn't a multiple of it shows now shorter, now longer
+ */
+export function beatOf(peaks: readonly Peak[], grid = 0): Rhythm | undefined {
+  const intervals = peaks.slice(1).map(({ from }, index) => from - (peaks[index]?.from ?? from));
+  const every = median(intervals);
+  const slack = Math.max(every / 10, every >= 5 * grid ? grid : 0);
+  const onTime = intervals.filter((interval) => Math.abs(interval - every) <= slack);
+  if (onTime.length < Math.max(MIN_BEATS - 1, intervals.length * 0.8)) return undefined;
+  const times = peaks.map(({ from, to }) => ({ from, to }));
+  const tops = peaks.map(({ top }) => top);
+  const usual = median(peaks.map((peak) => peak.usual));
+  return { ...rhythm(every, times, usual, tops), isBrief: peaks.every(({ isBrief }) => isBrief) };
+}
+
+function rhythm(every: number, times: readonly Period[], usual: number, tops: readonly number[]): Rhythm {
+  return { kind: 'rhythm', ...periodOf(times), every, times, usual, top: median(tops), isBrief: false };
+}
+
+/** Whether a peak is just one of a rhythm's times, and neither much taller nor much longer than the others. */
+export function isPartOf(peak: Peak, { times, usual, top }: Rhythm): boolean {
+  const length = median(times.map(lengthOf));
+  return during(times, peak).length > 0 && peak.top - usual <= 1.5 * (top - usual) && lengthOf(peak) <= 2.5 * length;
+}

@@ -1,0 +1,71 @@
+/** One series as the shapes see it, and the few statistics that they share. */
+
+import { MINUTE } from '../../../util/time/durations.ts';
+import type { Period } from '../../../util/time/period.ts';
+
+/** What was measured during one interval. Intervals without a measurement have no sample. */
+export interface Sample extends Period {
+  readonly average: number;
+  /** The highest minute of the interval. Equal to `average` where that isn't known. */
+  readonly highest: number;
+}
+
+/** The quantile `q` (0..1), interpolated linearly; 0 if there are no values. */
+export function quantile(values: readonly number[], q: number): number {
+  const sorted = Float64Array.from(values).sort();
+  const at = (sorted.length - 1) * q;
+  const low = sorted[Math.floor(at)] ?? 0;
+  const high = sorted[Math.ceil(at)] ?? low;
+  return low + (high - low) * (at - Math.floor(at));
+}
+
+export function median(values: readonly number[]): number {
+  return quantile(values, 0.5);
+}
+
+/** How far values usually stray from their median: a standard deviation that outliers don't inflate. */
+export function spreadOf(values: readonly number[]): number {
+  const middle = median(values);
+  return 1.48 * median(values.map((value) => Math.abs(value - middle)));
+}
+
+export function averagesOf(samples: readonly Sample[]): readonly number[] {
+  return samples.map(({ average }) => average);
+}
+
+/** 0 if there are no samples. */
+export function meanOf(samples: readonly Sample[]): number {
+  return samples.reduce((sum, { average }) => sum + average / samples.length, 0);
+}
+
+export function topOf(samples: readonly Sample[]): number {
+  return Math.max(...samples.map(({ highest }) => highest));
+}
+
+/** The runs of neighbouring items that pass a test. */
+export function runsOf<T>(items: readonly T[], passes: (item: T) => boolean): readonly (readonly T[])[] {
+  const runs: T[][] = [];
+  let current: T[] | undefined;
+  for (const item of items) {
+    if (!passes(item)) current = undefined;
+    else if (current !== undefined) current.push(item);
+    else {
+      current = [item];
+      runs.push(current);
+    }
+  }
+  return runs;
+}
+
+/** Cuts a list before each of the ascending indexes. */
+export function cutAt<T>(items: readonly T[], indexes: readonly number[]): readonly (readonly T[])[] {
+  return [0, ...indexes].map((start, n) => items.slice(start, indexes[n]));
+}
+
+/** After a longer time without measurements, the node or guest was probably off. */
+const OUTAGE = 10 * MINUTE;
+
+export function cutAtOutages(run: readonly Sample[]): readonly (readonly Sample[])[] {
+  const resumed = run.flatMap(({ from }, at) => (from - (run[at - 1]?.to ?? from) > OUTAGE ? [at] : []));
+  return cutAt(run, resumed);
+}

@@ -1,0 +1,92 @@
+/** Reads one series as a person reads its graph. A flat or merely noisy one has no shapes. */
+
+import { during, lengthOf, overlapOf, type Period, widened } from '../../../util/time/period.ts';
+import { type Climb, climbOf } from './climbs.ts';
+import { type Peak, peakOf, peaksOf } from './peaks.ts';
+import { beatOf, dailyRhythmsOf, isPartOf, type Rhythm, shortBeatOf } from './rhythms.ts';
+import { averagesOf, cutAt, median, type Sample, topOf } from './samples.ts';
+import { asRise, asStep, lastingRiseOf, type Step, stepsOf, withRamp } from './steps.ts';
+
+export type Shape = Peak | Step | Rhythm | Climb;
+
+/** What matters in a series. */
+export interface Scale {
+  /** The smallest change worth a word. */
+  readonly least: number;
+  /** The level from which people notice it. Absent if no level is bad in itself. */
+  readonly noticeable?: number;
+  /** Set if it measures how full something is. Only such a series climbs. */
+  readonly fills?: true;
+  /** Set if it keeps what it gains until someone tidies up, as a storage does. */
+  readonly keeps?: true;
+}
+
+/** A series with more irregular peaks than this is restless by nature. */
+const MAX_PEAKS = 4;
+/** Among many, a peak stands out if it is this many times as large as the typical one. */
+const STANDS_OUT = 5;
+
+function without(periods: readonly Period[], samples: readonly Sample[]): readonly Sample[] {
+  return samples.filter((sample) => during(periods, sample).length === 0);
+}
+
+export function shapesOf(samples: readonly Sample[], scale: Scale): readonly Shape[] {
+  const { least } = scale;
+  // In a measure of load, less counts too if it lasts for days or comes like clockwork.
+  const faint = scale.noticeable === undefined || scale.fills ? least : least / 3;
+  if (topOf(samples) - Math.min(...averagesOf(samples)) < faint) return [];
+  const climb = scale.fills ? climbOf(samples, least) : undefined;
+  if (climb !== undefined) return [climb, ...stepsOf(samples, least).filter((step) => isApart(step, climb))];
+
+  const marked = stepsOf(samples, least);
+  const found = marked.length > 0 ? marked : lastingRiseOf(samples, faint);
+  const steps = scale.fills ? found.map((step) => withRamp(step, samples)) : found;
+  const ramps = steps.filter(({ isRamp }) => isRamp);
+  const cuts = steps.map(({ from }) => samples.findIndex((sample) => sample.from === from));
+  const levels = cutAt(samples, cuts).map((level) => without(ramps, level));
+  const daily = dailyRhythmsOf(samples, least);
+  const peaks = levels
+    .flatMap((level) => peaksOf(level, least))
+    .filter((peak) => !daily.some((one) => isPartOf(peak, one)))
+    .filter((peak) => !steps.some((step) => isEdgeOf(step, peak, samples, least)));
+  const beat = (faint < least ? shortBeatOf(samples, least / 2) : undefined) ?? beatOf(peaks);
+  const irregular = peaks.filter((peak) => beat === undefined || !isPartOf(peak, beat));
+  const asLevel = scale.keeps ? asRise : asStep;
+  const single = notable(irregular, scale).map((peak) => asLevel(peak, samples) ?? peak);
+  return [...withLongPeaks(steps, samples), ...daily, ...(beat === undefined ? [] : [beat]), ...single];
+}
+
+/** A step within a long interval lifts that interval's maximum to the higher level, while its average stays near the lower. */
+function isEdgeOf(step: Step, peak: Peak, samples: readonly Sample[], least: number): boolean {
+  if (during(samples, peak).length > 1 || overlapOf(step, peak) < 0) return false;
+  const beside = without([peak], during(samples, widened(step, lengthOf(peak))));
+  return peak.top <= topOf(beside) + least / 2;
+}
+
+function isApart(step: Step, climb: Period): boolean {
+  return overlapOf(widened(step, lengthOf(step)), climb) <= 0;
+}
+
+/** A step up, and then one back down, is a long peak. */
+function withLongPeaks(steps: readonly Step[], samples: readonly Sample[]): readonly (Step | Peak)[] {
+  const [up, down, ...later] = steps;
+  if (up === undefined || down === undefined) return steps;
+  const rise = up.after - up.before;
+  const isBack = rise > 0 && Math.abs(down.after - up.before) < rise / 2;
+  if (!isBack) return [up, ...withLongPeaks([down, ...later], samples)];
+  return [peakOf(during(samples, { from: up.from, to: down.from }), up.before), ...withLongPeaks(later, samples)];
+}
+
+/** Of many peaks, those that stand out; and the largest of the rest for them all, if they are noticeable. */
+function notable(peaks: readonly Peak[], { noticeable = Number.POSITIVE_INFINITY }: Scale): readonly Peak[] {
+  if (peaks.length <= MAX_PEAKS) return peaks;
+  const typical = median(peaks.map(sizeOf));
+  const bySize = peaks.toSorted((a, b) => sizeOf(b) - sizeOf(a));
+  const outstanding = bySize.filter((peak) => sizeOf(peak) >= STANDS_OUT * typical).slice(0, MAX_PEAKS);
+  const [largest, ...alike] = bySize.slice(outstanding.length).filter(({ top }) => top >= noticeable);
+  return largest === undefined ? outstanding : [...outstanding, { ...largest, alike: alike.length }];
+}
+
+function sizeOf(peak: Peak): number {
+  return Math.max(0, peak.held - peak.usual) * lengthOf(peak);
+}

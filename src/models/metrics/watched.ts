@@ -1,0 +1,85 @@
+/** The series in which shapes are looked for, and what counts as much in each. */
+
+import { intervalsOf, type MetricsTarget, type Point, SERIES, seriesValue } from '../../pve/metrics/read-metrics.ts';
+import { nodeMemory } from '../../pve/nodes/node-memory.ts';
+import { inOneMemoryView } from './memory-views.ts';
+import { type Sample, topOf } from './shape/samples.ts';
+import type { Scale } from './shape/shapes.ts';
+
+/** Its levels are shares of its limit where it has one, such as the total memory; otherwise they are in its own unit. */
+export interface Watched extends Scale {
+  /** The series name in the API. */
+  readonly name: string;
+  /** Set if it measures waiting. */
+  readonly stalls?: true;
+  /** Set if it is a sign of life. A guest reads nothing once its cache is warm, but one that is alive writes and talks. */
+  readonly ceases?: true;
+}
+
+const MIB = 2 ** 20;
+
+const PRESSURE: readonly Watched[] = [
+  { name: 'pressurememorysome', least: 0.05, noticeable: 0.1, stalls: true },
+  { name: 'pressureiosome', least: 0.2, noticeable: 0.4, stalls: true },
+  { name: 'pressurecpusome', least: 0.2, noticeable: 0.4, stalls: true },
+];
+const TRAFFIC: readonly Watched[] = [
+  { name: 'netin', least: 30 * MIB },
+  { name: 'netout', least: 30 * MIB },
+];
+
+/** Where several series move together, the earlier one leads. */
+export const WATCHED: Readonly<Record<MetricsTarget['kind'], readonly Watched[]>> = {
+  node: [
+    { name: 'memused', least: 0.15, noticeable: 0.95, fills: true },
+    { name: 'iowait', least: 0.1, noticeable: 0.2, stalls: true },
+    { name: 'cpu', least: 0.3, noticeable: 0.85 },
+    ...PRESSURE,
+    { name: 'loadavg', least: 0.7, noticeable: 1.5 },
+    { name: 'swapused', least: 0.2, noticeable: 0.9, fills: true },
+    { name: 'rootused', least: 0.1, noticeable: 0.95, fills: true },
+    { name: 'arcsize', least: 0.15 },
+    ...TRAFFIC,
+  ],
+  guest: [
+    { name: 'cpu', least: 0.35, noticeable: 0.9 },
+    { name: 'mem', least: 0.25, noticeable: 0.95, fills: true },
+    ...PRESSURE,
+    { name: 'disk', least: 0.15, noticeable: 0.95, fills: true },
+    { name: 'diskwrite', least: 20 * MIB, ceases: true },
+    { name: 'diskread', least: 20 * MIB },
+    ...TRAFFIC.map((series): Watched => ({ ...series, ceases: true })),
+  ],
+  storage: [{ name: 'used', least: 0.1, noticeable: 0.95, fills: true, keeps: true }],
+};
+
+/** One series of a history, in the levels that `Watched` describes. */
+export function samplesOf(points: readonly Point[], kind: MetricsTarget['kind'], name: string): readonly Sample[] {
+  const series = SERIES[kind].find((one) => one.name === name);
+  if (series === undefined) throw new Error(`not a series of a ${kind}: ${name}`);
+  const limit = name === 'arcsize' ? 'memtotal' : series.limit;
+  const usable = name === 'mem' ? new Set(inOneMemoryView(points)) : undefined;
+  return intervalsOf(points).flatMap(({ from, to, point }) => {
+    if (usable?.has(point) === false) return [];
+    const { values, highest } = point;
+    const average = seriesValue(values, series);
+    const whole = limit === undefined ? 1 : values.get(limit);
+    if (average === undefined || !whole) return [];
+    const top = Math.max(average, (highest && seriesValue(highest, series)) ?? average);
+    const cache = name === 'memused' ? zfsCacheAt(values) : 0;
+    const level = (value: number): number => (name === 'mem' ? Math.min(value, whole) : value - cache) / whole;
+    return [{ from, to, average: level(average), highest: level(top) }];
+  });
+}
+
+/** Whether a series rose to a level worth showing. */
+export function matters(points: readonly Point[], kind: MetricsTarget['kind'], name: string): boolean {
+  const watched = WATCHED[kind].find((one) => one.name === name);
+  return watched !== undefined && topOf(samplesOf(points, kind, name)) >= watched.least;
+}
+
+/** The bytes of a node's used memory that ZFS would give back; 0 if that isn't recorded. */
+export function zfsCacheAt(values: Point['values']): number {
+  const node = { node: '', mem: values.get('memused'), maxMem: values.get('memtotal') };
+  return nodeMemory(node, new Map([[node.node, values.get('arcsize') ?? 0]]))?.cache ?? 0;
+}

@@ -1,0 +1,44 @@
+/** Which guests wrote enough to account for a rise of a storage's used space. */
+
+import { intervalsOf, type Point } from '../../pve/metrics/read-metrics.ts';
+import { during, lengthOf, type Period, periodOf, widened } from '../../util/time/period.ts';
+import { type BusyGuest, type GuestHistory, gainOf } from './busy-guests.ts';
+import type { Observation } from './observe.ts';
+import { meanOf, median } from './shape/samples.ts';
+
+export interface Growth extends Period {
+  readonly bytes: number;
+}
+
+/** A guest that wrote less than this share of the growth is a bystander. */
+const MIN_SHARE = 0.1;
+
+/** When the used space rose, and by how much. Its share of the storage also rises when the storage shrinks. */
+export function growthOf(observation: Observation, points: readonly Point[]): Growth | undefined {
+  if (!['step', 'climb', 'peak'].includes(observation.kind)) return undefined;
+  const rise = observation.kind === 'climb' ? observation.highest : observation;
+  const around = during(intervalsOf(points), widened(rise, observation.interval));
+  const used = around.flatMap(({ point }) => point.values.get('used') ?? []);
+  const bytes = Math.max(...used) - (used[0] ?? 0);
+  const hasFallen = observation.kind === 'step' && observation.after < observation.before;
+  return bytes > 0 && !hasFallen ? { ...periodOf(around), bytes } : undefined;
+}
+
+/** The guests that wrote more than they usually do, the most first. A guest's history sums all of its disks. */
+export function writersOf(growth: Growth, histories: readonly GuestHistory[]): readonly BusyGuest[] {
+  const writers = histories.flatMap(({ guest, points }) => {
+    const samples = intervalsOf(points).map(({ from, to, point }) => {
+      const average = point.values.get('diskwrite') ?? 0;
+      return { from, to, average, highest: average };
+    });
+    const then = during(samples, growth);
+    const others = samples.filter((sample) => !then.includes(sample)).map(({ average }) => average);
+    const level = meanOf(then);
+    const writer: BusyGuest = { guest, series: 'diskwrite', level, usual: others.length === 0 ? level : median(others) };
+    // If the growth fills the history, so does the writing behind it.
+    const rate = others.length < then.length / 4 ? level : gainOf(writer);
+    const bytes = rate * lengthOf(periodOf(then));
+    return bytes >= growth.bytes * MIN_SHARE ? [{ writer, bytes }] : [];
+  });
+  return writers.sort((a, b) => b.bytes - a.bytes).map(({ writer }) => writer);
+}

@@ -1,0 +1,122 @@
+/** Whether Ceph goes on serving without a node. Where a pool's rule wasn't read, it is taken to spread the copies over hosts. */
+
+import { counted } from '../../answer/units.ts';
+import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+import { onOwnCeph, type Stoppages, storagesOnPools, withOwnMonitors } from '../../pve/needs/ceph-storages.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
+
+type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
+
+/** Ceph would stop serving I/O on these storages, or might. */
+export interface CephStall {
+  readonly isCertain: boolean;
+  readonly why: string;
+  readonly storages: readonly string[];
+}
+
+/** Returns undefined if Ceph isn't used, or keeps working. */
+export function cephWithout(
+  ceph: CephMap | 'absent' | undefined,
+  all: readonly CephStorage[],
+  node: string,
+  stoppages: Stoppages = new Map(),
+): CephStall | undefined {
+  if (ceph === 'absent') return undefined;
+  const defined = all.map(withPlace);
+  const own = onOwnCeph(ceph === undefined ? defined : defined.map((one) => withOwnMonitors(one, ceph.status)));
+  if (own.length === 0) return undefined;
+  const stall = (isCertain: boolean, why: string, on = own): CephStall => ({
+    isCertain,
+    why,
+    storages: on.map((s) => s.storage),
+  });
+  if (ceph === undefined) return stall(false, [...stoppages.values()][0]?.why ?? "Ceph's state wasn't read");
+  const { status, pools } = ceph;
+  const left = status.inQuorum.filter((monitor) => monitor !== node).length;
+  if (status.monitors.length > 0 && left * 2 <= status.monitors.length) {
+    const out = status.monitors.filter((name) => !status.inQuorum.includes(name)).map((name) => `mon.${name}`);
+    const already = out.length === 0 ? '' : `, with ${out.join(', ')} down`;
+    return stall(true, `${left} of ${counted(status.monitors.length, 'Ceph monitor')} would be left${already}`);
+  }
+  const hasData = ceph.osds?.some((osd) => osd.host === node && holdsData(osd)) !== false;
+  if (hasData && pools === undefined) return stall(false, "Ceph's pools weren't read");
+  const stalls = (hasData ? (pools ?? []) : []).flatMap((pool) => {
+    const storages = storagesOnPools(own, [pool]);
+    const found = storages.length === 0 ? undefined : poolWithout(ceph, pool, node);
+    return found === undefined ? [] : [{ ...found, storages }];
+  });
+  const onCephfs = own.filter(({ ceph: { kind } }) => kind === 'cephfs');
+  if (onCephfs.length > 0 && status.mdsStandby === 0 && status.mdsActive?.includes(node) === true)
+    stalls.push(stall(true, 'CephFS has no standby metadata server', onCephfs));
+  const certain = stalls.filter(({ isCertain }) => isCertain);
+  const worst = certain.length > 0 ? certain : stalls;
+  return worst[0] && { ...worst[0], storages: unique(worst.flatMap(({ storages }) => storages)) };
+}
+
+/** Of a storage whose definition is hidden, only the type is known. */
+function withPlace(storage: CephStorage): CephStorage {
+  const isHidden = storage.enabled === undefined;
+  return isHidden ? { ...storage, ceph: cephPlaceOf({ type: storage.plugin, pool: storage.storage }) } : storage;
+}
+
+function poolWithout(ceph: CephMap, pool: CephPool, node: string): Omit<CephStall, 'storages'> | undefined {
+  const osds = osdsUnder(ceph, pool);
+  if (osds?.some((osd) => osd.host === node && holdsData(osd)) === false) return undefined;
+  const { name, minSize = 1 } = pool;
+  const copies = copiesLeft(ceph, pool, node);
+  if (copies === undefined) return { isCertain: false, why: `the copies of Ceph pool ${name} can't be counted` };
+  const fewest = Math.min(copies, ...degradedCopiesLeft(ceph, pool, node));
+  if (fewest < minSize) {
+    const pieces = pool.type === 'erasure' ? counted(fewest, 'chunk') : counted(fewest, 'copy', 'copies');
+    return { isCertain: osds !== undefined, why: `Ceph pool ${name} would have ${pieces} left, with min_size ${minSize}` };
+  }
+  const own = byDomain(ceph, pool, osds ?? []).filter((domain) => domain.some(({ host }) => host === node));
+  const isElsewhere = !own.flat().some(isDown);
+  const isRestoring = copies === minSize && isElsewhere && mayHaveState(ceph, pool, 'degraded');
+  return isRestoring ? { isCertain: false, why: 'Ceph is still restoring copies' } : undefined;
+}
+
+/** The copies that the worst placement group would have left once Ceph has restored all that it can; undefined if unknown. */
+function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undefined {
+  const { size } = pool;
+  const osds = osdsUnder(ceph, pool);
+  const isUndersized = mayHaveState(ceph, pool, 'undersized');
+  if (size === undefined) return undefined;
+  if (osds === undefined) return isUndersized ? undefined : size - 1;
+  const members = osds.filter((osd) => osd.in !== false);
+  const lost = members.filter((osd) => osd.host === node || isDown(osd));
+  const domains = byDomain(ceph, pool, members).length;
+  // If there are more copies than domains and none is missing, a custom rule puts several in each.
+  const perDomain = isUndersized ? 1 : Math.ceil(size / domains);
+  return Math.max(0, Math.min(size, domains * perDomain) - byDomain(ceph, pool, lost).length * perDomain);
+}
+
+/** Ceph names the OSDs that serve each degraded PG now, as in `acting [1,0]`. A missing chunk is `NONE` or a number of no OSD. */
+function degradedCopiesLeft(ceph: CephMap, pool: CephPool, node: string): readonly number[] {
+  const lines = degradedParts(ceph)?.parts.find(({ name }) => name === pool.name)?.lines ?? [];
+  return lines.flatMap((line) => {
+    const ids = /acting \[(.*?)\]/.exec(line)?.[1]?.split(',') ?? [];
+    const acting = (ceph.osds ?? []).filter(({ id }) => ids.includes(String(id)));
+    const others = acting.filter(({ host }) => host !== node);
+    return others.length < acting.length ? [others.length] : [];
+  });
+}
+
+function degradedParts({ status, pools }: CephMap) {
+  const check = status.checks.find(({ check }) => check === 'PG_DEGRADED');
+  return check && partsOf(check, pools);
+}
+
+/** An OSD that is down, and whose data Ceph hasn't begun to copy elsewhere. */
+function isDown(osd: CephOsd): boolean {
+  return osd.in !== false && osd.up === false;
+}
+
+function mayHaveState(ceph: CephMap, pool: CephPool, state: string): boolean {
+  if (!ceph.status.groupStates.some((group) => group.state.includes(state))) return false;
+  const { parts, isCut } = degradedParts(ceph) ?? { parts: [], isCut: true };
+  return isCut || parts.length === 0 || parts.some(({ name }) => name === pool.name);
+}

@@ -1,0 +1,41 @@
+/** How large a new disk on Ceph can be. It must leave every OSD of its pool below near-full. */
+
+import { dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { FULL, NEAR_FULL, roomIn } from '../../pve/ceph-map/room.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { poolRisks } from './ceph-risks.ts';
+import type { Model } from './model.ts';
+
+export interface CephRoom {
+  /** Undefined if that can't be told. */
+  readonly bytes: number | undefined;
+  /** What limits it. */
+  readonly why: string;
+  /** Set if its pool keeps too few copies. */
+  readonly risk?: string | undefined;
+}
+
+/** Undefined for a storage that isn't on Ceph. */
+export function cephRoom({ facts, storages }: Model, { storage, plugin, used = 0, total }: Storage): CephRoom | undefined {
+  if (plugin !== 'rbd') return undefined;
+  const stoppage = facts.stoppages?.get(storage);
+  if (stoppage !== undefined) return { bytes: stoppage.isCertain ? 0 : undefined, why: stoppage.why };
+  const { ceph: place, externalMonitors } = storages.get(storage) ?? {};
+  // Its total ends where the fullest OSD is full.
+  if (externalMonitors !== undefined)
+    return { bytes: total && Math.max(0, (total * NEAR_FULL) / FULL - used), why: 'its external Ceph would be near full' };
+  const map = facts.ceph === 'absent' ? undefined : facts.ceph;
+  const pool = map && dataPoolOf(map, place);
+  const unread = { bytes: undefined, why: "the OSDs under it couldn't be read" };
+  if (map === undefined || pool === undefined || place === undefined) return unread;
+  const own = (map.pools ?? []).filter((one) => isOnPool(place, one));
+  // Ceph's word counts too, because a cluster can have lower ratios or a quota.
+  const warnings = map.status.checks.filter(({ check }) => /^POOL_\w*FULL$/.test(check)).flatMap((check) => partsOf(check).parts);
+  const [warning] = warnings.find(({ name }) => own.some((one) => one.name === name))?.lines ?? [];
+  if (warning !== undefined) return { bytes: 0, why: `Ceph says that ${warning}` };
+  const room = roomIn(map, pool, NEAR_FULL, 'uneven');
+  return room === undefined
+    ? unread
+    : { bytes: room.bytes, why: `osd.${room.osd} could become near full`, risk: poolRisks([pool])[0]?.text };
+}

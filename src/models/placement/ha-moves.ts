@@ -1,0 +1,76 @@
+/** The migrations of HA's guests in the last day, and who asked for them. */
+
+import { counted, formatAge, inSentence } from '../../answer/units.ts';
+import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
+import { REQUEST_WAITS } from '../../pve/tasks/read-ha-tasks.ts';
+import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { type HaReview, straysOf } from './ha-review.ts';
+
+export interface Move {
+  readonly task: Task;
+  /** Undefined if no task asked for it: then HA decided it, or somebody used `ha-manager`. */
+  readonly askedBy: string | undefined;
+}
+
+interface RecentMoves {
+  /** By vmid, newest first. */
+  readonly ofGuests: ReadonlyMap<number | undefined, readonly Move[]>;
+  /** The datacenter's option `crs`, which can make HA move guests by itself. Only read if a guest has moved. */
+  readonly scheduler: string | undefined;
+}
+
+/** Maintenance takes a guest off a node once or twice, however many nodes are updated in turn. */
+const MANY_DEPARTURES = 3;
+const DEFAULT_SCHEDULER = 'basic, without automatic rebalancing (default)';
+
+/**
+ * A migration resets a guest's uptime, so nothing is read while all have run for a day, on the nodes where they belong.
+ *
+ * Source: GET /cluster/tasks, /cluster/options.
+ */
+export async function readRecentMoves(call: Call, review: HaReview): Promise<Reading<RecentMoves | undefined>> {
+  const managed = review.model.facts.inventory.guests.filter(({ haState }) => isManaged(haState));
+  const mayHaveMoved = managed.some(({ uptime = DAY }) => uptime < DAY) || straysOf(review).length > 0;
+  if (!mayHaveMoved || review.model.hosts.size < 2) return NOT_ASKED;
+  const tasks = await attempt({}, () => readClusterTasks(call));
+  const moves = movesIn(tasks.data ?? [], call.now() / 1000 - DAY).filter(({ task }) =>
+    managed.some(({ vmid }) => vmid === taskVmid(task)),
+  );
+  const options = moves.length === 0 ? NOT_ASKED : await attempt({}, () => readDatacenterOptions(call));
+  const scheduler = options.data && (options.data.values.get('crs') ?? DEFAULT_SCHEDULER);
+  return withGaps({ ofGuests: groupBy(moves, ({ task }) => taskVmid(task)), scheduler }, tasks, options);
+}
+
+/** Newest first. HA runs every migration as root; a request through the API has a task of its own just before. */
+export function movesIn(tasks: readonly Task[], since: number): readonly Move[] {
+  const related = tasks.filter((task) => does(task, 'migrate', 'ha-migrate')).sort(newestTaskFirst);
+  return related.flatMap((task, at) => {
+    const { id, start = 0 } = task;
+    if (!does(task, 'migrate') || start < since) return [];
+    if (task.user !== 'root@pam') return [{ task, askedBy: task.user }];
+    const before = related.slice(at + 1).find((other) => other.id === id);
+    const isAsked = does(before, 'ha-migrate') && start - (before?.start ?? 0) <= REQUEST_WAITS;
+    return [{ task, askedBy: isAsked ? before?.user : undefined }];
+  });
+}
+
+export function isRestless(moves: readonly Move[] = []): boolean {
+  return [...groupBy(moves, ({ task }) => task.node).values()].some((same) => same.length >= MANY_DEPARTURES);
+}
+
+/** Such as `3 migrations, the last 5 min ago: 2 from pve1 asked for by anna@pve; 1 from pve2 by HA itself or ha-manager`. */
+export function movesText(moves: readonly Move[], nowMs: number): string {
+  const failed = moves.filter(({ task }) => FAILURES.includes(task.state)).length;
+  const count = `${counted(moves.length, 'migration')}${failed === 0 ? '' : ` (${failed} failed)`}`;
+  const byWhom = [...groupBy(moves, ({ askedBy }) => askedBy)].map(([user, same]) => {
+    const sources = inSentence([...new Set(same.map(({ task }) => task.node))], 'or');
+    return `${same.length} from ${sources} ${user === undefined ? 'by HA itself or ha-manager' : `asked for by ${user}`}`;
+  });
+  return `${count}, the last ${formatAge(moves[0]?.task.start ?? 0, nowMs)}: ${byWhom.join('; ')}`;
+}

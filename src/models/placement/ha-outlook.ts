@@ -1,0 +1,55 @@
+/** Puts the review of HA into words for get_ha_status. */
+
+import { inSentence, shortList } from '../../answer/units.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type HaReview, ownRecovery, shortagesOf, straysOf } from './ha-review.ts';
+import { outcomeOf, type RecoveryOutcome } from './node-loss.ts';
+import { decisive, detailsOf } from './verdict.ts';
+
+export interface HaOutlook {
+  /** For the headline, worst first; none if HA would work. */
+  readonly clauses: readonly string[];
+  /** What hinders a guest's recovery, by vmid. */
+  readonly hindrances: ReadonlyMap<number | undefined, string>;
+}
+
+const PHRASES: readonly (readonly [RecoveryOutcome, (guests: string) => string])[] = [
+  ['stale replica', (guests) => `${guests} would start from a stale replica`],
+  ['stays down', (guests) => `HA would fail to recover ${guests}`],
+  ['may fail', (guests) => `HA may fail to start ${guests}`],
+  ['unknown', (guests) => `can't tell whether HA could recover ${guests}`],
+];
+
+export function haOutlookOf(review: HaReview): HaOutlook {
+  const { model, losses, recoveries } = review;
+  if (model.hosts.size < 2) return { clauses: ['there is no other node to recover on'], hindrances: new Map() };
+  const ifFails = (nodes: readonly { readonly node: string }[], effect: string): readonly string[] => {
+    const names = nodes.map(({ node }) => node);
+    return names.length === 0 ? [] : [`if ${inSentence(names, 'or', 3)} fails, ${effect}`];
+  };
+  const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
+  const strays = straysOf(review).map(({ guest }) => guest.vmid);
+  const clauses = [
+    ...(model.ha?.status.armed?.startsWith('disarm') === true ? ['HA is DISARMED and recovers nothing'] : []),
+    ...ifFails(
+      losses.filter(({ quorum }) => quorum === 'lost'),
+      'QUORUM IS LOST and HA recovers nothing',
+    ),
+    ...ifFails(
+      losses.filter(({ ceph }) => ceph?.isCertain === true),
+      'Ceph stops',
+    ),
+    ...PHRASES.flatMap(([outcome, phrase]) => {
+      const vmids = byOutcome.get(outcome)?.map(({ guest }) => guest.vmid);
+      return vmids === undefined ? [] : [phrase(shortList(vmids))];
+    }),
+    ...ifFails(shortagesOf(review), 'memory is short for its HA guests'),
+    ...(strays.length === 0 ? [] : [`off the preferred node: ${shortList(strays)}`]),
+  ];
+  // The headline has said what a lost quorum means for all of them.
+  const hindrances = recoveries.flatMap(({ guest, obstacles }) => {
+    const own = obstacles.filter(({ what }) => what !== 'quorum');
+    return own.length === 0 ? [] : [[guest.vmid, detailsOf(decisive(own, 'recovery'))] as const];
+  });
+  return { clauses, hindrances: new Map(hindrances) };
+}

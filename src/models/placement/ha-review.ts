@@ -1,0 +1,136 @@
+/** Would HA work? The predictions for every guest that HA keeps running, sorted into what an administrator can mend. */
+
+import { counted, formatBytes, inSentence } from '../../answer/units.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { onlyWith, textFor } from '../../util/words/phrase.ts';
+import { betterNodes, constraintsOf, failsBack, hostsOf, plainNode } from './ha-rules.ts';
+import type { Model } from './model.ts';
+import { type ClusterWithoutNode, clusterWithout, moveOptions } from './move-options.ts';
+import { disregarding, predictRecovery, type Recovery } from './node-loss.ts';
+import { readPlacement } from './read-placement.ts';
+import { assignedMemory } from './spread.ts';
+import type { Topic } from './verdict.ts';
+
+/** The default number of HA guests whose configuration is read in one call. */
+const MAX_HA_GUESTS = 200;
+
+export interface HaReview {
+  readonly model: Model;
+  /** One for each online node that has guests under HA. */
+  readonly losses: readonly ClusterWithoutNode[];
+  readonly recoveries: readonly Recovery[];
+}
+
+/** @param guests those to review; the ones that HA doesn't manage are skipped */
+export async function readHaReview(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  most = MAX_HA_GUESTS,
+): Promise<Reading<HaReview>> {
+  const managed = guests.filter(({ haState }) => isManaged(haState));
+  const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, most) } : {};
+  const { data: model, ...gaps } = await readPlacement(call, inventory, query);
+  const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');
+  const why = `only ${most} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
+  return withGaps(reviewHa(model, managed), gaps, truncationGaps(managed.length > most, why));
+}
+
+export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {
+  const byNode = groupBy(guests, ({ node }) => node);
+  const losses = model.online.flatMap(({ node }) => (byNode.has(node) ? [clusterWithout(model, node)] : []));
+  const recoveries = losses.flatMap((cluster) =>
+    (byNode.get(cluster.node) ?? [])
+      .filter(({ vmid }) => cluster.moves.get(vmid)?.options !== undefined)
+      .map((guest) => predictRecovery(moveOptions(cluster, guest, 'recovery'))),
+  );
+  return { model, losses, recoveries };
+}
+
+/** These hinder all guests of a node alike, and are reported once, for the node or the cluster. */
+const SHARED_TOPICS: ReadonlySet<Topic> = new Set(['quorum', 'Ceph', 'HA', 'memory', 'node']);
+
+/** The recovery that a guest would have if the rest of the cluster were in order. */
+export function ownRecovery(recovery: Recovery): Recovery {
+  return disregarding(recovery, ({ what }) => SHARED_TOPICS.has(what));
+}
+
+/** Whether a strict rule or a restricted group allows the guest only the node that it is on. */
+export function isPinned({ ha, facts }: Model, { vmid, node }: Guest): boolean {
+  const { nodeRule: rule, unknownRule } = constraintsOf(ha, vmid) ?? {};
+  // Even a rule that can't be evaluated shows the administrator's intention.
+  if (unknownRule?.type === 'node-affinity')
+    return unknownRule.strict && hostsOf(unknownRule, facts.inventory.nodes).every((host) => plainNode(host) === node);
+  return rule?.strict === true && [...rule.priorities.keys()].every((allowed) => allowed === node);
+}
+
+/** HA would send more to some nodes than they have free. */
+export interface Shortage {
+  /** The node that fails. */
+  readonly node: string;
+  /** The guests that HA would send to those nodes. */
+  readonly guests: readonly Guest[];
+  readonly targets: readonly string[];
+  /** In bytes. */
+  readonly assigned: number;
+  readonly free: number;
+}
+
+export function shortagesOf({ model, losses }: HaReview): readonly Shortage[] {
+  return losses.flatMap(({ node, moves }) => {
+    const sent = [...moves.values()].filter(({ options }) => options !== undefined);
+    const targets = [...new Set(sent.flatMap((move) => (move.onlyFree === undefined ? [] : (move.node ?? []))))];
+    const guests = sent.flatMap((move) => (targets.includes(move.node ?? '') ? [move.guest] : []));
+    const assigned = guests.reduce((sum, guest) => sum + assignedMemory(guest), 0);
+    const free = targets.reduce((sum, target) => sum + (model.hosts.get(target)?.freeMemory ?? 0), 0);
+    return targets.length === 0 ? [] : [{ node, guests, targets, assigned, free }];
+  });
+}
+
+export function describeShortage({ guests, targets, assigned, free }: Shortage): string {
+  const sent = `${counted(guests.length, 'guest')} with ${formatBytes(assigned)}`;
+  return `HA would send ${sent} to ${inSentence(targets, 'and', 3)}, with ${formatBytes(free)} free`;
+}
+
+/** A running guest that isn't on a node that its rule prefers, although one is available. */
+export interface Stray {
+  readonly guest: Guest;
+  readonly rule: string;
+  readonly preferred: readonly string[];
+  /** If true, HA keeps trying to move it there. */
+  readonly failsBack: boolean;
+}
+
+export function straysOf({ model: { ha }, recoveries }: HaReview): readonly Stray[] {
+  return recoveries.flatMap(({ guest }) => {
+    const resource = ha?.resources.get(guest.vmid);
+    const rule = resource && ha?.constraints?.get(resource.sid)?.nodeRule;
+    if (ha === undefined || resource?.state !== 'started' || rule === undefined) return [];
+    const preferred = betterNodes(ha, resource);
+    return preferred.length === 0 ? [] : [{ guest, rule: rule.name, preferred, failsBack: failsBack(rule, resource) }];
+  });
+}
+
+export function describeStray({ guest, rule, preferred, failsBack }: Stray): string {
+  const why = failsBack ? "HA hasn't moved it back" : 'failback is off';
+  return `runs on ${guest.node}, but ${rule} prefers ${inSentence(preferred, 'or', 3)}; ${why}`;
+}
+
+/** A guest that still runs on a node in maintenance. */
+export interface Unmoved {
+  readonly guest: Guest;
+  /** How HA's rules leave it no other node, if they do. */
+  readonly byRule: string | undefined;
+}
+
+/** HA marks a guest as migrating as soon as it has a node for it, so one that is still "started" has none, or has failed to move. */
+export function unmovedOf({ model: { ha }, recoveries }: HaReview): readonly Unmoved[] {
+  return recoveries.flatMap(({ guest, obstacles }) => {
+    if (ha?.resting.has(guest.node) !== true || ha.resources.get(guest.vmid)?.state !== 'started') return [];
+    return [{ guest, byRule: obstacles.find(({ what, recovery }) => what === 'HA rule' && recovery === 'no')?.detail }];
+  });
+}

@@ -1,0 +1,315 @@
+import { inSentence } from '../../answer/units.ts';
+import { byText } from '../../api/lenient.ts';
+import { backupJobTitle, targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { neverSynced } from '../../pve/ha/read-replication.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
+import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
+import { describeServer } from '../../pve/storage-map/map-text.ts';
+import { addressesByNode, servedStorages } from '../../pve/storage-map/storage-servers.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { hostsOf, plainNode } from './ha-rules.ts';
+import { describeStall } from './loss-text.ts';
+import { unseenServersNote } from './lost-storages.ts';
+import { memoryNote } from './model.ts';
+import type { ImpactFacts } from './read-impact-facts.ts';
+
+/** An object that depends on the target. */
+export interface Dependent {
+  readonly kind:
+    | 'guest'
+    | 'backup job'
+    | 'HA rule'
+    | 'HA group'
+    | 'replication'
+    | 'storage'
+    | 'mapping'
+    | 'zone'
+    | 'vnet'
+    | 'node';
+  readonly id: string;
+  readonly name: string | undefined;
+  readonly node: string | undefined;
+  readonly status: string | undefined;
+  /** How the object uses the target: `scsi1 (500 GiB)`, `net0`, `runs on this node`. */
+  readonly why: readonly string[];
+  /** What happens to the object if the target is lost. */
+  readonly effect: string;
+}
+
+export function isVlanZone(zone: SdnObject | undefined): boolean {
+  return zone?.type === 'vlan' || zone?.type === 'qinq';
+}
+
+function onlyNode(nodes: readonly string[], node: string): boolean {
+  return nodes.length > 0 && nodes.every((n) => plainNode(n) === node);
+}
+
+const bare = { name: undefined, node: undefined, status: undefined };
+
+/** Returns the target's dependents other than guests, sorted by kind and name. */
+export function dependentObjects(facts: ImpactFacts): readonly Dependent[] {
+  return objectsOf(facts).sort((a, b) => byText(a.kind, b.kind) || byText(a.id, b.id));
+}
+
+function objectsOf(facts: ImpactFacts): Dependent[] {
+  const { kind } = facts.target;
+  if (kind === 'mapping') return [];
+  if (kind === 'storage') return jobsOf(facts);
+  if (kind !== 'node') return networkObjects(facts);
+  return [...jobsOf(facts), ...rulesOf(facts), ...replicationOf(facts), ...servedFromNode(facts), ...onlyOnNode(facts)];
+}
+
+function jobsOf({ jobs = [], target, loss }: ImpactFacts): Dependent[] {
+  return jobs.flatMap((job): Dependent[] => {
+    const title = backupJobTitle(job);
+    const row = (why: string, effect: string): Dependent[] => [
+      {
+        ...bare,
+        kind: 'backup job',
+        id: job.id,
+        name: title === job.id ? undefined : title,
+        status: job.enabled ? 'enabled' : 'disabled',
+        why: [why],
+        effect: job.enabled ? effect : 'no effect: the job is disabled',
+      },
+    ];
+    const written = targetsOf(job);
+    if (target.kind === 'storage')
+      return written.includes(target.id) ? row('writes backups to this storage', 'the job would fail') : [];
+    if (job.node === target.id) return row('restricted to this node', 'the job would not run');
+    const lost = loss?.lostStorages.find(({ storage }) => written.includes(storage));
+    return lost === undefined ? [] : row(`writes backups to ${lost.storage}`, 'the job would fail');
+  });
+}
+
+function servedFromNode({ loss, storages }: ImpactFacts): Dependent[] {
+  return (loss?.lostStorages ?? []).map((lost) => {
+    const holdsBackups = storages?.find(({ storage }) => storage === lost.storage)?.content.includes('backup') === true;
+    const effect = `would be unavailable on every node${holdsBackups ? ', and so would its backups' : ''}`;
+    return { ...bare, kind: 'storage', id: lost.storage, why: [describeServer(lost)], effect };
+  });
+}
+
+function rulesOf({ ha, target, inventory }: ImpactFacts): Dependent[] {
+  const hits = (nodes: readonly string[]): boolean => nodes.some((n) => plainNode(n) === target.id);
+  const effectOn = (nodes: readonly string[], strict: boolean): string => {
+    if (onlyNode(nodes, target.id))
+      return strict ? 'its resources would have no node to run on' : 'would lose its preferred node';
+    const left = nodes.map(plainNode).filter((n) => n !== target.id);
+    return `would lose one of its nodes, leaving ${inSentence(left)}`;
+  };
+  return [
+    ...(ha?.rules ?? []).flatMap((rule): Dependent | [] => {
+      if (rule.type !== 'node-affinity') return [];
+      const hosts = hostsOf(rule, inventory.nodes);
+      if (!hits(hosts)) return [];
+      const effect = isUnknownRule(rule) ? `can't tell: ${unknownRuleText(rule)}` : effectOn(hosts, rule.strict);
+      const status = ruleStatus(rule);
+      return {
+        ...bare,
+        kind: 'HA rule',
+        id: rule.rule,
+        status,
+        why: [`${rule.isNegative ? 'leaves' : 'lists'} this node as a host for ${rule.resources.join(', ')}`],
+        effect: status === 'enabled' ? effect : `no effect: the rule is ${status}`,
+      };
+    }),
+    ...(ha?.groups ?? [])
+      .filter(({ nodes }) => hits(nodes))
+      .map(
+        (group): Dependent => ({
+          ...bare,
+          kind: 'HA group',
+          id: group.group,
+          why: ['includes this node'],
+          effect: effectOn(group.nodes, group.restricted),
+        }),
+      ),
+  ];
+}
+
+function replicationOf({ replication, target }: ImpactFacts): Dependent[] {
+  return (replication ?? []).flatMap(({ job, state }): Dependent[] => {
+    if (job.target !== target.id) return [];
+    const now = neverSynced(state)
+      ? 'no effect: the job has never succeeded'
+      : 'replication would stop, and the replica would be unavailable';
+    const effect = job.disabled ? 'no effect: the job is disabled' : now;
+    const status = job.disabled ? 'disabled' : 'enabled';
+    return [
+      { ...bare, kind: 'replication', id: job.id, status, why: [`replicates guest ${job.vmid ?? '?'} to this node`], effect },
+    ];
+  });
+}
+
+/** Returns the storages, mapped devices and zones that exist only on this node. */
+function onlyOnNode({ storages, mappings, zones, target, inventory, loss }: ImpactFacts): Dependent[] {
+  const alone = inventory.nodes.length === 1;
+  const only = (nodes: readonly string[]) => onlyNode(nodes, target.id) && !alone;
+  const found: Dependent[] = [];
+  for (const s of storages ?? []) {
+    if (only(s.nodes) && !loss?.lostStorages.some(({ storage }) => storage === s.storage))
+      found.push({
+        ...bare,
+        kind: 'storage',
+        id: s.storage,
+        status: s.enabled ? undefined : 'disabled',
+        why: ['exists only on this node'],
+        effect: 'its contents would be unavailable',
+      });
+  }
+  for (const id of new Set((mappings ?? []).map((m) => m.id))) {
+    if (only((mappings ?? []).filter((m) => m.id === id).map((m) => m.node)))
+      found.push({
+        ...bare,
+        kind: 'mapping',
+        id,
+        why: ['exists only on this node'],
+        effect: 'guests that use it would be unable to start on any node',
+      });
+  }
+  for (const zone of zones ?? []) {
+    if (only(zoneNodes(zone)))
+      found.push({ ...bare, kind: 'zone', id: zone.id, why: ['limited to this node'], effect: 'its VNets exist only here' });
+  }
+  return found;
+}
+
+/** Zones, VNets and nodes that use a bridge or VLAN. */
+function networkObjects(facts: ImpactFacts): Dependent[] {
+  const { target, zones, vnets, networks, memberIps } = facts;
+  const found: Dependent[] = [];
+  const vnetsOf = (zone: SdnObject): readonly SdnObject[] => (vnets ?? []).filter((v) => v.settings.get('zone') === zone.id);
+  for (const zone of zones ?? []) {
+    if (target.kind === 'bridge' && zone.settings.get('bridge') === target.id) {
+      const names = vnetsOf(zone).map((v) => v.id);
+      found.push({
+        ...bare,
+        kind: 'zone',
+        id: zone.id,
+        why: ['uses this bridge'],
+        effect:
+          names.length === 0
+            ? 'no effect: no VNets'
+            : `would cut off ${names.length === 1 ? 'VNet' : 'VNets'} ${inSentence(names.map((name) => `"${name}"`))}`,
+      });
+    }
+    if (target.kind !== 'vlan' || !isVlanZone(zone)) continue;
+    for (const vnet of vnetsOf(zone)) {
+      if (Number(vnet.settings.get('tag')) === Number(target.id))
+        found.push({
+          ...bare,
+          kind: 'vnet',
+          id: vnet.id,
+          why: [`uses this VLAN in zone ${zone.id}`],
+          effect: 'would stop carrying traffic',
+        });
+    }
+  }
+  for (const { node, interfaces } of networks ?? []) {
+    const own = interfaces.filter((i) =>
+      target.kind === 'vlan' ? i.vlanId === Number(target.id) : i.name === target.id || i.vlanDevice === target.id,
+    );
+    const addressed = own.filter((i) => i.addresses.length > 0);
+    if (addressed.length === 0) continue;
+    const ip = memberIps?.get(node);
+    const cluster = ip !== undefined && addressed.some((i) => i.addresses.some((a) => a.split('/')[0] === ip));
+    found.push({
+      kind: 'node',
+      id: node,
+      name: undefined,
+      node,
+      status: 'online',
+      why: addressed.map((i) => `${i.name}: ${i.addresses.join(', ')}`),
+      effect: cluster ? 'would lose its cluster address' : 'would lose this address',
+    });
+  }
+  return found;
+}
+
+/** Describes the target's current state and how losing it would affect the cluster. */
+export function impactNotes(facts: ImpactFacts, configs: ConfigScan['configs']): readonly string[] {
+  const { target } = facts;
+  if (target.kind === 'node') return nodeNotes(facts);
+  if (target.kind === 'storage') return [...serverNotes(facts, configs), ...storageNotes(facts)];
+  if (target.kind === 'mapping') {
+    const nodes = [...new Set((facts.mappings ?? []).filter((m) => m.id === target.id).map((m) => m.node))].sort(byText);
+    return nodes.length === 0 ? [] : [`Mapping ${target.id} is defined on ${inSentence(nodes)}.`];
+  }
+  return target.kind === 'bridge' ? bridgeNotes(facts) : [];
+}
+
+/** Suggests a call that plans a node's reboot, or shows which backups a storage holds. */
+export function impactNext({ target, inventory, storages }: ImpactFacts): readonly Words[] {
+  const { kind, id } = target;
+  if (kind === 'node' && isOnline(inventory.nodes, id))
+    return [see('get_node_status', `node=${id} sections=reboot plans a reboot`)];
+  const content =
+    storages?.find((s) => s.storage === id)?.content ?? inventory.storages.find((s) => s.storage === id)?.content ?? [];
+  return kind === 'storage' && content.includes('backup')
+    ? [see('list_storage_content', `storage=${id} content=backup lists the backups on it`)]
+    : [];
+}
+
+function nodeNotes({ loss }: ImpactFacts): readonly string[] {
+  if (loss === undefined) return [];
+  const { model, node, fenced, ceph, recoveries } = loss;
+  const status = model.hosts.get(node)?.status ?? 'unknown';
+  if (status !== 'online') return [`${node} is currently ${status}, so its guests are already affected.`];
+  const quorum = model.facts.membership?.quorum;
+  const left = quorum && votesWithout(quorum, node);
+  const unseen = unseenServersNote(model, node);
+  const end =
+    loss.quorum === 'kept' ? 'it would keep quorum' : 'it would lose quorum, and no guest could be started, not even by HA';
+  return [
+    ...(quorum?.votes === undefined || left === undefined
+      ? []
+      : [
+          `Without ${node} the cluster would have ${left} of ${quorum.votes.expected} votes (${quorum.votes.needed} needed): ${end}.`,
+        ]),
+    ...(fenced.length === 0 ? [] : [`HA would then also fence ${fenced.join(', ')}, stopping all guests there.`]),
+    ...(ceph === undefined ? [] : [`Without ${node}, ${describeStall(ceph)}.`]),
+    ...(unseen === undefined ? [] : [unseen]),
+    ...(recoveries.some(({ obstacles }) => obstacles.some(({ what }) => what === 'memory')) ? [memoryNote(model)] : []),
+  ];
+}
+
+function serverNotes({ target, inventory, storages = [], networks = [] }: ImpactFacts, configs: ConfigScan['configs']): string[] {
+  const addresses = addressesByNode([], new Map(networks.map(({ node, interfaces }) => [node, interfaces])));
+  const definitions = storages.filter(({ storage }) => storage === target.id);
+  return servedStorages({ inventory, definitions, configs, addresses }).map(
+    (served) => `Storage ${served.storage} is ${describeServer(served)}, and goes down with it.`,
+  );
+}
+
+function storageNotes({ target, inventory, storages }: ImpactFacts): readonly string[] {
+  const definition = storages?.find((s) => s.storage === target.id);
+  const rows = inventory.storages.filter((s) => s.storage === target.id);
+  const dead = rows.filter((r) => r.status === 'inactive').map((r) => r.node);
+  const notes: string[] = [];
+  if (definition?.enabled === false) notes.push(`Storage ${target.id} is already disabled.`);
+  else if (dead.length > 0)
+    notes.push(
+      `Storage ${target.id} can't be reached from ${dead.join(', ')} now: guests there that use it are already affected.`,
+    );
+  const shared = definition?.shared ?? rows[0]?.shared;
+  if (shared === false && rows.length > 1)
+    notes.push(`Each node has its own "${target.id}" storage; a failure on one node affects only the guests there.`);
+  return notes;
+}
+
+function bridgeNotes({ target, networks, allBridgesVisible }: ImpactFacts): readonly string[] {
+  const nodesWithBridge = (networks ?? [])
+    .filter(({ interfaces }) => interfaces.some((i) => i.name === target.id))
+    .map(({ node }) => node);
+  if (networks === undefined || networks.length === 0) return [];
+  if (nodesWithBridge.length === 0 && allBridgesVisible !== true) return [];
+  return nodesWithBridge.length === 0
+    ? [`No bridge ${target.id} on ${networks.map((n) => n.node).join(', ')}.`]
+    : [
+        `${target.id} is a bridge on ${inSentence(nodesWithBridge)}${nodesWithBridge.length > 1 ? '; a failure on one node affects only the guests there' : ''}.`,
+      ];
+}

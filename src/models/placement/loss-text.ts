@@ -1,0 +1,125 @@
+/** Puts the loss of a node into words. */
+
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { CephStall } from './ceph-loss.ts';
+import { disregarding, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
+import { decisive, detailsOf } from './verdict.ts';
+
+/** Whether the loss takes a running guest away, or one that HA keeps running. */
+function goesDown({ guest, options }: Recovery): boolean {
+  return isActive(guest) || options.length > 0;
+}
+
+/** For example `would be down; HA can start it on pve2 from its replica, which is 4 min old`. */
+export function describeRecovery(withQuorumLoss: Recovery): string {
+  // A lost quorum hinders every guest alike, so the sentence goes on to what holds once it is back.
+  const recovery = disregarding(withQuorumLoss, (obstacle) => obstacle.what === 'quorum' && obstacle.recovery === 'no');
+  const once = recovery.obstacles.length < withQuorumLoss.obstacles.length ? 'once quorum is restored, ' : '';
+  const { guest, isHa, replica } = recovery;
+  const stops = describeStop(recovery);
+  const deciding = decisive(recovery.obstacles, 'recovery');
+  const why = `(${detailsOf(deciding)})`;
+  switch (outcomeOf(recovery)) {
+    case 'stays down':
+      if (deciding.every(({ what }) => what === 'VLAN')) return `${stops}; elsewhere it would have no network ${why}`;
+      return isHa ? `${stops}; HA can't start it elsewhere ${why}` : `${stops} until the node is back ${why}`;
+    case 'unknown':
+      return `${stops}; can't tell whether ${isHa ? 'HA can start it' : 'it can start'} elsewhere ${why}`;
+    case 'no memory':
+    case 'may fail':
+      return `${stops}; ${once}it may fail to start elsewhere ${why}`;
+    case 'stale replica':
+    case 'restarts':
+      if (guest.template && replica === undefined) return `${stops}; its disks are on shared storage`;
+      return `${stops}; ${once}${describeRestart(recovery)}`;
+  }
+}
+
+function describeStop(recovery: Recovery): string {
+  if (goesDown(recovery) || recovery.guest.status === 'unknown') return 'would be down';
+  return recovery.guest.template ? 'would be unavailable for cloning' : 'would be unavailable';
+}
+
+function describeRestart({ isHa, options, replica, obstacles }: Recovery): string {
+  const start = `${isHa ? 'HA' : 'you'} can start it on ${options.length === 1 ? options[0] : 'another node'}`;
+  if (replica === undefined) return start;
+  const age = formatDuration(replica.age);
+  const risks = new Set(obstacles.map(({ what }) => what));
+  if (!risks.has('replica')) return `${start} from its replica, which is ${age} old`;
+  const others = [...risks].filter((what) => what !== 'replica');
+  const further = others.length === 0 ? '' : `; also at risk: ${others.join(', ')}`;
+  return `${start} from its replica, LOSING ${age} of changes (replication is ${replica.status})${further}`;
+}
+
+const HA_PHRASES: readonly (readonly [RecoveryOutcome, (recoveries: readonly Recovery[]) => string])[] = [
+  ['restarts', (recoveries) => `HA would restart ${counted(recoveries.length, 'guest')}`],
+  ['stale replica', (recoveries) => `${vmids(recoveries)} would restart from a stale replica`],
+  ['no memory', (recoveries) => `no memory for ${counted(recoveries.length, 'HA guest')}`],
+  ['may fail', (recoveries) => `HA may fail to start ${vmids(recoveries)}`],
+  ['stays down', (recoveries) => `HA can't recover ${vmids(recoveries)}`],
+  ['unknown', (recoveries) => `can't tell for ${counted(recoveries.length, 'HA guest')}`],
+];
+
+function vmids(recoveries: readonly Recovery[]): string {
+  return shortList(
+    recoveries.map(({ guest }) => guest.vmid),
+    3,
+  );
+}
+
+/**
+ * Sums up the loss of a node in a few clauses. Returns undefined if there is nothing to say, but guests may be hidden.
+ *
+ * @param running the cluster's running tasks
+ */
+export function describeLoss(loss: NodeLoss, running: readonly Task[] = []): string | undefined {
+  const { node, quorum, fenced, ceph, lostStorages, recoveries, model } = loss;
+  const unknown = recoveries.filter((recovery) => recovery.guest.status === 'unknown' && !goesDown(recovery)).length;
+  const parts = [
+    ...describeGuests(loss),
+    ...(unknown === 0 ? [] : [`${counted(unknown, 'guest')} in an unknown state`]),
+    ...(quorum === 'lost' ? [describeQuorumLoss(fenced)] : []),
+    ...(quorum === 'unknown' ? ["can't tell whether quorum holds"] : []),
+    ...(ceph === undefined ? [] : [describeStall(ceph)]),
+    ...(lostStorages.length === 0 ? [] : [describeLostStorages(lostStorages)]),
+    ...running
+      .filter((task) => task.node === node && !does(task, 'console'))
+      .map((task) => `${`${task.type} ${task.id ?? ''}`.trim()} would be aborted`),
+  ];
+  if (parts.length > 0) return parts.join('; ');
+  return model.facts.allGuests ? 'nothing would stop' : undefined;
+}
+
+function describeGuests({ quorum, recoveries }: NodeLoss): readonly string[] {
+  const down = recoveries.filter(goesDown);
+  const canHaAct = quorum !== 'lost' && quorum !== 'not needed';
+  const managed = down.filter(({ isHa }) => canHaAct && isHa);
+  const byOutcome = groupBy(managed, outcomeOf);
+  const rest = down.filter(({ isHa }) => !(canHaAct && isHa));
+  const running = rest.filter(({ guest }) => guest.status === 'running').length;
+  const halted = rest.length - running;
+  return [
+    ...HA_PHRASES.flatMap(([outcome, phrase]) => (byOutcome.has(outcome) ? [phrase(byOutcome.get(outcome) ?? [])] : [])),
+    ...(running === 0 ? [] : [`${counted(running, managed.length === 0 ? 'guest' : 'other')} would stop`]),
+    ...(halted === 0 ? [] : [`${counted(halted, 'paused or waiting guest')} would be down`]),
+  ];
+}
+
+export function describeQuorumLoss(fenced: readonly string[]): string {
+  if (fenced.length === 0) return 'quorum would be lost';
+  return `quorum would be lost, so HA would also fence ${fenced.length > 3 ? `${fenced.length} other nodes` : fenced.join(' and ')}`;
+}
+
+export function describeStall({ isCertain, why, storages }: CephStall): string {
+  return `all guests on ${storages.join(', ')} ${isCertain ? 'would' : 'may'} hang (${why})`;
+}
+
+export function describeLostStorages(lost: readonly ServedStorage[]): string {
+  const names = `${lost.length === 1 ? 'storage' : 'storages'} ${lost.map(({ storage }) => storage).join(', ')}`;
+  return `${names} ${lost.every(({ isCertain }) => isCertain) ? 'would' : 'may'} go down with it`;
+}

@@ -1,0 +1,163 @@
+/** The facts that predictions rest on, indexed once so that every question about them is cheap. */
+
+import type { Release } from '../../api/release.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { HaOverview } from '../../pve/ha/read-ha.ts';
+import type { Replication } from '../../pve/ha/read-replication.ts';
+import type { ReplicationStatus } from '../../pve/ha/replication-status.ts';
+import type { Membership } from '../../pve/inventory/read-cluster-status.ts';
+import type { Guest, Inventory, Node, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Stoppages } from '../../pve/needs/ceph-storages.ts';
+import { nodeMemory, type ZfsCaches } from '../../pve/nodes/node-memory.ts';
+import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
+import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
+import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
+import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
+import { addressesByNode, type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { compileHa, countsAsLoad, type HaModel } from './ha-rules.ts';
+
+/** A replication job, with the verdict of the replication checks. */
+export interface Replica extends Pick<Replication, 'job' | 'state'> {
+  readonly status: ReplicationStatus;
+  /** True if the job is failing, but its replica isn't stale yet. */
+  readonly hasJustFailed?: boolean;
+}
+
+export interface SnapshotVolumes {
+  readonly name: string;
+  /** Undefined if the snapshot's configuration wasn't read. */
+  readonly disks: readonly GuestDisk[] | undefined;
+}
+
+/** Whatever is absent wasn't read. The model then answers `unknown` wherever it would matter. */
+export interface PlacementFacts {
+  /** By node, the pools beneath a migrating guest's storages that take no writes. */
+  readonly stoppedPools?: ReadonlyMap<string, readonly string[]>;
+  readonly inventory: Inventory;
+  readonly release: Release;
+  /** Whether the inventory is known to list every guest. */
+  readonly allGuests: boolean;
+  readonly membership?: Membership | undefined;
+  readonly ha?: HaOverview | undefined;
+  readonly storages?: readonly StorageDefinition[] | undefined;
+  readonly ceph?: CephMap | 'absent' | undefined;
+  /** The storages on Ceph that take no writes now. */
+  readonly stoppages?: Stoppages | undefined;
+  readonly zfsCaches?: ZfsCaches | undefined;
+  /** The running configurations, by vmid. */
+  readonly configs?: ReadonlyMap<number, GuestConfig> | undefined;
+  readonly guestAddresses?: GuestAddresses | undefined;
+  readonly snapshots?: ReadonlyMap<number, readonly SnapshotVolumes[]> | undefined;
+  readonly replicas?: readonly Replica[] | undefined;
+  readonly interfaces?: ReadonlyMap<string, readonly NodeInterface[]> | undefined;
+  readonly zones?: readonly SdnObject[] | undefined;
+  readonly vnets?: readonly SdnObject[] | undefined;
+  /** Whether a bridge or VNet that isn't listed is known not to exist. */
+  readonly allBridges?: boolean | undefined;
+  readonly mappings?: readonly MappingEntry[] | undefined;
+  readonly cpus?: ReadonlyMap<string, NodeCpu> | undefined;
+  /** By node. Only read if a guest that is to migrate has a uid, or would get one. */
+  readonly releases?: ReadonlyMap<string, Release | undefined> | undefined;
+  /** The running containers that are to migrate and have pending changes. */
+  readonly changedContainers?: ReadonlySet<number> | undefined;
+  /** Free bytes by node and storage. */
+  readonly freeSpace?: ReadonlyMap<string, ReadonlyMap<string, number>> | undefined;
+}
+
+/** A node, with what a guest would find there. */
+export interface Host extends Node {
+  readonly guests: readonly Guest[];
+  /** Bytes that aren't in use now, counting the ZFS cache as free. A guest fits if its assigned memory does. */
+  readonly freeMemory: number | undefined;
+  /** The number of guests that HA's basic scheduler counts here. */
+  readonly load: number;
+  readonly storages: ReadonlyMap<string, StorageRow>;
+  readonly interfaces: ReadonlyMap<string, NodeInterface> | undefined;
+  /** The status of each SDN zone. */
+  readonly zones: ReadonlyMap<string, string>;
+}
+
+export interface Model {
+  readonly facts: PlacementFacts;
+  readonly hosts: ReadonlyMap<string, Host>;
+  readonly online: readonly Host[];
+  /** Undefined if HA's status wasn't read. */
+  readonly ha: HaModel | undefined;
+  /** A storage's definition or, if that is hidden, the little that the inventory says about it. */
+  readonly storages: ReadonlyMap<string, StorageFacts>;
+  readonly replicas: ReadonlyMap<number | undefined, readonly Replica[]>;
+  /** The storages that a node or a guest serves. */
+  readonly served: readonly ServedStorage[];
+}
+
+export type StorageFacts = Pick<StorageDefinition, 'storage' | 'shared' | 'content'> & Partial<StorageDefinition>;
+
+export function modelOf(facts: PlacementFacts): Model {
+  const { inventory } = facts;
+  const guests = groupBy(inventory.guests, (guest) => guest.node);
+  const rows = groupBy(inventory.storages, (row) => row.node);
+  const ha = compileHa(facts.ha, inventory);
+  const hosts = inventory.nodes.map((node): Host => {
+    const here = guests.get(node.node) ?? [];
+    const interfaces = facts.interfaces?.get(node.node);
+    return {
+      guests: here,
+      load: ha === undefined ? 0 : here.filter((guest) => countsAsLoad(ha, guest)).length,
+      freeMemory: node.status === 'online' ? nodeMemory(node, facts.zfsCaches)?.free : undefined,
+      storages: new Map(rows.get(node.node)?.map((row) => [row.storage, row])),
+      interfaces: interfaces && new Map(interfaces.map((entry) => [entry.name, entry])),
+      zones: new Map(inventory.networks.flatMap((zone) => (zone.node === node.node ? [[zone.id, zone.status]] : []))),
+      ...node,
+    };
+  });
+  const listed = inventory.storages.map(
+    ({ storage, shared, content, plugin }): StorageFacts => ({ storage, shared, content, plugin: plugin ?? 'unknown' }),
+  );
+  return {
+    facts,
+    hosts: new Map(hosts.map((host) => [host.node, host])),
+    online: hosts.filter((host) => host.status === 'online'),
+    ha,
+    storages: new Map([...listed, ...(facts.storages ?? [])].map((storage) => [storage.storage, storage])),
+    replicas: groupBy(facts.replicas ?? [], ({ job }) => job.vmid),
+    served: servedStorages(storageMapOf(facts)),
+  };
+}
+
+export function storageMapOf(facts: PlacementFacts): StorageMap {
+  return {
+    inventory: facts.inventory,
+    definitions: facts.storages ?? [],
+    configs: configuredGuests({ facts }, facts.inventory.guests),
+    addresses: addressesByNode(facts.membership?.status?.members, facts.interfaces),
+    guestAddresses: facts.guestAddresses,
+  };
+}
+
+/** The online nodes other than this one. */
+export function otherHosts(model: Model, node: string): readonly Host[] {
+  return model.online.filter((host) => host.node !== node);
+}
+
+/** Pairs the guests with their configurations, leaving out those that weren't read. */
+export function configuredGuests({ facts }: Pick<Model, 'facts'>, guests: readonly Guest[]): ConfigScan['configs'] {
+  return guests.flatMap((guest) => {
+    const config = facts.configs?.get(guest.vmid);
+    return config === undefined ? [] : [{ guest, config }];
+  });
+}
+
+/** Names the one measure of memory, for answers that use it. */
+export function memoryNote({ online, facts }: Model): string {
+  const hasUnknownCache = online.some(
+    (host) => facts.zfsCaches?.has(host.node) !== true && [...host.storages.values()].some(({ plugin }) => plugin === 'zfspool'),
+  );
+  const cache = hasUnknownCache ? "the ZFS cache can't be read here, so it counts as used" : 'the ZFS cache counts as free';
+  return `A guest fits if its assigned memory is free on the node now; ${cache}.`;
+}

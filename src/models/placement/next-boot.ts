@@ -1,0 +1,89 @@
+/** What goes wrong when a node starts again. Apart from the guests' start obstacles, the health checks are the judges. */
+
+import type { Found } from '../../findings/check.ts';
+import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
+import { vmidsOf } from '../../findings/finding.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { mergeStorages } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { Model } from './model.ts';
+import type { MoveOptions } from './move-options.ts';
+import { startObstacles } from './start-obstacles.ts';
+
+export interface BootChecks {
+  /** The node's findings, of the checks that matter at boot. */
+  readonly findings: readonly Found[];
+  /** Set if a read failed, or time or requests ran out. */
+  readonly isCutShort?: boolean;
+}
+
+export interface BootFacts extends BootChecks {
+  /** Inserted ISO images that are no longer on their storage, by vmid. */
+  readonly lostImages: ReadonlyMap<number, readonly GuestDisk[]>;
+}
+
+/** Why a guest wouldn't start with its node; undefined if it would, or if its configuration wasn't read. */
+export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, facts: BootFacts): string | undefined {
+  if (parsed === undefined) return undefined;
+  const { config } = parsed;
+  const { inventory, storages } = model.facts;
+  const isDefined = parsed.needed.every(({ storage, on }) => storage === undefined || on !== undefined);
+  const reasons = startObstacles({
+    // At boot, a node removes the locks that backups have left behind.
+    guest: guest.lock === 'backup' ? { ...guest, lock: undefined } : guest,
+    config,
+    lost: facts.lostImages.get(guest.vmid),
+    node: model.hosts.get(guest.node),
+    definitions: isDefined ? storages : undefined,
+    storages: mergeStorages(inventory, storages ?? []),
+  }).map(({ text }) => text);
+  const blocking = facts.findings.filter(
+    ({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid,
+  );
+  for (const { check, evidence } of byCheckAndObject(blocking)) reasons.push(`${check.what}: ${evidence}`);
+  // HA starts its own guests, whatever they are set to.
+  if (resource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
+  return reasons.join(', ') || undefined;
+}
+
+/** Words the faults that one check finds on one object together. */
+export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEvidence & Pick<Found, 'check'>)[] {
+  return [...groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
+    evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({ ...one, check })),
+  );
+}
+
+export interface BootFinding extends Found {
+  /** Whether it makes the reboot unsafe. */
+  readonly isHarmful: boolean;
+}
+
+/**
+ * The findings that bite at boot, apart from those that keep a guest off.
+ *
+ * @param starting the guests that the node would start
+ */
+export function bootFindings(model: Model, node: string, starting: readonly Guest[], facts: BootFacts): readonly BootFinding[] {
+  const elsewhere = model.facts.inventory.guests.filter((guest) => guest.node !== node && isActive(guest));
+  return facts.findings.flatMap((found) => {
+    const vmids = vmidsOf(found.finding.on);
+    const among = (guests: readonly Guest[]) => guests.filter(({ vmid }) => vmids.includes(vmid));
+    const isAlarm = found.severity !== 'info';
+    switch (found.check.atBoot) {
+      case 'clashes': {
+        const startsAnew = among(starting).some((guest) => !isActive(guest));
+        const hasRival = vmids.length === 1 || among(starting).length + among(elsewhere).length > 1;
+        return startsAnew && hasRival ? [{ ...found, isHarmful: isAlarm }] : [];
+      }
+      case 'endangers the node':
+        return [{ ...found, isHarmful: isAlarm }];
+      case 'may matter':
+        return vmids.length === 0 || among(starting).length > 0 ? [{ ...found, isHarmful: false }] : [];
+      default:
+        return [];
+    }
+  });
+}

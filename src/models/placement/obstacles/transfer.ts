@@ -1,0 +1,90 @@
+/** Whether a guest's local volumes can go to another storage, on a node that lacks theirs. */
+
+import { inSentence } from '../../../answer/units.ts';
+import { atLeast } from '../../../api/release.ts';
+import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
+import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { type MoveVerdict, RANK } from '../verdict.ts';
+import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
+import { contentOf, hasSnapshots, isMirrored } from './volumes.ts';
+
+/** The form in which a storage sends a volume that isn't in use. Nothing converts one into another. */
+type Stream = 'zfs' | 'btrfs' | 'image file' | 'tar' | 'raw';
+
+/** A share holds no container's subvolume, so it takes no `tar`. */
+const INTO_SHARE: readonly Stream[] = ['image file', 'raw'];
+
+/** The streams that each type of storage receives. A type that isn't listed comes from a third party. */
+const RECEIVES: Readonly<Record<string, readonly Stream[]>> = {
+  zfspool: ['zfs'],
+  btrfs: ['btrfs', 'tar', 'raw'],
+  dir: ['image file', 'tar', 'raw'],
+  nfs: INTO_SHARE,
+  cifs: INTO_SHARE,
+  glusterfs: INTO_SHARE,
+  lvm: ['raw'],
+  lvmthin: ['raw'],
+  rbd: ['raw'],
+  // ZFS over iSCSI.
+  zfs: [],
+};
+/** RBD learnt to receive with an update of the storage library during 8.3, which the release doesn't show. */
+const RBD_RECEIVES = { maybe: '8.3', surely: '8.4' } as const;
+
+export interface Transfer {
+  readonly verdict: MoveVerdict;
+  readonly detail: string;
+}
+
+/**
+ * A migration maps each storage to one target storage, so that one must take all its volumes.
+ *
+ * @param volumes those whose storage the node lacks; at least one
+ */
+export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
+  if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
+    return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
+  const writable = [...host.storages.values()].filter(({ storage }) => parsed.model.facts.stoppages?.has(storage) !== true);
+  const chosen = new Set<string>();
+  let unknown: Transfer | undefined;
+  for (const together of groupBy(volumes, ({ storage }) => storage).values()) {
+    const rows = writable.filter((row) => isOffered(row, contentOf(together[0], parsed)));
+    if (rows.length === 0) return { verdict: 'no', detail: `${volumeNames(together)}: ${host.node} has no storage for it` };
+    const streamed = together.filter((volume) => way === 'offline' || !isMirrored(volume, parsed));
+    const fitting = rows.filter((row) => receivesAll(row, streamed, parsed) === 'yes');
+    for (const { storage } of fitting) chosen.add(storage);
+    if (fitting.length > 0) continue;
+    const types = inSentence([...new Set(rows.map(({ plugin = 'unknown' }) => plugin))], 'or');
+    const route = `from ${together[0].on?.plugin} to ${types} on ${host.node}`;
+    if (rows.every((row) => receivesAll(row, streamed, parsed) === 'no'))
+      return { verdict: 'no', detail: `${volumeNames(streamed)} can't be copied ${route}; backup and restore works` };
+    unknown = { verdict: 'unknown', detail: `can't tell whether ${volumeNames(streamed)} can be copied ${route}` };
+  }
+  return unknown ?? { verdict: 'yes', detail: `choose a target storage: ${[...chosen].join(', ')}` };
+}
+
+function isOffered({ status, content, plugin }: StorageRow, wanted: string): boolean {
+  return status === 'available' && content.includes(wanted) && !LUN_PLUGINS.has(plugin);
+}
+
+function receivesAll(row: StorageRow, volumes: readonly Volume[], parsed: ParsedGuest): MoveVerdict {
+  const verdicts = volumes.map((volume) => receives(row, volume, parsed));
+  return verdicts.reduce((worst, verdict) => (RANK[verdict] > RANK[worst] ? verdict : worst), 'yes');
+}
+
+function receives({ plugin = 'unknown' }: StorageRow, volume: Volume, { model }: ParsedGuest): MoveVerdict {
+  if (!Object.hasOwn(RECEIVES, plugin) || volume.on?.plugin === 'unknown') return 'unknown';
+  if (RECEIVES[plugin]?.includes(streamOf(volume)) !== true) return 'no';
+  const { release } = model.facts;
+  if (plugin !== 'rbd' || atLeast(release, RBD_RECEIVES.surely)) return 'yes';
+  return atLeast(release, RBD_RECEIVES.maybe) ? 'unknown' : 'no';
+}
+
+function streamOf(volume: Volume): Stream {
+  const plugin = volume.on?.plugin;
+  if (plugin === 'zfspool') return 'zfs';
+  if (plugin === 'btrfs' && hasSnapshots(volume)) return 'btrfs';
+  if (/\.(?:qcow2|vmdk)$/.test(volume.volume)) return 'image file';
+  return volume.volume.endsWith('.subvol') ? 'tar' : 'raw';
+}

@@ -1,0 +1,201 @@
+/** What a guest's volumes mean for moving it, whatever the target. */
+
+import { counted, formatBytes, shortList } from '../../../answer/units.ts';
+import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
+import { storageAt } from '../../../pve/storage/read-storage.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { isNeeded } from '../guest-dependencies.ts';
+import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
+import { volumeKeys } from '../volume-use.ts';
+import {
+  copiedVolumes,
+  isInUse,
+  isReplicable,
+  localDisks,
+  type ParsedGuest,
+  totalSize,
+  type Volume,
+  volumeNames,
+} from './parsed-guest.ts';
+
+/** The types of local storage whose volumes Proxmox VE copies to another node. */
+const COPYABLE: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm', 'unknown']);
+
+/** A row's test: names the volumes for which `applies` holds, followed by the reason. */
+function where(applies: (volume: Volume, parsed: ParsedGuest) => boolean, reason: string): Rule<ParsedGuest>[4] {
+  return (parsed) =>
+    forEachOf(
+      parsed.volumes.filter((volume) => applies(volume, parsed)),
+      (found) => `${volumeNames(found)}: ${reason}`,
+    );
+}
+
+// Columns: topic, live, offline, recovery, test.
+export const VOLUME_RULES: readonly Rule<ParsedGuest>[] = [
+  ['host paths', 'no', 'no', 'no', where((v, s) => isOwnPath(v) && isInUse(v) && !isOnShare(v, s), 'only on this node')],
+  ['host paths', 'no', 'no', 'yes', where((v, s) => isOwnPath(v) && (!isInUse(v) || isOnShare(v, s)), 'not marked shared=1')],
+  ['host drive', 'no', 'no', 'no', where((v) => isHostDrive(v) && v.isCurrent, "uses the node's own drive or file")],
+  ['host drive', 'no', 'no', 'yes', where((v) => isHostDrive(v) && !v.isCurrent, "uses the node's own drive or file")],
+  ['local ISO', 'no', 'no', 'no', localIsos],
+  ['local ISO', 'no', 'no', 'yes', where((v) => v.kind === 'cdrom' && v.isLocal && !v.isCurrent, 'a local ISO image')],
+  ['storages', 'unknown', 'unknown', 'unknown', where((v) => isUnseen(v) && isInUse(v), 'storage hidden or not defined')],
+  ['storages', 'unknown', 'unknown', 'yes', where((v) => isUnseen(v) && !isInUse(v), 'storage hidden or not defined')],
+  ['storages', 'no', 'no', 'no', where((v, s) => isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', where((v, s) => !isInUse(v) && lacksContent(v, s), "the storage doesn't allow this content")],
+  ['storages', 'no', 'no', 'yes', where((v) => v.isLocal && !COPYABLE.has(v.on?.plugin), "this storage type can't be copied")],
+  ['storages', 'yes', 'no', 'yes', where((v, s) => isImageOnLvm(v) && isMirrored(v, s), 'qcow2 on LVM migrates only live')],
+  ['storages', 'no', 'no', 'yes', where((v, s) => isImageOnLvm(v) && !isMirrored(v, s), "qcow2 on LVM can't be copied")],
+  ['linked clone', 'no', 'no', 'no', where((v) => v.isLocal && v.cloneOf !== undefined, 'its base disk would stay behind')],
+  ['linked clone', 'no', 'no', 'yes', clonesOfTemplate],
+  ['linked clone', 'unknown', 'unknown', 'yes', unreadClones],
+  ['foreign volume', 'no', 'no', 'yes', where(isForeign, 'belongs to another guest')],
+  ['foreign volume', 'no', 'no', 'yes', aliases],
+  [
+    'snapshots',
+    'no',
+    'no',
+    'yes',
+    where((v, s) => hasSnapshots(v) && !sendsSnapshots(v, s), "snapshots can't be copied from there"),
+  ],
+  ['snapshots', 'no', 'yes', 'yes', where(isOfflineOnly, 'snapshots can only be migrated offline')],
+  ['snapshots', 'unknown', 'unknown', 'yes', unreadSnapshots],
+  ['RAM state', 'yes', 'yes', 'yes', where((v) => v.kind === 'state' && !v.isCurrent, 'a rollback needs the same CPU features')],
+  ['local disks', 'yes', 'yes', 'no', unreplicated],
+  ['local disks', 'yes', 'yes', 'yes', toCopy],
+  ['replication', 'unknown', 'yes', 'unknown', (s) => (isReplicationUnread(s) ? "its replication jobs weren't read" : undefined)],
+];
+
+function isPath(volume: Volume): boolean {
+  return volume.storage === undefined && !volume.options.includes('shared=1');
+}
+
+function isOwnPath(volume: Volume): boolean {
+  return isPath(volume) && volume.kind !== 'cdrom';
+}
+
+function isHostDrive(volume: Volume): boolean {
+  return isPath(volume) && volume.kind === 'cdrom';
+}
+
+/** A path inside a shared storage exists on other nodes, though a migration doesn't look that far. */
+function isOnShare({ volume }: Volume, { model }: ParsedGuest): boolean {
+  return storageAt(`${volume}/`, model.facts.storages ?? [])?.shared === true;
+}
+
+function isUnseen({ storage, on }: Volume): boolean {
+  return storage !== undefined && on === undefined;
+}
+
+export function contentOf({ kind }: Volume, { config }: ParsedGuest): string {
+  return kind === 'cdrom' ? 'iso' : config.type === 'lxc' ? 'rootdir' : 'images';
+}
+
+/** QEMU copies the disks that a running VM uses, to any type of storage. Its TPM state and cloud-init drive aren't among them. */
+export function isMirrored({ isCurrent, kind }: Volume, { config }: ParsedGuest): boolean {
+  return config.type === 'qemu' && isCurrent && (kind === 'disk' || kind === 'efi');
+}
+
+/** An image file is always sent whole with its snapshots, which LVM can't do. */
+function isImageOnLvm({ isLocal, on, volume }: Volume): boolean {
+  return isLocal && on?.plugin === 'lvm' && volume.endsWith('.qcow2');
+}
+
+function lacksContent(volume: Volume, parsed: ParsedGuest): boolean {
+  const content = volume.on?.content ?? [];
+  if (volume.kind === 'state' && content.includes('vm-state')) return false;
+  return content.length > 0 && !content.includes(contentOf(volume, parsed));
+}
+
+function localIsos({ needed }: ParsedGuest): string | undefined {
+  const isos = needed.filter(({ kind, isLocal }) => kind === 'cdrom' && isLocal);
+  const names = isos.map(({ key, volume }) => `${key}: ${volumeName(volume)}`);
+  return ifAny(names, () => `${names.join(', ')} (on local storage) must be ejected first`);
+}
+
+/** Clones on LVM-thin don't depend on their base, and containers aren't checked for clones. */
+function mayHaveClones({ guest, volumes }: ParsedGuest): boolean {
+  return guest.template && guest.type === 'qemu' && volumes.some((v) => v.isLocal && isNeeded(v) && v.on?.plugin !== 'lvmthin');
+}
+
+function neighbours({ model, guest }: ParsedGuest) {
+  const vms = model.hosts.get(guest.node)?.guests.filter(({ type }) => type === 'qemu') ?? [];
+  return vms.map(({ vmid }) => ({ vmid, config: model.facts.configs?.get(vmid) }));
+}
+
+function clonesOfTemplate(parsed: ParsedGuest): string | undefined {
+  if (!mayHaveClones(parsed)) return undefined;
+  const local = new Set(parsed.volumes.flatMap(({ isLocal, storage }) => (isLocal ? [storage] : [])));
+  const clones = neighbours(parsed).filter(({ config }) =>
+    config?.disks.some(({ cloneOf, storage }) => cloneOf === parsed.guest.vmid && local.has(storage)),
+  );
+  return ifAny(clones, () => `its local disks are the base of ${shortList(clones.map(({ vmid }) => vmid))}`);
+}
+
+function unreadClones(parsed: ParsedGuest): string | undefined {
+  if (!mayHaveClones(parsed) || clonesOfTemplate(parsed) !== undefined) return undefined;
+  const isRead = parsed.model.facts.allGuests && neighbours(parsed).every(({ config }) => config !== undefined);
+  return isRead ? undefined : 'not every VM on its node was checked for linked clones';
+}
+
+function isForeign({ isLocal, kind, volume }: Volume, { guest }: ParsedGuest): boolean {
+  if (!isLocal || kind === 'cdrom' || kind === 'cloud-init') return false;
+  // On a directory storage the folder names the owner, elsewhere the volume does.
+  const [, folder, named] = /(?:[:/](\d+)\/[^/]+|[:/](?:vm|base|subvol|basevol)-(\d+)-[^/]*)$/.exec(volume) ?? [];
+  const owner = folder ?? named;
+  return owner !== undefined && Number(owner) !== guest.vmid;
+}
+
+/** Finds a volume that is attached through two storages with the same location. */
+function aliases({ volumes, model }: ParsedGuest): string | undefined {
+  const local = volumes.filter(({ isLocal, kind }) => isLocal && kind !== 'cdrom');
+  if (local.length < 2) return undefined;
+  const keyOf = volumeKeys(model.facts.storages ?? []);
+  const byPlace = groupBy(local, ({ volume }) => keyOf(volume));
+  const twice = [...byPlace.values()].find((same) => new Set(same.map(({ storage }) => storage)).size > 1);
+  return twice && `${volumeNames(twice)}: the same volume`;
+}
+
+/** Saved memory is copied whole, and a cloud-init drive is made anew. */
+export function hasSnapshots({ isLocal, snapshot, kind }: Volume): boolean {
+  return isLocal && snapshot !== undefined && kind !== 'state' && kind !== 'cdrom' && kind !== 'cloud-init';
+}
+
+function sendsSnapshots({ on, volume }: Volume, { config }: ParsedGuest): boolean {
+  const isQcow2 = volume.endsWith('.qcow2');
+  if (on?.plugin === 'zfspool' || (on?.plugin === 'btrfs' && !volume.endsWith('.vmdk'))) return true;
+  return config.type === 'qemu' && isQcow2 && on?.volumeChain !== true;
+}
+
+/** A running VM takes snapshots along only by replication. */
+function isOfflineOnly(volume: Volume, parsed: ParsedGuest): boolean {
+  const isReplicated = isReplicable(volume) && (parsed.replicas.length > 0 || isReplicationUnread(parsed));
+  return parsed.config.type === 'qemu' && hasSnapshots(volume) && sendsSnapshots(volume, parsed) && !isReplicated;
+}
+
+/** Even with shared disks, a VM's snapshot may hold a local ISO image. A container lists its snapshots' volumes as unused. */
+function unreadSnapshots({ snapshots, config, volumes }: ParsedGuest): string | undefined {
+  if (config.type === 'lxc' && !volumes.some(({ isLocal }) => isLocal)) return undefined;
+  if (snapshots === undefined) return 'could not be read, and their volumes can block the migration';
+  const unread = snapshots.filter(({ disks }) => disks === undefined);
+  return ifAny(unread, () => `${unread.length} of ${counted(snapshots.length, 'snapshot')} not checked`);
+}
+
+function isReplicationUnread({ model, volumes }: ParsedGuest): boolean {
+  return model.facts.replicas === undefined && volumes.some(isReplicable);
+}
+
+function unreplicated(parsed: ParsedGuest): Evidence | undefined {
+  const hasJob = parsed.replicas.length > 0 || isReplicationUnread(parsed);
+  const tied = localDisks(parsed.needed).filter((volume) => !hasJob || !isReplicable(volume));
+  const state = parsed.replicas.length > 0 ? 'not replicated' : 'only on this node';
+  return forEachOf(tied, (some) => `disks ${state}: ${volumeNames(some)}`);
+}
+
+function toCopy(parsed: ParsedGuest): string | undefined {
+  const { config, guest } = parsed;
+  return ifAny(copiedVolumes(parsed), (copied) => {
+    const size = totalSize(copied);
+    const flag = config.type === 'qemu' && !guest.template ? ' (live migration needs --with-local-disks)' : '';
+    return `${volumeNames(copied)}: ${size === 0 ? 'must be copied' : `${formatBytes(size)} to copy`}${flag}`;
+  });
+}

@@ -1,0 +1,201 @@
+import { ApiError } from '../../api/errors.ts';
+import { attempt, attemptReading, deniedAsHidden, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { checkSegment } from '../../pve/api/segments.ts';
+import { type BackupJob, readBackupJobs } from '../../pve/backups/read-jobs.ts';
+import type { HaOverview } from '../../pve/ha/read-ha.ts';
+import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
+import { type Guest, guestCoverage, type Inventory, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
+import { type NodeInterfaces, readNetworks } from '../../pve/sdn/read-address-sources.ts';
+import { readSdn, type SdnObject } from '../../pve/sdn/read-sdn.ts';
+import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { possibleUsers } from './lost-storages.ts';
+import { lossOf, type NodeLoss } from './node-loss.ts';
+import { readPlacementOf } from './read-placement.ts';
+
+export const TARGET_KINDS = ['node', 'storage', 'bridge', 'vnet', 'vlan', 'mapping'] as const;
+type TargetKind = (typeof TARGET_KINDS)[number];
+
+/** The object whose dependents are being looked up. */
+export interface DependencyTarget {
+  readonly kind: TargetKind;
+  readonly id: string;
+}
+
+const HINT = `Use kind:id, e.g. storage:local-lvm; kinds: ${TARGET_KINDS.join(', ')}.`;
+const NAME = /^[A-Za-z][\w.-]{0,99}$/;
+
+/**
+ * Parses a target such as `storage:nas-media`, `node:pve2`, `bridge:vmbr1`, `vnet:lan1`, `vlan:20` or `mapping:gpu-a`. Throws
+ * `bad-argument` if it is invalid.
+ */
+export function parseTarget(text: string): DependencyTarget {
+  const [, word = '', id = ''] = /^\s*(\w+)\s*[:=]\s*(\S+)\s*$/.exec(text) ?? [];
+  const kind = TARGET_KINDS.find((k) => k === word.toLowerCase());
+  if (kind === undefined) {
+    const quoted = JSON.stringify(text.slice(0, 60));
+    throw new ApiError('bad-argument', `depends_on: ${quoted} does not specify a kind.`, { hint: HINT });
+  }
+  if (kind === 'node') checkSegment('node', id);
+  const valid = kind === 'vlan' ? /^\d{1,4}$/.test(id) && Number(id) >= 1 && Number(id) <= 4094 : NAME.test(id);
+  if (!valid && kind !== 'node')
+    throw new ApiError('bad-argument', `depends_on: ${JSON.stringify(id.slice(0, 60))} is not a ${kind}.`, { hint: HINT });
+  return { kind, id: kind === 'vlan' ? String(Number(id)) : id };
+}
+
+/**
+ * Input for the impact analysis, apart from guest configurations. A field is undefined if it is irrelevant to this kind of
+ * target or couldn't be read.
+ */
+export interface ImpactFacts {
+  readonly target: DependencyTarget;
+  readonly inventory: Inventory;
+  readonly jobs?: readonly BackupJob[] | undefined;
+  readonly ha?: HaOverview | undefined;
+  readonly replication?: readonly Pick<Replication, 'job' | 'state'>[] | undefined;
+  readonly storages?: readonly StorageDefinition[] | undefined;
+  readonly networks?: readonly NodeInterfaces[] | undefined;
+  /** False if bridges may be hidden, in which case an unlisted bridge may still exist. */
+  readonly allBridgesVisible?: boolean | undefined;
+  readonly zones?: readonly SdnObject[] | undefined;
+  readonly vnets?: readonly SdnObject[] | undefined;
+  readonly mappings?: readonly MappingEntry[] | undefined;
+  /** Set if the target is a node. */
+  readonly loss?: NodeLoss | undefined;
+  /** Each node's address in the cluster. */
+  readonly memberIps?: ReadonlyMap<string, string> | undefined;
+}
+
+/**
+ * Reads everything that can depend on the target, except guest configurations (a node's are read here). Takes a few cluster-wide requests, plus one per
+ * online node if network or replication data is needed. Throws if the target doesn't exist, unless it is a bridge or VLAN.
+ */
+export async function readImpactFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
+  if (target.kind === 'node') return readNodeFacts(call, target, inventory);
+  if (target.kind === 'storage') return readStorageFacts(call, target, inventory);
+  if (target.kind === 'mapping') return readMappingFacts(call, target, inventory);
+  return readNetworkFacts(call, target, inventory);
+}
+
+async function readNodeFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
+  requireNode(inventory, target.id);
+  const [guests, placement, jobs, replication, mappings] = await Promise.all([
+    guestCoverage(call),
+    readPlacementOf(call, inventory, target.id),
+    attemptReading(() => readBackupJobs(call, inventory)),
+    attemptReading(() => readReplication(call, inventory, undefined)),
+    attemptReading(() => readMappings(call)),
+  ]);
+  const { ha, storages, zones } = placement.data.facts;
+  const loss = lossOf(placement.data, target.id);
+  return withGaps(
+    {
+      target,
+      inventory,
+      loss,
+      ha,
+      storages,
+      zones,
+      jobs: jobs.data,
+      replication: replication.data?.jobs,
+      mappings: mappings.data,
+    },
+    guests,
+    placement,
+    deniedAsHidden(jobs, 'backup jobs'),
+    replication,
+    mappings,
+    offlineGaps(inventory, new Set([target.id])),
+  );
+}
+
+async function readStorageFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
+  const [guests, jobs, storages] = await Promise.all([
+    guestCoverage(call),
+    attemptReading(() => readBackupJobs(call, inventory)),
+    attemptReading(() => readStorageDefinitions(call)),
+  ]);
+  const names = [...new Set([...(storages.data ?? []).map((s) => s.storage), ...inventory.storages.map((s) => s.storage)])];
+  requireKnown(target, names, storages);
+  const hasServer = storages.data?.some(({ storage, server }) => storage === target.id && server !== undefined) === true;
+  // The nodes' addresses only add a note on who serves the storage, so what is missing from them leaves no dependent out.
+  const networks = hasServer ? await readNetworks(call, inventory) : undefined;
+  return withGaps(
+    { target, inventory, jobs: jobs.data, storages: storages.data, networks: networks?.data },
+    guests,
+    deniedAsHidden(jobs, 'backup jobs'),
+    storages,
+    othersOffline(inventory),
+  );
+}
+
+async function readMappingFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
+  const [guests, mappings] = await Promise.all([guestCoverage(call), attemptReading(() => readMappings(call))]);
+  requireKnown(target, [...new Set((mappings.data ?? []).map((m) => m.id))], mappings);
+  return withGaps({ target, inventory, mappings: mappings.data }, guests, mappings, othersOffline(inventory));
+}
+
+/** Bridges, VNets and VLANs are read together, because a VNet in a VLAN zone is a VLAN on a bridge. */
+async function readNetworkFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
+  const [guests, sdn, networks, status] = await Promise.all([
+    guestCoverage(call),
+    attemptReading(() => readSdn(call, new Set(['zones', 'vnets']))),
+    target.kind === 'vnet' ? undefined : readNetworks(call, inventory),
+    target.kind === 'bridge' ? attempt({}, () => readClusterStatus(call)) : undefined,
+  ]);
+  const vnets = sdn.data?.vnets;
+  if (target.kind === 'vnet')
+    requireKnown(
+      target,
+      (vnets ?? []).map((v) => v.id),
+      sdn,
+    );
+  const ips = status?.data?.members.flatMap(({ node, ip }) => (ip === undefined ? [] : [[node, ip] as const]));
+  return withGaps(
+    {
+      target,
+      inventory,
+      zones: sdn.data?.zones,
+      vnets,
+      networks: networks?.data,
+      allBridgesVisible: networks !== undefined && networks.hidden.length === 0 && networks.coverage !== 'unknown',
+      memberIps: ips === undefined ? undefined : new Map(ips),
+    },
+    guests,
+    sdn,
+    networks ?? NO_GAPS,
+    deniedAsHidden(status ?? NO_GAPS, "the nodes' cluster addresses"),
+    // If node networks were read, report every offline node, because its interfaces are unknown. Otherwise report only those that
+    // host guests.
+    networks === undefined ? othersOffline(inventory) : offlineGaps(inventory),
+  );
+}
+
+/** Reports the offline nodes that host guests, because those guests can't be checked. */
+function othersOffline(inventory: Inventory): Gaps {
+  const down = new Set(inventory.nodes.filter((n) => n.status !== 'online').map((n) => n.node));
+  const holding = new Set(inventory.guests.filter((g) => down.has(g.node)).map((g) => g.node));
+  return holding.size === 0 ? NO_GAPS : offlineGaps(inventory, holding);
+}
+
+/** Throws if the target isn't in `names`, but only if that list is known to be complete. */
+function requireKnown(target: DependencyTarget, names: readonly string[], list: Gaps): void {
+  if (list.coverage === 'complete' && !names.includes(target.id)) throw noSuch(target.kind, target.id, names);
+}
+
+/** Returns the guests that could depend on the target, so that the other guests' configurations don't have to be read. */
+export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
+  const { target, inventory, storages, loss } = facts;
+  if (target.kind === 'node') {
+    const users = new Set(loss && possibleUsers(loss.model, loss.node, loss.lostStorages));
+    return inventory.guests.filter((guest) => guest.node === target.id || users.has(guest));
+  }
+  if (target.kind === 'mapping') return inventory.guests.filter((g) => g.type === 'qemu');
+  if (target.kind !== 'storage') return inventory.guests;
+  const limited = storages?.find((s) => s.storage === target.id)?.nodes ?? [];
+  return limited.length === 0 ? inventory.guests : inventory.guests.filter((g) => limited.includes(g.node));
+}

@@ -1,0 +1,206 @@
+import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { attemptReading, deniedAsHidden, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
+import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { readPending } from '../../pve/guests/read-pending.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
+import { readHa } from '../../pve/ha/read-ha.ts';
+import { readReplication } from '../../pve/ha/read-replication.ts';
+import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
+import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
+import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { readNodeRelease } from '../../pve/inventory/read-node-release.ts';
+import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
+import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
+import { readMappings } from '../../pve/nodes/read-mappings.ts';
+import { readNodeCpu } from '../../pve/nodes/read-node-cpu.ts';
+import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { readSdn } from '../../pve/sdn/read-sdn.ts';
+import { readFreeOn } from '../../pve/storage/read-space.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { readGuestAddresses } from '../../pve/storage-map/read-guest-addresses.ts';
+import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
+import { configuredGuests, type Model, modelOf, type PlacementFacts, type SnapshotVolumes, storageMapOf } from './model.ts';
+import { dependsOnCpu } from './obstacles/cpu.ts';
+import { hasUid } from './obstacles/versions.ts';
+
+/** Maximum number of snapshot configurations to read in one call. */
+const MAX_SNAPSHOT_READS = 200;
+
+export interface PlacementQuery {
+  /** The guests whose configurations to read, sorted by vmid. Without it, the model knows only votes, HA, Ceph and memory. */
+  readonly guests?: readonly Guest[] | undefined;
+  /** Those of them that are to be migrated, which also takes their snapshots. */
+  readonly moving?: readonly Guest[] | undefined;
+}
+
+type SomeFacts = Reading<Partial<PlacementFacts>>;
+
+/**
+ * Reads what the model needs: about ten requests for the cluster and, with `guests`, up to six per node and one per guest. A read
+ * that fails leaves its fact out.
+ */
+export async function readPlacement(call: Call, inventory: Inventory, query: PlacementQuery = {}): Promise<Reading<Model>> {
+  const readable = (guests: readonly Guest[]) => guests.filter(({ node }) => isOnline(inventory.nodes, node));
+  const { guests, moving = [] } = query;
+  const [release, seen, ...parts] = await Promise.all([
+    call.release(),
+    guestCoverage(call),
+    readCluster(call, inventory),
+    readCeph(call, inventory),
+    ...(guests === undefined
+      ? []
+      : [
+          readNetworks(call, inventory),
+          readReplicas(call, inventory, guests),
+          readConfigs(call, inventory, readable(guests), moving.length > 0),
+          readSnapshotVolumes(call, readable(moving)),
+        ]),
+  ]);
+  const base: PlacementFacts = { inventory, release, allGuests: seen.coverage === 'complete' };
+  const facts = parts.reduce((all, { data }) => Object.assign(all, data), base);
+  const versions = await readVersions(call, facts, moving);
+  return withGaps(modelOf({ ...facts, ...versions.data }), ...parts, versions);
+}
+
+/** The same for all guests of a node. If the node serves a storage, it also reads the other nodes' guests that could use it. */
+export async function readPlacementOf(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+  moving?: readonly Guest[],
+): Promise<Reading<Model>> {
+  const guests = inventory.guests.filter((guest) => guest.node === node);
+  const placed = await readPlacement(call, inventory, { guests, moving });
+  const map = storageMapOf(placed.data.facts);
+  // `unseenServersNote` names the guests whose addresses stay unknown, so they are no gap in the answer.
+  const { data: guestAddresses } = await readGuestAddresses(call, map, map.configs);
+  const own = withGaps(modelOf({ ...placed.data.facts, guestAddresses }), placed);
+  const users = possibleUsers(own.data, node, storagesServedFrom(own.data, node));
+  if (users.length === 0) return own;
+  const scan = await scanGuestConfigs(call, users, { current: true });
+  const configs = new Map(own.data.facts.configs);
+  for (const { guest, config } of scan.configs) configs.set(guest.vmid, config);
+  return withGaps(modelOf({ ...own.data.facts, configs }), own, scan.gaps, unreadGuestGaps(scan.stoppedAfter, users));
+}
+
+async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts> {
+  const withZfs = inventory.nodes.filter(
+    ({ node, status, hasMetrics }) =>
+      status === 'online' && hasMetrics && inventory.storages.some((s) => s.node === node && s.plugin === 'zfspool'),
+  );
+  const [membership, ha, storages, caches] = await Promise.all([
+    readMembership(call),
+    attemptReading(() => readHa(call)),
+    attemptReading(() => readStorageDefinitions(call)),
+    readZfsCaches(
+      call,
+      withZfs.map(({ node }) => node),
+    ),
+  ]);
+  const data = { membership: membership.data, ha: ha.data, storages: storages.data, zfsCaches: caches.data };
+  return withGaps(data, membership, deniedAsHidden(ha, 'HA rules and states'), storages, caches);
+}
+
+async function readCeph(call: Call, inventory: Inventory): Promise<SomeFacts> {
+  const listed = inventory.storages.filter(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  if (listed.length === 0) return withGaps({ ceph: 'absent' });
+  // `readCluster` reports it if the definitions can't be read. Nothing is then known of Ceph.
+  const { data: definitions } = await attemptReading(() => readStorageDefinitions(call));
+  if (definitions === undefined) return withGaps({});
+  const { data, ...gaps } = await readCephStorages(call, inventory, definitions, true);
+  return withGaps({ ceph: data.isAbsent ? 'absent' : data.map, stoppages: data.stoppages }, gaps);
+}
+
+async function readNetworks(call: Call, inventory: Inventory): Promise<SomeFacts> {
+  const [sdn, { results, gaps }] = await Promise.all([
+    attemptReading(() => readSdn(call, new Set(['zones', 'vnets']))),
+    eachNode(call, onlineNodes(inventory), readNodeNetwork),
+  ]);
+  const seen: readonly Gaps[] = [sdn, ...results.map(({ data }) => data)];
+  const data = {
+    interfaces: new Map(results.map(({ item, data }) => [item, data.data.interfaces])),
+    zones: sdn.data?.zones,
+    vnets: sdn.data?.vnets,
+    allBridges: seen.every(({ coverage }) => coverage === 'complete'),
+  };
+  return withGaps(data, gaps, ...seen);
+}
+
+async function readReplicas(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<SomeFacts> {
+  const [node, another] = new Set(guests.map((guest) => guest.node));
+  const { data, ...gaps } = await attemptReading(() =>
+    readReplication(call, inventory, another === undefined ? node : undefined),
+  );
+  const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
+  // The cluster and the nodes both list the jobs, so they are unknown only if both reads failed.
+  const failed = new Set(gaps.problems.map(({ where }) => (where.node === undefined ? 'cluster' : 'node')));
+  const replicas = data?.jobs.map((job) => ({
+    ...job,
+    status: replicationStatus(job, inventory.readAt, intervals),
+    hasJustFailed: hasJustFailed(job, inventory.readAt, intervals),
+  }));
+  return withGaps({ replicas: failed.size === 2 ? undefined : replicas }, gaps);
+}
+
+/** Reads the configurations, and then what only some of them call for. */
+async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<SomeFacts> {
+  const scan = await scanGuestConfigs(call, guests, { current: true });
+  const configs = scan.configs.map(({ config }) => config);
+  const online = onlineNodes(inventory);
+  const local = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
+  const copies = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => local.has(storage)));
+  const isMapped = configs.some((config) => claimedDevices(config).some(({ mapping }) => mapping !== undefined));
+  const [mappings, cpus, space] = await Promise.all([
+    isMapped ? attemptReading(() => readMappings(call)) : undefined,
+    eachNode(call, configs.some((config) => dependsOnCpu(config, isMoving)) ? online : [], readNodeCpu),
+    eachNode(call, copies ? online : [], readFreeOn),
+  ]);
+  const data = {
+    configs: new Map(scan.configs.map(({ guest, config }) => [guest.vmid, config])),
+    mappings: mappings?.data,
+    cpus: new Map(cpus.results.map(({ item, data }) => [item, data])),
+    freeSpace: new Map(space.results.map(({ item, data }) => [item, data])),
+  };
+  const unread = unreadGuestGaps(scan.stoppedAfter, guests);
+  return withGaps(data, scan.gaps, unread, mappings ?? NO_GAPS, deniedAsHidden(cpus.gaps, 'node CPU models'), space.gaps);
+}
+
+async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {
+  const configured = configuredGuests({ facts }, moving);
+  const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
+  const pending = await fanOut(
+    call,
+    withoutUid.filter((guest) => guest.type === 'lxc' && isActive(guest)),
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readPending(call, guest),
+  );
+  const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
+  const isNeeded = withoutUid.length < configured.length || changedContainers.size > 0;
+  const { results, gaps } = await eachNode(call, isNeeded ? onlineNodes(facts.inventory) : [], readNodeRelease);
+  const releases = new Map(results.map(({ item, data }) => [item, data]));
+  return withGaps({ releases, changedContainers }, pending.gaps, gaps);
+}
+
+/** Only a snapshot's own configuration lists its volumes. */
+async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promise<SomeFacts> {
+  const place = ({ node, vmid }: Guest) => ({ node, vmid });
+  const lists = await fanOut(call, guests, place, (guest) => readSnapshots(call, guest));
+  const all = lists.results.flatMap(({ item: guest, data }) => data.snapshots.map(({ name }) => ({ guest, name })));
+  const read = await fanOut(
+    call,
+    all.slice(0, MAX_SNAPSHOT_READS),
+    ({ guest }) => place(guest),
+    ({ guest, name }) => readGuestConfig(call, guest, { snapshot: name }),
+  );
+  const disks = new Map(read.results.map(({ item, data }) => [item, data.disks]));
+  const snapshots = new Map(lists.results.map(({ item }): [number, SnapshotVolumes[]] => [item.vmid, []]));
+  for (const entry of all) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
+  const cut = truncationGaps(all.length > MAX_SNAPSHOT_READS, `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`);
+  return withGaps({ snapshots }, lists.gaps, read.gaps, cut);
+}

@@ -1,0 +1,89 @@
+import { balloonOf, describeBalloon, swapsHeavily } from '../../pve/guests/guest-memory.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import type { Point } from '../../pve/metrics/read-metrics.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { quantile } from '../metrics/shape/samples.ts';
+
+/** A guest's CPU and memory utilisation (0..1), with sizing advice. */
+export interface Sizing {
+  readonly cpuTypical: number | undefined;
+  readonly cpuMost: number | undefined;
+  readonly memMost: number | undefined;
+  /** Days from the first measurement to the last. */
+  readonly days: number;
+  /** Empty if the guest is correctly sized, or if the metrics cover too few days. */
+  readonly advice: readonly string[];
+}
+
+export interface SizedGuest {
+  readonly type: 'qemu' | 'lxc';
+  readonly cores: number | undefined;
+  /** In bytes. */
+  readonly memory: number | undefined;
+  /** Only a VM's live status shows its balloon and its swapping. */
+  readonly live?: GuestStatus | undefined;
+}
+
+const GIB = 2 ** 30;
+/** Minimum days of data needed to give advice. */
+const MIN_DAYS = 3;
+/** Only suggest removing cores if the guest has at least this many. */
+const MIN_CORES = 4;
+/** The recommended size, as a multiple of peak usage. */
+const HEADROOM = 1.5;
+
+/**
+ * Works out from a guest's metrics whether it is oversized or undersized. The 95th percentile is taken as typical usage and the
+ * 99th as the peak, to ignore brief spikes. A guest is oversized if half its allocation would be enough, including headroom.
+ */
+export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
+  const cpu = points.flatMap((p) => p.values.get('cpu') ?? []);
+  const mem = points.flatMap((p) => {
+    const used = p.values.get('mem');
+    const most = p.values.get('maxmem') ?? guest.memory;
+    return used === undefined || most === undefined || most === 0 ? [] : [used / most];
+  });
+  const measured = points.filter((p) => p.values.has('cpu'));
+  const days = ((measured.at(-1)?.time ?? 0) - (measured[0]?.time ?? 0)) / DAY;
+  const sizing = {
+    cpuTypical: cpu.length === 0 ? undefined : quantile(cpu, 0.95),
+    cpuMost: cpu.length === 0 ? undefined : quantile(cpu, 0.99),
+    memMost: mem.length === 0 ? undefined : quantile(mem, 0.99),
+    days,
+  };
+  if (days < MIN_DAYS) return { ...sizing, advice: [] };
+  return { ...sizing, advice: [...cpuAdvice(guest, sizing), ...memoryAdvice(guest, sizing.memMost)] };
+}
+
+function cpuAdvice(guest: SizedGuest, { cpuTypical, cpuMost }: Pick<Sizing, 'cpuTypical' | 'cpuMost'>): readonly string[] {
+  const { cores } = guest;
+  if (cores === undefined || cpuTypical === undefined || cpuMost === undefined) return [];
+  if (cpuTypical >= 0.85) return ['needs more cores'];
+  const enough = Math.max(1, Math.ceil(cpuMost * cores * HEADROOM));
+  return cores >= MIN_CORES && enough <= cores / 2 ? [`needs only ${enough} of its ${cores} cores`] : [];
+}
+
+function memoryAdvice(guest: SizedGuest, most: number | undefined): readonly string[] {
+  const { memory, type, live } = guest;
+  if (memory === undefined || most === undefined) return [];
+  const balloon = live && swapsHeavily(live) ? describeBalloon(live) : undefined;
+  if (balloon !== undefined) return [`needs more memory: ${balloon}`];
+  // A VM that doesn't report its cache usage always appears to be out of memory, so this advice is for containers only.
+  if (most >= 0.95) return type === 'lxc' ? ['needs more memory'] : [];
+  const enough = smallerMemory(memory, most);
+  if (enough === undefined || (live !== undefined && !showsNeed(most * memory, live))) return [];
+  return [`needs only ${enough / GIB} of its ${Number((memory / GIB).toFixed(1))} GiB of memory`];
+}
+
+/** The bytes that would do for a guest by its history, if that is at most half of what it has. */
+function smallerMemory(memory: number, most: number): number | undefined {
+  const enough = Math.ceil((most * memory * HEADROOM) / (GIB / 2)) * (GIB / 2);
+  return memory >= 2 * GIB && most > 0 && enough <= memory / 2 ? enough : undefined;
+}
+
+/** Whether a VM's peak, in bytes, is what it needed and not just what it was allowed. The balloon may have let go since. */
+function showsNeed(peak: number, live: GuestStatus): boolean {
+  const isCapped = peak * HEADROOM > (balloonOf(live) ?? Number.POSITIVE_INFINITY);
+  const isBalloonUnknown = live.isGuessed && live.balloonMin !== undefined;
+  return !isCapped && !isBalloonUnknown && (live.swappedOut ?? 0) < peak;
+}

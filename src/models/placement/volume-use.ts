@@ -1,0 +1,108 @@
+/** Decides who uses a disk on a storage. The id in a volume's name only says for which guest it was created. */
+
+import { type GuestDisk, storageOf } from '../../pve/guests/guest-disks.ts';
+import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { type StoredVolume, volumeName } from '../../pve/storage/read-guest-volumes.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+export interface VolumeFacts {
+  readonly guests: readonly Guest[];
+  /** Whether `guests` is known to list every guest. */
+  readonly seesAll: boolean;
+  /** The disks in each configuration that was read, including pending ones. */
+  readonly disks: ReadonlyMap<number, readonly GuestDisk[]>;
+  /** Undefined if they couldn't be read. */
+  readonly replication: readonly ReplicationJob[] | undefined;
+  readonly definitions: readonly StorageDefinition[];
+}
+
+/**
+ * - `attached`, `detached`: it is in the configuration of `by`, as a drive or as an unused disk
+ * - `replica`: a replication job of `by` keeps it
+ * - `left-behind`: its guest `by` is on another node, and isn't replicated to this one
+ * - `unlisted`: its guest `by` could reach it, but no configuration lists it
+ * - `no-guest`: its guest no longer exists, and no configuration lists it
+ * - `elsewhere`: its guest `by` is on another node, and whether it is a leftover is unknown
+ * - `unknown`: something that could explain it wasn't read, or it isn't a kind of volume that configurations list
+ */
+export type VolumeUse =
+  | { readonly kind: 'attached' | 'detached' | 'replica' | 'left-behind' | 'unlisted' | 'elsewhere'; readonly by: Guest }
+  | { readonly kind: 'no-guest' | 'unknown' };
+
+/** `node` is set only on a local storage. */
+export type PlacedDisk = Pick<StoredVolume, 'volid' | 'vmid' | 'node'>;
+
+export function isOrphan({ kind }: VolumeUse): boolean {
+  return kind === 'left-behind' || kind === 'unlisted' || kind === 'no-guest';
+}
+
+/** Names that Proxmox VE gives to drives. Others belong to snapshots, running backups or programs such as Kubernetes. */
+const DRIVE_NAME = /^(?:vm|base|subvol|basevol)-\d+-(?:disk-\d+|cloudinit)(?:\.\w+)?$/;
+
+/** Returns the judge for the volumes of one cluster. */
+export function volumeJudge({
+  guests,
+  seesAll,
+  disks,
+  replication,
+  definitions,
+}: VolumeFacts): (volume: PlacedDisk) => VolumeUse {
+  const byVmid = new Map(guests.map((guest) => [guest.vmid, guest]));
+  const keyOf = volumeKeys(definitions);
+  const listed = guests.flatMap((by) => (disks.get(by.vmid) ?? []).map((disk) => ({ by, disk })));
+  const users = groupBy(listed, ({ disk }) => keyOf(disk.volume));
+  // A template lists only its own base volumes.
+  const unread = guests.filter((guest) => !guest.template && !disks.has(guest.vmid));
+  return ({ volid, vmid, node }) => {
+    const canReach = (guest: Guest): boolean => node === undefined || guest.node === node;
+    const user = users.get(keyOf(volid))?.find(({ by }) => canReach(by));
+    if (user !== undefined) return { kind: user.disk.kind === 'unused' ? 'detached' : 'attached', by: user.by };
+    const by = vmid === undefined ? undefined : byVmid.get(vmid);
+    const isAway = by !== undefined && !canReach(by);
+    // After a migration, a job names the guest's new node as its target until it has run again.
+    if (isAway && replication?.some((job) => job.vmid === vmid && (job.target === node || job.target === by.node)) === true)
+      return { kind: 'replica', by };
+    // A locked guest may be in the middle of creating, moving or migrating the volume.
+    const mayBeItsOwn =
+      by !== undefined && (by.lock !== undefined || (by.template && !isAway) || (isAway && replication === undefined));
+    if (!seesAll || mayBeItsOwn || !DRIVE_NAME.test(volumeName(volid)) || unread.some(canReach))
+      return isAway ? { kind: 'elsewhere', by } : { kind: 'unknown' };
+    if (by === undefined) return { kind: 'no-guest' };
+    return { kind: isAway ? 'left-behind' : 'unlisted', by };
+  };
+}
+
+/** Two storages can be defined on the same pool or directory. A volume then has two ids, but one key. */
+export function volumeKeys(definitions: readonly StorageDefinition[]): (volid: string) => string {
+  const places = new Map(
+    definitions.map((d) => [d.storage, d.place === undefined ? d.storage : [d.plugin, d.vgname, d.place, d.namespace].join()]),
+  );
+  return (volid) => {
+    const storage = storageOf(volid) ?? '';
+    return `${places.get(storage) ?? storage} ${volumeName(volid)}`;
+  };
+}
+
+/** Describes a use; undefined if there is nothing to say, as for a disk of the guest that it is named after. */
+export function useText(use: VolumeUse, { vmid }: Pick<StoredVolume, 'vmid'>): string | undefined {
+  switch (use.kind) {
+    case 'attached':
+      return use.by.vmid === vmid ? undefined : `used by ${use.by.vmid}`;
+    case 'detached':
+      return `unused disk of ${use.by.vmid}`;
+    case 'replica':
+      return `replica from ${use.by.node}`;
+    case 'left-behind':
+      return `left over, ${use.by.vmid} is on ${use.by.node}`;
+    case 'unlisted':
+      return `not in the configuration of ${use.by.vmid}`;
+    case 'elsewhere':
+      return `${use.by.vmid} is on ${use.by.node}`;
+    case 'no-guest':
+      return 'no such guest';
+    case 'unknown':
+      return undefined;
+  }
+}

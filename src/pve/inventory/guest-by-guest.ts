@@ -1,0 +1,110 @@
+/**
+ * Paging for tools that make per-guest requests. Each page reads guests in vmid order until time runs out. The cursor, `[stage,
+ * vmid]`, records the scan stage and the last guest read, so that the next page can resume from there.
+ */
+
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import type { Paged, SortKey } from '../../answer/spec.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { phrase, variable } from '../../util/words/phrase.ts';
+import type { Call } from '../api/call.ts';
+
+interface Guest {
+  readonly vmid: number;
+  readonly node: string;
+}
+
+/** The per-guest results collected before time ran out. */
+export interface GuestScan<G, T> {
+  readonly results: readonly { readonly guest: G; readonly data: T }[];
+  /** One problem for each guest that could not be read. */
+  readonly gaps: Gaps;
+  /** Set if unread guests remain: only guests up to and including this vmid were read. */
+  readonly stoppedAfter: number | undefined;
+}
+
+/** Minimum time that must remain to start reading another batch of guests. */
+const MIN_CHUNK_MS = 750;
+
+/** Returns the guests still to be read in this stage of the scan, or undefined if the cursor is already past this stage. */
+export function remainingGuests<G extends Guest>(
+  guests: readonly G[],
+  after: SortKey | undefined,
+  stage: number | string,
+): readonly G[] | undefined {
+  const [at = stage, vmid = 0] = after ?? [];
+  const order = compareSortKeys([at], [stage]);
+  if (order > 0) return undefined;
+  return order < 0 ? guests : guests.filter((g) => g.vmid > Number(vmid));
+}
+
+/** Returns the position at which the next page resumes, or undefined if this stage of the scan has read all guests. */
+export function resumePoint(stage: number | string, stoppedAfter: number | undefined, why: string): Paged<object>['unfinished'] {
+  return stoppedAfter === undefined ? undefined : { after: [stage, stoppedAfter], why };
+}
+
+/** For tools without paging: reports which guests were not read and how to query them. */
+export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
+  if (stoppedAfter === undefined) return NO_GAPS;
+  const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
+  return {
+    ...NO_GAPS,
+    coverage: 'partial',
+    why: [`${rest} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`],
+  };
+}
+
+interface ScanOptions {
+  /** Maximum number of guests per page. */
+  readonly most?: number;
+  /** Number of guests to read between deadline checks; use fewer if each needs several requests. */
+  readonly chunk?: number;
+  /** Reads the guests in the order given, instead of by vmid. */
+  readonly keepsOrder?: boolean;
+}
+
+/**
+ * Calls `read` for each guest. Every page advances by at least one guest, however slow its node is, so that paging always
+ * terminates.
+ */
+export async function readByGuest<G extends Guest, T>(
+  call: Call,
+  guests: readonly G[],
+  read: (guest: G) => Promise<T>,
+  { most = guests.length, chunk = 64, keepsOrder = false }: ScanOptions = {},
+): Promise<GuestScan<G, T>> {
+  const wanted = (keepsOrder ? guests : guests.toSorted((a, b) => a.vmid - b.vmid)).slice(0, most);
+  const results: { guest: G; data: T }[] = [];
+  const gaps: Gaps[] = [];
+  let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
+  for (let from = 0; from < wanted.length; from += chunk) {
+    const before = wanted[from - 1];
+    if (before !== undefined && call.remaining() < MIN_CHUNK_MS) {
+      stoppedAfter = before.vmid;
+      break;
+    }
+    const part = wanted.slice(from, from + chunk);
+    const counting: Call = { ...call, progress: (done) => call.progress(from + done, wanted.length) };
+    const out = await fanOut(counting, part, ({ node, vmid }) => ({ node, vmid }), read);
+    const [late] = out.left;
+    const last = late === undefined ? part.at(-1) : (part[part.indexOf(late) - 1] ?? before ?? late);
+    const reached = new Set(part.slice(0, last === undefined ? 0 : part.indexOf(last) + 1).map(({ vmid }) => vmid));
+    const known = (vmid: number | undefined): boolean => vmid === undefined || reached.has(vmid);
+    results.push(...out.results.filter(({ item }) => known(item.vmid)).map(({ item, data }) => ({ guest: item, data })));
+    const problems = out.gaps.problems.filter((p) => known(p.where.vmid));
+    // If time ran out, don't report the remaining guests as missing: they will be read on the next page.
+    gaps.push({ ...NO_GAPS, problems, coverage: problems.length === 0 ? 'complete' : 'partial' });
+    if (late === undefined) continue;
+    if (late === last) gaps.push(lost(late));
+    stoppedAfter = last?.vmid;
+    break;
+  }
+  return { results, gaps: mergeGaps(NO_GAPS, ...gaps), stoppedAfter };
+}
+
+/** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */
+function lost({ node, vmid }: Guest): Gaps {
+  const message = phrase`Guest ${variable('vmid', vmid)} was not read in time.`;
+  return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message }], coverage: 'partial' };
+}

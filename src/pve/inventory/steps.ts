@@ -1,0 +1,44 @@
+/** Next steps that only some tokens can take, or that only some clusters have a use for. */
+
+import type { Answer } from '../../answer/answer.ts';
+import { attempt, mergeGaps } from '../../api/reading.ts';
+import { awaitAll } from '../../util/await-all.ts';
+import { type Grant, keepGranted, onlyGranted, type Phrase, see, type Words } from '../../util/words/phrase.ts';
+import type { Call } from '../api/call.ts';
+import type { Inventory } from './read-inventory.ts';
+
+/** A step that is offered only to a caller who can read the journal of this node, or of all nodes. */
+export function withJournal(node: string | undefined, step: Words): Phrase {
+  return onlyGranted({ privilege: 'Sys.Syslog', path: node === undefined ? '/nodes' : `/nodes/${node}` }, step);
+}
+
+/** A service's state doesn't say since when it has been so, hence a whole week. */
+export function serviceStep(node: string, service: string): Phrase {
+  return withJournal(node, see('get_incident_timeline', `node=${node} service=${service} since=7d shows what it logged.`));
+}
+
+export const TO_SDN = see('get_sdn', 'shows the SDN zones, VNets and subnets.');
+
+/** @param nics those of a guest; without them, the subject is the node's whole network */
+export function sdnSteps(
+  { networks }: Inventory,
+  name: string,
+  nics?: readonly { readonly bridge?: string | undefined }[],
+): readonly Words[] {
+  // Every node has the zone `localnetwork`, which stands for its own bridges.
+  const hasZones = networks.some(({ node, id }) => node === name && id !== 'localnetwork');
+  const mayUseVnet = nics?.some(({ bridge }) => bridge?.startsWith('vmbr') === false) ?? true;
+  return hasZones && mayUseVnet ? [TO_SDN] : [];
+}
+
+/** Leaves out the steps that this caller can't take. If the token's privileges can't be read, none that needs one is offered. */
+export async function withGrantedSteps(call: Call, answer: Answer): Promise<Answer> {
+  const { next } = answer;
+  if (next === undefined) return answer;
+  const isHeld = async ({ privilege, path }: Grant): Promise<boolean> => {
+    if (privilege === 'Sys.Syslog' && call.journal !== 'allowed') return false;
+    return (await call.rights.atVisible(path))?.has(privilege) === true;
+  };
+  const { data: granted, ...unread } = await attempt({}, () => awaitAll(next.map((step) => keepGranted(step, isHeld))));
+  return granted === undefined ? { ...answer, gaps: mergeGaps(answer.gaps, unread) } : { ...answer, next: granted };
+}

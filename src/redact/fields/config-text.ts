@@ -1,0 +1,112 @@
+import { decodePercent } from '../encodings.ts';
+import { applyScrubbers, hideAfterPrefix, scrubLines } from '../hide.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
+import { isHarmless } from '../text/harmless.ts';
+import { scrubFreeText } from '../text/scrub-text.ts';
+import { isWorkingDirectory } from '../working-directory.ts';
+import { scrubLxcCommand } from './lxc-commands.ts';
+import { redactArgs } from './qemu-args.ts';
+import { isSecretName } from './secret-names.ts';
+import { scrubSmbios } from './smbios.ts';
+import { shortenSshKeys, summarizeSshKeys } from './ssh-keys.ts';
+import { scrubUnmistakable } from './unmistakable.ts';
+
+/**
+ * Scrubbers for known configuration formats, which catch secrets that the free-text scrubber would miss: in
+ * `/etc/network/interfaces` each line is `option value`, in FRR `password` appears mid-line, and in ceph.conf a bare `key` is a
+ * secret.
+ */
+
+/** Matches a line's prefix: any diff marker, indentation and `#`. */
+const LINE_LEAD = /^[+-]?[ \t]*#?[ \t]*/;
+
+const STANZA_SECRET =
+  /^(?:wpa-(?:psk|password|private-key-passwd\d?|sae-password|identity-passwd)|wireless-key\d?|wep-key\d?|key\d?)$/i;
+
+/** Matches secrets in FRR and other router configurations: `neighbor x password y`, `md5 y`, `enable password 8 y`. */
+const ROUTER_SECRET =
+  /(\b(?:password|secret|key-string|md5|passphrase|snmp-server community|pre-?shared-key|psk)[ \t]+(?:(?:encrypted|clear|level|\d)[ \t]+)?)([^\s"'=:][^\s"']*|"[^"]*")/gi;
+
+function scrubConfigLine(line: string): Scrubbed {
+  const lead = LINE_LEAD.exec(line)?.[0] ?? '';
+  const content = line.slice(lead.length);
+  const named = /^([\w./-]+)(\s*=\s*|\s+)(\S.*)$/.exec(content);
+  if (named !== null) {
+    const [, name = '', separator = '', value = ''] = named;
+    const isSecret = STANZA_SECRET.test(name) || isSecretName(name);
+    const isPath = (/key|secret|cred/i.test(name) && /^\/\S[^\s/]*\/\S*$/.test(value)) || isWorkingDirectory(line, lead.length);
+    if (isSecret && !isPath && !/^(?:\[redacted\]|0|1|true|false|yes|no|on|off)$/i.test(value.trim())) {
+      return { text: `${lead}${name}${separator}${REDACTED}`, redacted: 1 };
+    }
+  }
+  return applyScrubbers(line, [
+    (all) => hideAfterPrefix(all, ROUTER_SECRET, ({ value, rest }) => !isHarmless(value, rest)),
+    scrubFreeText,
+  ]);
+}
+
+/** Redacts secrets in configuration files and their diffs: network stanzas, FRR, ceph.conf. */
+export function scrubConfigText(text: string): Scrubbed {
+  // Private keys span lines, so they are hidden first.
+  return applyScrubbers(text, [scrubUnmistakable, (whole) => scrubLines(whole, scrubConfigLine)]);
+}
+
+/** Matches `bob:password` in a `chpasswd:` block, with or without `list:`, but not settings such as `expire: false`. */
+const LISTED = /^([ \t]*(?:-[ \t]+)?(?:list:[ \t]*)?["']?(?!(?:list|expire|users|name|type)["']?:)[^\s:"']{1,64}:[ \t]*)(\S.*)$/g;
+
+/** Hides the users' passwords in the `chpasswd:` block. */
+function scrubChpasswd(text: string): Scrubbed {
+  let block = -1;
+  return scrubLines(text, (line) => {
+    const indent = line.search(/\S/);
+    if (/^\s*chpasswd:\s*$/.test(line)) block = indent;
+    else if (indent >= 0 && indent <= block && !line.startsWith('-', indent)) block = -1;
+    return block < 0 ? { text: line, redacted: 0 } : hideAfterPrefix(line, LISTED, () => true);
+  });
+}
+
+const CLOUD_SECRET =
+  /^([ \t]*(?:-[ \t]+)?["']?(?:hashed_|plain_text_)?(?:password|passwd|admin_pass|CRYPTED_PASSWORD_BASE64)["']?[ \t]*[:=][ \t]*)(?![|>][+-]?\d?\s*$)(\S.*)$/gim;
+
+/**
+ * Scrubs passwords, hashes, `chpasswd` lists and private host keys from generated cloud-init data. Public keys keep only their
+ * type, fingerprint and comment. The metadata's `instance-id` is also hidden, because it is a digest of the unmasked user data and
+ * could be used to verify a guessed password.
+ */
+export function scrubCloudConfig(text: string): Scrubbed {
+  const result = applyScrubbers(text, [
+    (all) => hideAfterPrefix(all, /^([ \t]*instance-id:[ \t]*)(\S+)[ \t]*$/gm, () => true),
+    scrubChpasswd,
+    (all) => hideAfterPrefix(all, CLOUD_SECRET, ({ value }) => !/^(?:true|false|null|~)\s*$/i.test(value)),
+    scrubFreeText,
+  ]);
+  return { text: shortenSshKeys(result.text), redacted: result.redacted };
+}
+
+/** Redacts secrets in a raw guest configuration file, as stored in a backup. */
+export function scrubGuestConfigText(text: string): Scrubbed {
+  return applyScrubbers(text, [(all) => scrubLines(all, scrubGuestLine), scrubConfigText]);
+}
+
+function scrubGuestLine(line: string): Scrubbed {
+  // Lines that begin with `#` hold the guest's description, in which even colons are percent-encoded.
+  if (line.startsWith('#')) {
+    const result = scrubFreeText(decodePercent(line));
+    return result.redacted === 0 ? { text: line, redacted: 0 } : result;
+  }
+  const [, start = '', name = '', value = ''] = /^(\s*([\w.-]+)\s*[:=]\s*)(\S.*)$/.exec(line) ?? [];
+  const shown = (rest: string, redacted: number): Scrubbed => ({ text: start + rest, redacted });
+  if (value === '' || value.startsWith(REDACTED)) return { text: line, redacted: 0 };
+  if (name === 'sshkeys') {
+    const { keys, privateKeys, scrubbed } = summarizeSshKeys(value, scrubFreeText);
+    const rows = keys.map((key) => `${key.type} ${key.fingerprint ?? '-'} ${key.comment}`.trim());
+    return shown(rows.join(', '), privateKeys + scrubbed);
+  }
+  if (name === 'smbios1' || name === 'args') {
+    const result = name === 'args' ? redactArgs(value) : scrubSmbios(value);
+    return shown(result.text, result.redacted);
+  }
+  if (/^(?:cipassword|env|lxc\.environment.*)$/.test(name)) return shown(REDACTED, 1);
+  const command = scrubLxcCommand(name, value);
+  return command.redacted === 0 ? { text: line, redacted: 0 } : shown(command.text, command.redacted);
+}

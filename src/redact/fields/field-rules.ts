@@ -1,0 +1,260 @@
+import { decodeBase64Text, decodePercent, encodeBase64Text } from '../encodings.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
+import { scrubFreeText } from '../text/scrub-text.ts';
+import { scrubConfigText } from './config-text.ts';
+import { scrubLxcCommand } from './lxc-commands.ts';
+import { isFlag, redactPropertyString } from './property-string.ts';
+import { redactArgs } from './qemu-args.ts';
+import { isSecretName } from './secret-names.ts';
+import { scrubSmbios } from './smbios.ts';
+import { summarizeSshKeys } from './ssh-keys.ts';
+
+/** Records that values were redacted in the current field. */
+export type Hide = (count?: number) => void;
+
+/**
+ * How to treat the value of one known field. Returns the value to show (the same reference if nothing had to be hidden) or
+ * {@link DROPPED}.
+ */
+export type FieldRule = (value: unknown, hide: Hide) => unknown;
+
+/** Omits a field that no answer needs, such as a certificate's PEM. */
+export const DROPPED: unique symbol = Symbol('dropped');
+
+/** Empty values and boolean flags (`0`, `1`, `yes`, null) only say whether something is set, so they stay readable. */
+function isUnset(value: unknown): boolean {
+  return typeof value === 'object' ? value === null : isFlag(String(value ?? ''));
+}
+
+/** Hides a whole value at any depth; keeps its structure, empty values and boolean flags. */
+export function hideAll(value: unknown, hide: Hide, depth = 0): unknown {
+  if (value === REDACTED || isUnset(value)) return value;
+  if (depth < 32) {
+    if (Array.isArray(value)) return value.map((item: unknown) => hideAll(item, hide, depth + 1));
+    if (typeof value === 'object' && value !== null) {
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, hideAll(item, hide, depth + 1)]));
+    }
+  }
+  hide();
+  return REDACTED;
+}
+
+/** The whole field is secret. */
+export const secret: FieldRule = (value, hide) => hideAll(value, hide);
+
+/** Like `map`, but returns the original array if no item changed. */
+function mapped(list: readonly unknown[], change: (item: unknown) => unknown): unknown {
+  const items = list.map(change);
+  return items.every((item, i) => item === list[i]) ? list : items;
+}
+
+/** Applies `rule` to a string or to each string of a list; hides anything else that isn't a boolean flag. */
+function perString(rule: (text: string, hide: Hide) => unknown): FieldRule {
+  const apply: FieldRule = (value, hide) => {
+    if (typeof value === 'string') return value === '' || value === REDACTED ? value : rule(value, hide);
+    return Array.isArray(value) ? mapped(value, (item) => apply(item, hide)) : hideAll(value, hide);
+  };
+  return apply;
+}
+
+function scrubbedBy(scrub: (text: string) => Scrubbed): FieldRule {
+  return perString((text, hide) => {
+    const result = scrub(text);
+    if (result.redacted > 0) hide(result.redacted);
+    return result.text;
+  });
+}
+
+/** Redacts secrets in `/etc/network/interfaces` lines, diffs, and FRR and Ceph configuration. */
+export const configText: FieldRule = scrubbedBy(scrubConfigText);
+
+/** QEMU `args`: shows only what can hold no secret. */
+export const qemuArgs: FieldRule = scrubbedBy(redactArgs);
+
+const VARIABLE_NAME = /^[A-Za-z_][\w.-]{0,127}$/;
+
+function hideAssignment(assignment: string, hide: Hide): string {
+  const equals = assignment.indexOf('=');
+  const name = (equals < 0 ? '' : assignment.slice(0, equals)).trim().replace(/^["']/, '');
+  hide();
+  return VARIABLE_NAME.test(name) ? `${name}=${REDACTED}` : REDACTED;
+}
+
+/** Renders a container's environment (`K=V` pairs separated by NUL or a literal `%00`) as space-separated `K=[redacted]` pairs. */
+export const environment: FieldRule = perString((text, hide) =>
+  text
+    .split(/\0|%00|\\u0000|\\0/i)
+    .filter((entry) => entry !== '')
+    .map((entry) => hideAssignment(entry, hide))
+    .join(' '),
+);
+
+/**
+ * Raw `lxc.*` lines as `[[key, value], ...]`: shows only the variable names for `lxc.environment*`, and scrubs all other values.
+ */
+export const lxcPairs: FieldRule = (value, hide) =>
+  Array.isArray(value) ? mapped(value, (pair) => lxcPair(pair, hide)) : configText(value, hide);
+
+function lxcPair(pair: unknown, hide: Hide): unknown {
+  if (typeof pair === 'string') {
+    // `lxc.environment = A=b` as one string
+    const line = /^(lxc\.environment[\w.]*\s*=\s*)(.*)$/s.exec(pair);
+    return line === null ? configText(pair, hide) : `${line[1]}${hideAssignment(line[2] ?? '', hide)}`;
+  }
+  if (!Array.isArray(pair)) return pair;
+  const [key, text, ...rest]: unknown[] = pair;
+  if (typeof key !== 'string' || typeof text !== 'string') return pair;
+  const next = lxcValue(key, text, hide);
+  return next === text ? pair : [key, next, ...rest];
+}
+
+function lxcValue(key: string, text: string, hide: Hide): unknown {
+  if (/^lxc\.environment/i.test(key)) return hideAssignment(text, hide);
+  if (isSecretName(key)) return hideAll(text, hide);
+  return containerSetting(key)(text, hide);
+}
+
+/** A container's setting that can be a command, such as `entrypoint`. */
+export function containerSetting(key: string): FieldRule {
+  const command = scrubbedBy((value) => scrubLxcCommand(key, value));
+  return (value, hide) => configText(command(value, hide), hide);
+}
+
+/** `sshkeys`: replaces the percent-encoded public keys with a list of `{type, fingerprint, comment}`. */
+export const sshKeys: FieldRule = (value, hide) => {
+  if (Array.isArray(value)) {
+    return value.flatMap((item: unknown) => (typeof item === 'string' ? sshKeys(item, hide) : [hideAll(item, hide)]));
+  }
+  if (typeof value !== 'string') return hideAll(value, hide);
+  const summary = summarizeSshKeys(value, scrubFreeText);
+  const hidden = summary.privateKeys + summary.scrubbed;
+  if (hidden > 0) hide(hidden);
+  return summary.keys;
+};
+
+/** `smbios1`: hides secrets such as URL tokens and systemd credentials in every property, whether plain or base64-encoded. */
+export const smbios: FieldRule = scrubbedBy(scrubSmbios);
+
+/** A realm's `tfa`: keeps type, digits and step; hides everything else, such as a Yubico API key. */
+export const realmTfa: FieldRule = perString((text, hide) => {
+  const result = redactPropertyString(text, (name) => !['type', 'digits', 'step'].includes(name));
+  if (result.redacted > 0) hide(result.redacted);
+  return result.text;
+});
+
+/**
+ * Redacts a user's `keys` field, which may hold a legacy TOTP seed or Yubico key id. Keeps `x` and `x!oath`, which only indicate
+ * that a second factor exists.
+ */
+export const userKeys: FieldRule = perString((text, hide) => {
+  if (/^x(?:![\w-]*)?$/.test(text)) return text;
+  hide();
+  return REDACTED;
+});
+
+/** A PBS storage's `encryption-key`: keeps a fingerprint, `1` or `autogen`, but hides an actual key. */
+export const encryptionKey: FieldRule = (value, hide) => {
+  if (typeof value === 'string' && (value === 'autogen' || (value.length <= 95 && /^(?:[0-9a-f]{2}:)+[0-9a-f]{2}$/i.test(value))))
+    return value;
+  return hideAll(value, hide);
+};
+
+/** Ceph's `keyring`: keeps a path but hides a key. */
+export const keyring: FieldRule = (value, hide) =>
+  typeof value === 'string' && /^\/[^\s=]*$/.test(value) ? value : hideAll(value, hide);
+
+/** OpenTelemetry headers (a base64-encoded JSON object): shows only the header names. */
+export const otelHeaders: FieldRule = perString((text, hide) => {
+  const decoded = decodeBase64Text(text) ?? text;
+  let names: string[] = [];
+  try {
+    const parsed: unknown = JSON.parse(decoded);
+    if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)) names = Object.keys(parsed);
+  } catch {
+    // Not JSON, so there are no header names to show. Redact the whole value.
+  }
+  const shown = names.filter((name) => VARIABLE_NAME.test(name)).map((name) => `${name}=${REDACTED}`);
+  hide(Math.max(1, names.length));
+  return shown.length === 0 ? REDACTED : shown.join(' ');
+});
+
+function nameOfHeader(text: string): string | undefined {
+  return /(?:^|,)name=([\w.-]{1,128})(?=,|$)/.exec(text)?.[1];
+}
+
+/** Webhook headers, `name=Authorization,value=<base64>` or `{name, value}`: shows only the names. */
+export const webhookHeader: FieldRule = (value, hide) => {
+  if (Array.isArray(value)) return mapped(value, (item) => webhookHeader(item, hide));
+  if (typeof value === 'string') {
+    const name = nameOfHeader(value);
+    if (value === `name=${name}`) return value; // A name without a value, as returned in the `secret` field.
+    hide();
+    return name === undefined ? REDACTED : `name=${name},value=${REDACTED}`;
+  }
+  if (typeof value === 'object' && value !== null) {
+    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, key === 'name' ? item : hideAll(item, hide)]));
+  }
+  return hideAll(value, hide);
+};
+
+/** A webhook's URL: shows only the scheme and host, because the path or query string may contain a credential. */
+export const webhookUrl: FieldRule = perString((text, hide) => {
+  const match = /^([A-Za-z][\w+.-]*:\/\/)([^\s/?#]*)(.*)$/s.exec(text);
+  if (match === null) {
+    hide();
+    return REDACTED;
+  }
+  const [, scheme = '', authority = '', rest = ''] = match;
+  const host = authority.slice(authority.lastIndexOf('@') + 1);
+  // In `http://user:pass/word@host`, what looks like the host actually includes part of the password.
+  const odd = rest.includes('@') || !/^(?:\[[0-9a-f:.%]+\]|[\w.-]+)(?::\d{1,5})?$/i.test(host);
+  if (host === authority && !odd && (rest === '' || rest === '/')) return text;
+  hide();
+  return odd ? `${scheme}${REDACTED}` : `${scheme}${host}/${REDACTED}`;
+});
+
+/** ACME DNS plugin data, `KEY=VALUE` lines, plain or base64: shows only the names. */
+export const acmeData: FieldRule = perString((text, hide) => {
+  return (decodeBase64Text(text) ?? text)
+    .split(/\r?\n/)
+    .filter((line) => line.trim() !== '')
+    .map((line) => hideAssignment(line, hide))
+    .join(' ');
+});
+
+/** A proxy's URL has no path, so all before its last `@` is the login, whatever characters the password has. */
+export const proxyUrl: FieldRule = perString((text, hide) => {
+  const loginEnd = text.lastIndexOf('@');
+  const rest = scrubbedBy(scrubFreeText);
+  if (loginEnd === -1) return rest(text, hide);
+  hide();
+  return rest(`${/^\w+:\/\//.exec(text)?.[0] ?? ''}${REDACTED}${text.slice(loginEnd)}`, hide);
+});
+
+/** A subscription key: shows only the product prefix (`pve2c-`). */
+export const subscriptionKey: FieldRule = perString((text, hide) => {
+  hide();
+  return `${/^p(?:ve|bs|mg)\d?[a-z]?-/i.exec(text)?.[0] ?? ''}${REDACTED}`;
+});
+
+/** Scrubs base64-encoded free text (the consent banner). */
+export const base64FreeText: FieldRule = perString((text, hide) => {
+  const decoded = decodeBase64Text(text);
+  const result = scrubFreeText(decoded ?? text);
+  if (result.redacted === 0) return text;
+  hide(result.redacted);
+  return decoded === undefined ? result.text : encodeBase64Text(result.text);
+});
+
+/** Mount options. Unlike most property strings, they may be percent-encoded. */
+export const mountOptions: FieldRule = perString((text, hide) => {
+  for (const options of [text, decodePercent(text)]) {
+    const result = redactPropertyString(options, (name) => isSecretName(name) || name === 'cred');
+    if (result.redacted === 0) continue;
+    hide(result.redacted);
+    return result.text;
+  }
+  return text;
+});
+
+export const dropped: FieldRule = () => DROPPED;

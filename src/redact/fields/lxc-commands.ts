@@ -1,0 +1,84 @@
+/** The commands that a container's settings run. Of an unknown program, only its author knows which argument is a password. */
+
+import { hideWords } from '../hide.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
+
+const RUNS_COMMAND = /^entrypoint$|^lxc\.(?:hook\.|(?:init|execute)\.cmd$|net\.\d+\.script\.)/;
+
+const WORD = /[^\s;&|<>()`"']+/g;
+const BEGINS_COMMAND = /[;&|(`]/;
+
+/** Interpreters and the shell's own words, which another program follows. */
+const LAUNCHERS: ReadonlySet<string> = new Set(
+  'sh bash dash zsh python python3 perl env exec sudo nohup timeout if then else fi while until do done ! .'.split(' '),
+);
+/** Their options and time limits. */
+const OF_LAUNCHER = /^(?:--?[a-z]{1,8}|\d{1,3}s?)$/;
+
+/** The tools of usual hooks. They take no password, or only under a name that gives it away. */
+const TOOLS: ReadonlySet<string> = new Set(
+  [
+    '[ test true for exit sleep cd grep mkdir rmdir mknod chmod chown chgrp setfacl ln cp mv rm touch stat readlink',
+    'mount umount mountpoint modprobe modinfo lsmod insmod rmmod sysctl udevadm systemctl ip nvidia-smi nvidia-modprobe',
+  ].flatMap((line) => line.split(' ')),
+);
+const LXC_OWN_HOOK = /^\/usr\/share\/lxc(?:fs)?\//;
+
+/** A path, a variable, an option's name, a letter, a small number or an owner. A key in base64 can have slashes, but has capitals too. */
+const HARMLESS = /^(?:\/[a-z\d_.-]+\/[\w./-]*|\$\{?[A-Z_]+\}?(?:\/[\w./-]*)?|-?[A-Za-z]|--[a-z-]+|\d{1,3}|\d{1,7}:\d{1,7})$/;
+/** LXC passes these to every hook. */
+const OCCASION = /^(?:lxc|pre-start|pre-mount|autodev|start|start-host|stop|post-stop)$/;
+
+function nameOf(program: string): string {
+  return program.replace(/^(?:\/usr)?\/s?bin\//, '');
+}
+
+/** Where a secret can first stand: after the name of a variable, or of a program that is neither a launcher nor a usual tool. */
+function endOfKnownPart(command: string): number | undefined {
+  let expectsProgram = true;
+  let end = 0;
+  for (const { 0: word, index } of command.matchAll(WORD)) {
+    if (BEGINS_COMMAND.test(command.slice(end, index))) expectsProgram = true;
+    end = index + word.length;
+    if (!expectsProgram || LAUNCHERS.has(nameOf(word)) || OF_LAUNCHER.test(word)) continue;
+    const valueAt = word.indexOf('=') + 1;
+    if (valueAt > 0 && HARMLESS.test(word.slice(valueAt))) continue;
+    if (valueAt > 0) return index + valueAt;
+    if (!TOOLS.has(nameOf(word)) && !LXC_OWN_HOOK.test(word)) return end;
+    expectsProgram = false;
+  }
+  return undefined;
+}
+
+function isHarmlessWord(word: string): boolean {
+  const name = nameOf(word);
+  return word === REDACTED || HARMLESS.test(word) || OCCASION.test(word) || TOOLS.has(name) || LAUNCHERS.has(name);
+}
+
+/** Goes on to the end of the line, because a password can hold a semicolon. */
+function scrubCommand(command: string): Scrubbed {
+  const end = endOfKnownPart(command) ?? command.length;
+  const rest = hideWords(command.slice(end), WORD, (word) => !isHarmlessWord(word));
+  return { ...rest, text: command.slice(0, end) + rest.text };
+}
+
+/** Of what follows an unknown program, shows only the words that can hold no secret. */
+export function scrubLxcCommand(key: string, command: string): Scrubbed {
+  return RUNS_COMMAND.test(key) ? scrubCommand(command) : { text: command, redacted: 0 };
+}
+
+/** What stands before and after a hook in the log of a start in debug mode. */
+const LOGGED_BETWEEN = [
+  ['Executing script "', '" for container '],
+  ['Script exec ', ' produced output:'],
+] as const;
+
+export function scrubLoggedHook(line: string): Scrubbed {
+  const marks = LOGGED_BETWEEN.find(([before]) => line.includes(before));
+  if (marks === undefined) return { text: line, redacted: 0 };
+  const [before, after] = marks;
+  const start = line.indexOf(before) + before.length;
+  const end = line.includes(after, start) ? line.indexOf(after, start) : line.length;
+  const hook = scrubCommand(line.slice(start, end));
+  return { ...hook, text: line.slice(0, start) + hook.text + line.slice(end) };
+}

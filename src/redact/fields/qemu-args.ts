@@ -1,0 +1,85 @@
+import { REDACTED, type Scrubbed } from '../marker.ts';
+import { SHELL_WORD } from '../shell-words.ts';
+import { isGeneratedPart, isGeneratedValue } from './qemu-generated.ts';
+import { isHarmlessPart } from './qemu-values.ts';
+
+/**
+ * QEMU's command-line option names. Any other word in a guest's `args` is hidden, because it could be the value of
+ * the preceding option.
+ */
+const QEMU_OPTIONS = new Set(
+  (
+    'accel acpitable action add-fd alt-grab append async-teardown audio audiodev balloon bios blockdev boot bt cdrom chardev ' +
+    'chroot compat cpu ctrl-grab curses d D daemonize debugcon dfilter device display drive dtb dump-vmstate echr enable-fips ' +
+    'enable-kvm fda fdb fsdev full-screen fw_cfg g gdb global h hda hdb hdc hdd icount id incoming initrd iscsi k kernel ' +
+    'L loadstate loadvm m M machine mem-path mem-prealloc mon monitor msg mtdblock name net netdev nic no-acpi no-fd-bootchk no-hpet ' +
+    'no-reboot no-shutdown no-user-config nodefaults nographic numa object only-migratable option-rom overcommit parallel ' +
+    'perfmap pflash pidfile plugin portrait prom-env qmp qmp-pretty readconfig realtime rotate rtc run-with runas s S sandbox ' +
+    'sd seed semihosting semihosting-config serial set shim singlestep smbios smp snapshot spice tb-size tdf tpmdev trace ' +
+    'usb usbdevice uuid vga virtfs vnc watchdog watchdog-action win2k-hack writeconfig xen-attach xen-domid xen-domid-restrict'
+  ).split(' '),
+);
+
+/** Options that take no value. A word after one of them belongs to nothing that is known. */
+const SWITCHES = new Set('S s daemonize nodefaults nographic snapshot usb enable-kvm no-hpet no-reboot no-shutdown'.split(' '));
+
+/** Keys that are named although their value is hidden. Any other key could itself be a piece of a secret. */
+const NAMED_KEY = /^(?:password|osk|data|value|serial|file|path)=/;
+
+/** Shows a guest's raw QEMU arguments as far as they can hold no secret: `-spice port=5930,password=[redacted]`. */
+export function redactArgs(args: string): Scrubbed {
+  return redactOptions(args, (option, word) => redactValue(option, word, isHarmlessPart));
+}
+
+/** Like {@link redactArgs}, but also shows the kinds of options that Proxmox generates. */
+export function redactCommandLine(options: string): Scrubbed {
+  const isShown: PartJudge = (...part) => isHarmlessPart(...part) || isGeneratedPart(...part);
+  return redactOptions(options, (option, word) =>
+    /^'?\{"/.test(word) ? redactJson(option, word) : redactValue(option, word, isShown),
+  );
+}
+
+type PartJudge = (option: string, part: string, isFirst: boolean) => boolean;
+
+function redactOptions(args: string, redact: (option: string, word: string) => string): Scrubbed {
+  const shown: string[] = [];
+  let option: string | undefined;
+  for (const [word] of args.matchAll(SHELL_WORD)) {
+    const name = /^--?([A-Za-z][\w-]*)$/.exec(word)?.[1];
+    const isOption = name !== undefined && QEMU_OPTIONS.has(name);
+    if (isOption) shown.push(word);
+    else shown.push(option === undefined ? REDACTED : redact(option, word));
+    option = isOption && !SWITCHES.has(name) ? name : undefined;
+  }
+  const text = withoutRepeats(shown).join(' ');
+  return { text, redacted: text.split(REDACTED).length - 1 };
+}
+
+/** A string in JSON, with its key if it has one. */
+const JSON_STRING = /(?:"([\w.-]{1,80})": ?)?"((?:[^"\\]|\\.)*)(?:"(?=(:?))|\\?$)/gs;
+
+function redactJson(option: string, word: string): string {
+  return word.replace(JSON_STRING, (whole, key: string | undefined, value: string, colon: string | undefined) => {
+    if (key === undefined) return colon === ':' || /^(?:cephx|none)$/.test(value) ? whole : `"${REDACTED}"`;
+    return isGeneratedValue(option, key, value) ? whole : `"${key}":"${REDACTED}"`;
+  });
+}
+
+function redactValue(option: string, word: string, isShown: PartJudge): string {
+  // A doubled comma belongs to a value, so the parts can't be told apart by splitting.
+  if (word.includes(',,')) return REDACTED;
+  const [, quote = '', value = word] = /^(["'])([^"']*)\1$/.exec(word) ?? [];
+  const shown: string[] = [];
+  for (const [index, part] of value.split(',').entries()) {
+    shown.push(isShown(option, part, index === 0) ? part : (NAMED_KEY.exec(part)?.[0] ?? '') + REDACTED);
+    // What follows a quote may still be inside it.
+    if (/["'\\]/.test(part)) break;
+  }
+  const text = withoutRepeats(shown).join();
+  return text === REDACTED ? text : quote + text + quote;
+}
+
+/** One marker stands for any number of hidden pieces in a row. */
+function withoutRepeats(pieces: readonly string[]): readonly string[] {
+  return pieces.filter((piece, index) => piece !== REDACTED || pieces[index - 1] !== REDACTED);
+}

@@ -1,0 +1,97 @@
+/** The lines of a journal, as text or structured, split into what can be shown as it is and a sealed message. */
+
+import { oneLine } from '../plain-text.ts';
+import { SealedText } from '../sealed-text.ts';
+import { keyLinesIn, withoutKeyPart } from './key-lines.ts';
+
+export class JournalLine {
+  /** Text has the host's local time, `Nov 30 07:00:01`; a structured line has microseconds since the epoch. */
+  readonly time: string | number | undefined;
+  readonly program: string;
+  readonly pid: number | undefined;
+  readonly priority: number | undefined;
+  readonly message: SealedText;
+
+  constructor({ time, pid, priority }: RawLine, program: string, message: SealedText) {
+    this.time = time;
+    this.program = program;
+    this.pid = pid;
+    this.priority = priority;
+    this.message = message;
+  }
+}
+
+/** What stands between the lines. A message can't forge one, because each line is an item of its own and starts with its time. */
+export type JournalMark = { readonly mark: 'cursor'; readonly cursor: string } | { readonly mark: 'reboot' };
+
+interface RawLine {
+  readonly time: string | number | undefined;
+  /** Undefined if the line has no recognisable head. */
+  readonly program: string | undefined;
+  readonly pid: number | undefined;
+  readonly priority: number | undefined;
+  readonly message: string;
+}
+
+const MAX_PROGRAM_CHARS = 64;
+const CURSOR = /^s=[\da-f]{1,32}(?:;[ibmtx]=[\da-f]{1,32}){1,5}$/;
+const TEXT_HEAD = /^([A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d) \S* (.{0,256}?)(?:\[(\d{1,10})\])?: /s;
+
+/** Drops all else, such as the host's name. */
+export function sealJournal(items: readonly unknown[], redact: (text: string) => string): (JournalLine | JournalMark)[] {
+  const rows = items
+    .map((item) => (typeof item === 'string' ? fromText(item) : fromRecord(item)))
+    .filter((row) => row !== undefined);
+  const keyLines = keyLinesIn(rows.map((row) => ('mark' in row ? undefined : row.message)));
+  const programs = new Map<string, string>();
+  function shownProgram(name: string): string {
+    const shown = programs.get(name) ?? oneLine(redact(name), MAX_PROGRAM_CHARS);
+    programs.set(name, shown);
+    return shown;
+  }
+  return rows.map((row, at) => {
+    if ('mark' in row) return row;
+    const message = keyLines.has(at) ? withoutKeyPart(row.message) : row.message;
+    return new JournalLine(row, shownProgram(row.program ?? 'unknown'), sealed(message, row, redact));
+  });
+}
+
+/** Some rules go by who logged a line, so a message is redacted together with its head. */
+function sealed(message: string, { program, pid }: RawLine, redact: (text: string) => string): SealedText {
+  return new SealedText(message, (raw) => {
+    const head = program === undefined ? '' : `${program}${pid === undefined ? '' : `[${pid}]`}: `;
+    const line = redact(head + raw);
+    return line.startsWith(head) ? line.slice(head.length) : line;
+  });
+}
+
+function fromText(line: string): RawLine | JournalMark {
+  const head = TEXT_HEAD.exec(line);
+  if (head === null) {
+    if (CURSOR.test(line)) return { mark: 'cursor', cursor: line };
+    if (line === '-- Reboot --') return { mark: 'reboot' };
+    return { time: undefined, program: undefined, pid: undefined, priority: undefined, message: line };
+  }
+  return { time: head[1], program: head[2], pid: wholeNumber(head[3]), priority: undefined, message: line.slice(head[0].length) };
+}
+
+function fromRecord(item: unknown): RawLine | JournalMark | undefined {
+  if (typeof item !== 'object' || item === null) return undefined;
+  const { ty, c, t, id, pid, p, msg }: Partial<Record<string, unknown>> = item;
+  if (ty === 'reboot') return { mark: 'reboot' };
+  if (ty === 'cursor') return typeof c === 'string' && CURSOR.test(c) ? { mark: 'cursor', cursor: c } : undefined;
+  if (ty !== undefined) return undefined;
+  return {
+    time: wholeNumber(t),
+    program: typeof id === 'string' ? id : undefined,
+    // No process has the PID 0.
+    pid: wholeNumber(pid) || undefined,
+    priority: wholeNumber(p),
+    message: typeof msg === 'string' ? msg : '',
+  };
+}
+
+function wholeNumber(value: unknown): number | undefined {
+  const number = typeof value === 'string' && value !== '' ? Number(value) : value;
+  return typeof number === 'number' && Number.isInteger(number) && number >= 0 ? number : undefined;
+}

@@ -1,0 +1,74 @@
+/** Hides the arguments of a logged command that look like passwords, whatever the program. */
+
+import { isSecretName } from '../fields/secret-names.ts';
+import { hideSpans, type Span } from '../hide.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
+import { SHELL_WORD } from '../shell-words.ts';
+import { isHarmless } from './harmless.ts';
+import { looksChosen, UUID } from './looks.ts';
+
+/** How `set -x`, sudo, cron, Proxmox and other programs announce a command. */
+const ANNOUNCED = /(?:^|[:\]] )\+{1,8} |\bCOMMAND=|\bCMD \(|\bcommand '|\b(?:run|running(?: command)?|exec|executing|cmd): /i;
+
+/** Where a line quotes a command, if it does. */
+export function commandIn(line: string): Span | undefined {
+  const found = ANNOUNCED.exec(line);
+  if (found === null) return undefined;
+  const start = found.index + found[0].length;
+  const failed = line.lastIndexOf("' failed");
+  if (failed > start) return { start, end: failed };
+  return { start, end: found[0].endsWith('(') && line.endsWith(')') ? line.length - 1 : line.length };
+}
+
+/** Their arguments are sentences or names. */
+const TAKES_TEXT = /(?:^|\/)(?:echo|printf|log(?:ger)?|mkdir|grep|for|rbd|rados)$/;
+
+/** An option or a setting that takes a password as the next argument. `token` and `passwd` are more often subcommands. */
+function takesPassword(word: string): boolean {
+  if (/^(?:pass|password|passphrase|psk|--?pw|--security-(?:unlock|erase|disable))$/.test(word)) return true;
+  return /^\w[\w./-]*[._/-](?:password|psk|secret|key)$/i.test(word) && isSecretName(word);
+}
+
+/** A script that tests whether its token is set, or passes it to a function that sends a message. */
+const HANDLES_TOKENS = /^(?:'?\[{1,2}'?|test)$|(?:\b|_)(?:ping|hc|healthchecks?|notify|push|webhook|alert|send|keys?)(?:\b|_)/;
+const SECRET_FILE = /(?:pass(?:word|wd|phrase)?|secret|token|\.pw|\.key)(?:_mutual)?["']?$/;
+
+/** An argument without its quotes, and the words around it. */
+interface Argument {
+  readonly value: string;
+  readonly program: string;
+  readonly previous: string;
+  /** The file that the command writes to, if the redirection follows this argument. */
+  readonly writtenTo: string | undefined;
+}
+
+function isPassword({ value, program, previous, writtenTo }: Argument): boolean {
+  if (value.includes(REDACTED) || isHarmless(value)) return false;
+  if (looksChosen(value)) return true;
+  if (writtenTo !== undefined && /^(?:echo|printf)$/.test(program)) return SECRET_FILE.test(writtenTo);
+  if (/pass(?:word|phrase)?-?command$/.test(previous)) return /^(?:echo|printf) /.test(value);
+  if (TAKES_TEXT.test(program) || /^[/-]/.test(value)) return false;
+  if (takesPassword(previous)) return !/^\d{1,3}$/.test(value);
+  if (/^-[pP]$/.test(previous)) return /^(?=.*[a-z])(?=.*[A-Z])(?=.*\d)[^/=]{8,64}$/.test(value);
+  // An account and its password, but not a user and a group.
+  if (/^--?(?:u|user|auth|login)$/.test(previous)) return /^([\w.@-]{1,64}):(?!\1$|\d{1,5}$|\/)\S{6,}$/.test(value);
+  const isId = UUID.test(value) || /^[\da-f]{20,48}$/.test(value);
+  return isId && (HANDLES_TOKENS.test(program) || HANDLES_TOKENS.test(previous));
+}
+
+export function scrubLoggedCommand(line: string): Scrubbed {
+  const command = commandIn(line);
+  if (command === undefined) return { text: line, redacted: 0 };
+  const words = [...line.slice(command.start, command.end).matchAll(SHELL_WORD)];
+  const wordAt = (at: number): string => words[at]?.[0] ?? '';
+  const found: Span[] = [];
+  for (const [at, { 0: word, index }] of words.entries()) {
+    const [, opening = '', value = ''] = /^((?:[\w-]{1,64}=)?["']?)(.*?)["']?$/s.exec(word) ?? [];
+    const writtenTo = /^>{1,2}$/.test(wordAt(at + 1)) ? wordAt(at + 2) : undefined;
+    // The program's name is judged again for each argument, so only its end is passed on.
+    const argument = { value, program: wordAt(0).slice(-64), previous: wordAt(at - 1), writtenTo };
+    const start = command.start + index + opening.length;
+    if (isPassword(argument)) found.push({ start, end: start + value.length });
+  }
+  return hideSpans(line, found);
+}

@@ -1,0 +1,39 @@
+/** What the name before a value in a log says about that value. */
+
+import { isSecretName, wordsOf } from '../fields/secret-names.ts';
+
+/**
+ * - `secret`: the value is a secret, whatever it looks like
+ * - `suspect`: it is one in a variable or a header, or if it looks generated
+ * - `identifier`: it looks generated, but isn't secret
+ */
+type Meaning = 'secret' | 'suspect' | 'identifier' | 'unknown';
+
+const SUSPECT_ENDING =
+  /(?:keys?|auth|^pin|priv|seed|sig|signature|hmac|ticket|csrf|topic|otp|chap|session|sess(?:ion)?id|^sid|passcommand)$/;
+
+/** The id of a monitor or a webhook is its only credential. */
+const CALLED_BY_ID = /^(?:hc|healthchecks?|check|ping|push|(?:web)?hook|heartbeat|kuma|snitch|cronitor)$/;
+
+const IDENTIFIER_ENDING = new RegExp(
+  '(?:ids?|digest|sums?|hash|fingerprint|serial|nqn|iqn|etag|nonce|^(?:sha|md|fp|fpr|sn|wwn|pv|vg|lv|commit|rev|revision|version|' +
+    'peer|txt|path|file|dir|dev|device|disk|volume|pool|snap|snapshot|chunk|container|image|host|hostname|expected|actual))$',
+);
+
+/** A key after one of these words is public, only named, or no secret at all. */
+const PUBLIC = /^(?:public|pub|host|gpg|pgp|kernel|missing|ssh|sort|cache|primary|config)$/;
+
+export function mayNameSecret(name: string): boolean {
+  return ['secret', 'suspect'].includes(meaningOf(name));
+}
+
+export function meaningOf(name: string): Meaning {
+  const words = wordsOf(name);
+  const last = words.at(-1) ?? '';
+  if (isSecretName(name)) return 'secret';
+  if (last.startsWith('key') && PUBLIC.test(words.at(-2) ?? '')) return 'identifier';
+  if (last.endsWith('pubkey')) return 'identifier';
+  if (SUSPECT_ENDING.test(last)) return 'suspect';
+  if (/^(?:uu)?id$/.test(last) && words.some((word) => CALLED_BY_ID.test(word))) return 'suspect';
+  return IDENTIFIER_ENDING.test(last) ? 'identifier' : 'unknown';
+}

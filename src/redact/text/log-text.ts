@@ -1,0 +1,29 @@
+import { scrubLoggedHook } from '../fields/lxc-commands.ts';
+import { scrubQuotedSmbios } from '../fields/smbios.ts';
+import { applyScrubbers, scrubLines } from '../hide.ts';
+import type { Scrubbed } from '../marker.ts';
+import { scrubDebugOutput } from './debug-output.ts';
+import { scrubFailedLogins } from './failed-logins.ts';
+import { scrubKeyLine } from './key-lines.ts';
+import { scrubLoggedCommand } from './log-commands.ts';
+import { scrubLoggedUrls } from './log-urls.ts';
+import { scrubLoggedValues, scrubQuotedAssignments } from './log-values.ts';
+import { scrubQemuCommands } from './qemu-lines.ts';
+import { scrubFreeText } from './scrub-text.ts';
+
+/** Where a value's place says that all of it is secret. The rules for free text might hide a part, and so blur that place. */
+const BY_PLACE = [scrubKeyLine, scrubFailedLogins, scrubQemuCommands, scrubQuotedSmbios, scrubQuotedAssignments, scrubLoggedHook];
+const BY_LOOK = [scrubLoggedUrls, scrubLoggedValues, scrubLoggedCommand, scrubDebugOutput];
+
+/**
+ * Scrubs what programs have logged: a line of a log, or a task's status. Beyond the rules for free text, it hides values by where
+ * they stand and how they look. Fingerprints, UPIDs, digests, volume ids and the UUIDs of disks stay.
+ */
+export function scrubLogText(text: string): Scrubbed {
+  if (text.length < 10) return scrubFreeText(text);
+  return applyScrubbers(text, [
+    (all) => scrubLines(all, (line) => applyScrubbers(line, BY_PLACE)),
+    scrubFreeText,
+    (all) => scrubLines(all, (line) => applyScrubbers(line, BY_LOOK)),
+  ]);
+}

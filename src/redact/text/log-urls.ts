@@ -1,0 +1,88 @@
+/** Hides the parts of a logged URL that look like a credential, whatever the host: ping keys, webhooks, signatures, share links. */
+
+import { decodePercent } from '../encodings.ts';
+import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
+import { REDACTED, type Scrubbed } from '../marker.ts';
+import { looksLikeToken, looksRandom } from './looks.ts';
+import { isSecretParameter } from './url-secrets.ts';
+
+/** What stands before a path: a scheme and a host, a host alone, or the words with which clients and servers log a request. */
+const ORIGIN = [
+  String.raw`(?<![\w+.-])(?<scheme>[A-Za-z][A-Za-z\d+.-]{0,30}):\\?/\\?/(?<host>[^\s"'/\\?#<>]*)`,
+  String.raw`(?<![^\s"'(=])(?:[a-z\d-]{1,63}\.){1,8}(?:[a-z]{2,12}|\d{1,3})(?::\d{1,5})?(?=/)`,
+  // A volume id looks like a host and a port: `local:100/vm-100-disk-0.raw`.
+  String.raw`(?<![^\s"'(=])(?:localhost|[a-z][a-z\d-]{0,62}:\d{2,5})(?=/(?!(?:vm|base|subvol)-))`,
+  String.raw`\b(?:GET|POST|PUT|PATCH|HEAD|DELETE|ur[li]:|UR[LI]:|:path:) (?=/)`,
+].join('|');
+const URL_PATH = new RegExp(String.raw`(?<origin>${ORIGIN})(?<path>[^\s"'<>?]*)`, 'g');
+
+/** Their paths name files, shares and images. */
+const STORAGE_SCHEME = /^(?:file|unix|iscsi|nfs|smb|cifs|gluster\S*|nbd\S*|docker|oci|ssh|rsync)$/i;
+
+/** Their hosts are hosts. Under other schemes, notification tools write a token there: `pover://user@token`. */
+const NETWORK_SCHEME = /^(?:http|ws|s?ftp|ldap|tcp|udp|tls|smtp)/i;
+
+/** After one of these, a short key is likely enough. */
+const TAKES_KEY = /^(?:(?:web)?hooks?|push|ping|heartbeat|check[-_]?in|keys?|tokens?)$/i;
+const TAKES_DIGEST = /^(?:sha\d+|md5(?:sum)?|by-\w+|commits?|blobs?|tree|raw|archive|\.chunks|repodata)$/i;
+const NAMES_ITSELF = /^UPID:|(?:^|@)sha\d+:/i;
+const FILE_NAME = /\.[a-z][a-z\d]{1,6}$/i;
+const MANY_CAPITALS = /^(?=[\w-]{10,64}$)(?=.*[a-z])(?:[^A-Z]*[A-Z]){3}/;
+const DIGEST = /^(?:[\da-f]{40}|[\da-f]{64})$/;
+
+function isSecretSegment(segments: readonly string[], at: number): boolean {
+  const segment = decodePercent(segments[at] ?? '');
+  const before = segments.slice(Math.max(0, at - 3), at);
+  if (NAMES_ITSELF.test(segment)) return false;
+  if (FILE_NAME.test(segment)) return segment.split('.').some((part) => looksLikeToken(part, 10));
+  if (/^[\da-f-]+$/i.test(segment) && before.some((name) => TAKES_DIGEST.test(name))) return false;
+  if (DIGEST.test(segment) && FILE_NAME.test(segments.at(-1) ?? '')) return false;
+  // Home Assistant and others let people choose a webhook's id, and it is the only credential.
+  if (before.at(-1) === 'webhook' && segment.length >= 12) return true;
+  if (TAKES_KEY.test(before.at(-1) ?? '') && MANY_CAPITALS.test(segment)) return true;
+  // A short abbreviation has as many odd pairs of letters as a key.
+  const isLikelyPlace = (at === 1 && /[A-Z\d]/.test(segment)) || before.some((name) => TAKES_KEY.test(name));
+  return looksRandom(segment, isLikelyPlace ? 6 : 8) || looksLikeToken(segment, 10);
+}
+
+function scrubPaths(line: string): Scrubbed {
+  let redacted = 0;
+  const hide = (): string => {
+    redacted += 1;
+    return REDACTED;
+  };
+  const text = line.replace(URL_PATH, (url, origin: string, scheme = 'https', host = '', rest: string) => {
+    // The paths of Proxmox's API hold only names and ids.
+    if (STORAGE_SCHEME.test(scheme) || rest.startsWith('/api2/')) return url;
+    const hasToken = !NETWORK_SCHEME.test(scheme) && looksRandom(host, host.includes('.') ? 16 : 8);
+    const [, path = '', punctuation = ''] = /^(.*?)([)\].,;:]{0,4})$/.exec(rest) ?? [];
+    const separator = path.includes('\\/') ? '\\/' : '/';
+    const segments = path.split(separator);
+    const shown = segments.map((segment, at) =>
+      !segment.includes('[redacted') && isSecretSegment(segments, at) ? hide() : segment,
+    );
+    return (hasToken ? origin.replace(host, hide) : origin) + shown.join(separator) + punctuation;
+  });
+  return { text, redacted };
+}
+
+/** A parameter of a query or a form, or a query that is only a value. */
+const PARAMETER = /((?:[?&]|&amp;|\\u0026)[\w.%-]{1,64}=|(?<=\w|\/)\?(?![\w.%-]{1,64}=))([^\s"'<>&#\\)]+)/g;
+
+const HARMLESS_PARAMETER =
+  /^(?:digest|csum|checksum|sha\d+|fingerprint|upid|volid|volume|file(?:name)?|file-name|node|iface|ref|commit)$/i;
+
+function isSecretValue({ value, before }: Candidate): boolean {
+  const name = /([\w.%-]{1,64})=$/.exec(before)?.[1] ?? '';
+  if (isSecretParameter(name)) return true;
+  const plain = decodePercent(value);
+  if (HARMLESS_PARAMETER.test(name) || NAMES_ITSELF.test(plain)) return false;
+  return looksLikeToken(plain, 10) || (looksRandom(plain) && !FILE_NAME.test(plain));
+}
+
+export function scrubLoggedUrls(line: string): Scrubbed {
+  return applyScrubbers(line, [
+    (text) => (text.includes('/') ? scrubPaths(text) : { text, redacted: 0 }),
+    (text) => hideAfterPrefix(text, PARAMETER, isSecretValue),
+  ]);
+}

@@ -1,0 +1,107 @@
+/** Hides values in a log by the name before them and by their look: variables, headers, options, JSON, and tokens that stand alone. */
+
+import { isSecretName } from '../fields/secret-names.ts';
+import { applyScrubbers, type Candidate, hideAfterPrefix, hideWords } from '../hide.ts';
+import type { Scrubbed } from '../marker.ts';
+import { REST_OF_ARGUMENT } from '../shell-words.ts';
+import { isWorkingDirectory } from '../working-directory.ts';
+import { isHarmless } from './harmless.ts';
+import { commandIn } from './log-commands.ts';
+import { mayNameSecret, meaningOf } from './log-names.ts';
+import { looksLikeToken, looksRandom, UUID } from './looks.ts';
+
+const NAME = String.raw`(?<![\w./@!-])[A-Za-z_][\w.-]{0,63}`;
+/** In quotes, or up to the next space or separator. */
+const VALUE = String.raw`(?<=')[^']{1,512}(?=')|(?<=")[^"]{1,512}(?=")|[^\s"',;&)]+`;
+
+const ASSIGNMENT = new RegExp(`(${NAME}(?:=| = )["']?)(${VALUE})`, 'g');
+/** `set -x` puts the quotes round the name, too, if the value has a space. */
+const QUOTED_ASSIGNMENT = /((?<=(?:export|local|readonly|declare -\w|env|\+) ')[A-Za-z_]\w{0,63}=)([^']{1,512})(?=')/g;
+/** As curl and wget take a header, and as they log one. */
+const HEADER =
+  /((?:(?:-H|--header)[ =]?["']?|[<>] |\b(?=[Xx]-))[\w-]{1,64}: ?)((?<=["'][\w-]{1,64}: ?)[^\s"'][^"']{0,256}(?=["'])|[^\s"'\]]+)/g;
+
+/** The setting's name and its value are separate arguments or fields: `-n node.auth.password -v x`, `"key":"a/secret","val":"x"`. */
+const NAME_THEN_VALUE = new RegExp(
+  String.raw`(${NAME}(?:/[\w.-]{1,64}){0,6}(?:["']? (?:-v|--value)[ =]["']?|", ?"val(?:ue)?": ?"|,value=|</name><value>(?:<string>)?|>(?=[^<>]{1,256}</)))((?<=>)[^<]+|${REST_OF_ARGUMENT})`,
+  'g',
+);
+
+/** A path, an address or a number names a secret or counts something. */
+const REFERENCE = /^(?:[~.]{0,2}\/[\w.@/-]*$|[a-z]+:\/\/|\d{1,5}$|[^\s@!]+@[\w.-]+(?:![\w.-]+)?$)/;
+
+function isValue({ value, rest }: Candidate): boolean {
+  if (/^cat \//.test(rest)) return false;
+  return !isHarmless(value, rest) && !(REFERENCE.test(value) && !looksLikeToken(value, 20));
+}
+
+function nameIn(before: string): string {
+  return /^[\w./-]+/.exec(before)?.[0] ?? '';
+}
+
+function isSecretAssignment(candidate: Candidate): boolean {
+  const { before, rest, value } = candidate;
+  const name = nameIn(before);
+  const meaning = meaningOf(name);
+  if (meaning === 'secret') return isValue(candidate) && !isWorkingDirectory(before + rest, 0);
+  // In lower case, `key=` and `auth=` often name a setting or a method.
+  const isVariable = /^[A-Z]/.test(name);
+  return meaning === 'suspect' && isValue(candidate) && (isVariable || /^[\w.@-]+:[^:]+$/.test(value));
+}
+
+function isSecretHeader(candidate: Candidate): boolean {
+  const name = /([\w-]{1,64}): ?$/.exec(candidate.before)?.[1] ?? '';
+  // Their schemes and attributes are known to the rules for free text.
+  if (/authorization|cookie/i.test(name)) return false;
+  return /[A-Z-]/.test(name) && mayNameSecret(name) && isValue(candidate);
+}
+
+/** A word that is long enough to be a token. */
+const LONG_WORD = /(?<![\w+/.~-])[\w+/.~-]{9,}[\w+/~-]={0,2}/g;
+
+/** The name directly before a value, with the word before that, and what separates it from the value. */
+const LABEL = /(?:([A-Za-z]{1,20}) )?([\w.-]{1,64})(?: is| value)?(\\?["']? ?(?:=>|[=:│|])? {0,20}(?:│ )?\\?["']?)$/;
+
+/** A variable in capitals, or a header, as the end of the text before a value. */
+const HOLDS_SETTING = /(?:(?<![\w-])[A-Z]\w{0,63}=["']?|(?:(?:-H|--header)[ =]?["']?|> )[\w-]{1,64}: ?)$/;
+
+const PUBLIC_KEY_TYPE = /(?:ssh|ecdsa)-[\w@.-]{1,40} $/;
+const ROOT_FOLDER = /^\/(?:dev|etc|home|media|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)\//;
+/** The fingerprint of an OpenPGP key, or its id. */
+const KEY_ID = /^(?:[\dA-F]{40}|[\da-fA-F]{16})$/;
+
+function isPath(word: string): boolean {
+  return word.includes('/') && (/[._~-]/.test(word) || ROOT_FOLDER.test(word));
+}
+
+function isSecretWord(value: string, lead: string, isCommand: boolean): boolean {
+  // What follows a percent sign or a path is the rest of an escape or of that path.
+  if (isPath(value) || lead.endsWith('%') || /\/[^\s"'=?&/]*$/.test(lead)) return false;
+  const word = value.replace(/={1,2}$/, '');
+  const isToken = looksLikeToken(word, isCommand ? 10 : 16);
+  if (!isToken && !looksRandom(word, 12)) return false;
+  if (PUBLIC_KEY_TYPE.test(lead)) return false;
+  const [, qualifier = '', name = '', separator = ''] = LABEL.exec(lead) ?? [];
+  const meaning = meaningOf(name.startsWith('key') ? `${qualifier} ${name}` : name);
+  if (meaning === 'identifier') return false;
+  if (isToken || meaning === 'secret') return true;
+  if (meaning === 'suspect') return !KEY_ID.test(word);
+  // Proxmox prints a new API token's secret under this name.
+  if (name === 'value' && UUID.test(word)) return true;
+  const isSetting = HOLDS_SETTING.test(lead) || (isCommand && separator.startsWith('=') && !name.startsWith('-'));
+  return isSetting && !KEY_ID.test(word) && (UUID.test(word) || /^(?:[a-z]{2,8}[-_.])?[A-Za-z\d]{20,}$/.test(word));
+}
+
+export function scrubQuotedAssignments(line: string): Scrubbed {
+  return hideAfterPrefix(line, QUOTED_ASSIGNMENT, isSecretAssignment);
+}
+
+export function scrubLoggedValues(line: string): Scrubbed {
+  const isCommand = commandIn(line) !== undefined;
+  return applyScrubbers(line, [
+    (text) => hideAfterPrefix(text, HEADER, isSecretHeader),
+    (text) => hideAfterPrefix(text, ASSIGNMENT, isSecretAssignment),
+    (text) => hideAfterPrefix(text, NAME_THEN_VALUE, (found) => isSecretName(nameIn(found.before)) && isValue(found)),
+    (text) => hideWords(text, LONG_WORD, (word, lead) => isSecretWord(word, lead, isCommand)),
+  ]);
+}

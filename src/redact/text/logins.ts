@@ -1,0 +1,88 @@
+import { applyScrubbers, type Candidate, hideAfterPrefix } from '../hide.ts';
+import type { Scrubbed } from '../marker.ts';
+import { isHarmless, looksLikePassword } from './harmless.ts';
+import { LOGIN_LABEL, PASSWORD_LABEL, PROSE_LABEL, SECRET_LABEL } from './labels.ts';
+
+/**
+ * Redacts passwords that don't directly follow a label and `:` or `=`, such as `login: root / x`, `(admin:x)`, `user bob, pw x` and
+ * `the password is x`.
+ */
+
+const OPENING_MARKS = '["\'`*_(«„“]{0,4}';
+/** A value, without closing quotes, brackets or punctuation after it. */
+const VALUE = '([^\\s<]{2,256}?)(?=["\'`*_)\\],;.»”“]{0,4}(?:\\s|<|$))';
+
+/** An account and its password: `root / x`, `root/x`, `root:x`. */
+const PAIR = new RegExp(
+  `((?<![\\w./@:\\\\-])[a-zß-ž_][\\w.@\\\\+=-]{0,63}["'\`*_]{0,4}(?: ?/ ?|:| : )${OPENING_MARKS})${VALUE}`,
+  'gi',
+);
+
+const KNOWN_ACCOUNT =
+  /^(?:root|admin|administrator|adm|sysadmin|ubnt|ubuntu|debian|pi|vagrant|oracle|postgres|sa)(?:@[\w.-]+)?\W*$/i;
+
+const LOGIN = new RegExp(LOGIN_LABEL, 'i');
+const NAMES = new RegExp(`${SECRET_LABEL}|${LOGIN_LABEL}`, 'i');
+/** Matches a login label that precedes an account name, allowing a few extra words before the `:` or `=`. */
+const LOGIN_BEFORE = new RegExp(`${LOGIN_LABEL}[\\w .()-]{0,40}[:=][\\s"'\`*_(]*$`, 'i');
+
+/** Default passwords of devices and images. */
+const FACTORY =
+  /^(?:calvin|toor|changeme|changeit|default|password|passw0rd|admin|letmein|secret|raspberry|vagrant|ubnt|1234\d*)$/i;
+
+/**
+ * Matches values that are really another label, an option, a path or a port: `user bob / password: x`, `admin : --force`,
+ * `admin/a/b`, `ssh:22`.
+ */
+const NO_PASSWORD = new RegExp(`^(?:${SECRET_LABEL}[:=]|[-/:]|\\d{1,3}$)|/`, 'i');
+
+function isPassword({ value, rest, before, lead }: Candidate): boolean {
+  if (isHarmless(value, rest) || NO_PASSWORD.test(value)) return false;
+  const known = KNOWN_ACCOUNT.test(before);
+  if (LOGIN_BEFORE.test(lead) || (known && LOGIN.test(lead))) return looksLikePassword(value) || standsAlone(value, rest);
+  return known && (looksLikePassword(value) || FACTORY.test(value) || (lead.endsWith('(') && rest.startsWith(')', value.length)));
+}
+
+/** Whether the value ends its line, apart from closing punctuation or a trailing comment. */
+function standsAlone(value: string, rest: string): boolean {
+  return /^["'`*_)\]»”“]*(?:$|[.,;(<]|- )/.test(rest.slice(value.length).trimStart());
+}
+
+/** Matches passwords in prose, such as `pw x`, `the password is x` or `iLO Administrator x`. */
+const PROSE_PASSWORD = new RegExp(
+  `((?<![\\w./@-])(?:${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es|(?:was |is )?(?:set|changed|reset) to|from|to):?)?|(?:ipmi|i?drac|ilo|bmc)\\d?[^\\n]{0,30} (?:root|admin|administrator))[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
+  'gi',
+);
+/** Matches a password that follows a user name, as in `user bob, password x`. */
+const WITH_USER = new RegExp(
+  `(${LOGIN_LABEL}[ \\t:=]{1,4}(?!(?:name|and|or|to|can|und|oder) )[\\w.@\\\\+-]{1,64}[ \\t,;/&+]{1,4}(?:(?:and|und|et|y|e) )?${PASSWORD_LABEL}[ \\t]{1,4}${OPENING_MARKS})${VALUE}`,
+  'gi',
+);
+/** Matches a quoted password in prose, such as `password "all ducks"`. */
+const QUOTED = new RegExp(
+  `((?<![\\w./@-])${PROSE_LABEL}(?: (?:is|ist|lautet|was|war|est|es))?[ \\t]{1,4}["'\`«„“])([^"'\`«»„”“\\n]{3,64})(?=["'\`»”“])`,
+  'gi',
+);
+
+/**
+ * Whether a word in a sentence looks like a password. The test is looser after `is` or `set to`, where well-known passwords and
+ * most words with a digit qualify.
+ */
+function isProsePassword({ value, rest, before }: Candidate): boolean {
+  const followsVerb = / (?:is|ist|lautet|was|war|est|es|to):?\s+\W*$/i.test(before);
+  return (
+    !isHarmless(value, rest) &&
+    (looksLikePassword(value) || (followsVerb && (/\d.{3}|.{3}\d|^(?:root|test)$/i.test(value) || FACTORY.test(value))))
+  );
+}
+
+export function scrubLogins(text: string): Scrubbed {
+  const pairs = hideAfterPrefix(text, PAIR, isPassword);
+  if (!NAMES.test(text)) return pairs;
+  const spoken = applyScrubbers(pairs.text, [
+    (part) => hideAfterPrefix(part, QUOTED, ({ value }) => !isHarmless(value)),
+    (part) => hideAfterPrefix(part, WITH_USER, ({ value, rest }) => !isHarmless(value, rest) && standsAlone(value, rest)),
+    (part) => hideAfterPrefix(part, PROSE_PASSWORD, isProsePassword),
+  ]);
+  return { text: spoken.text, redacted: pairs.redacted + spoken.redacted };
+}

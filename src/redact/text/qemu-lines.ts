@@ -1,0 +1,95 @@
+/** Finds a VM's `args` where other text quotes them: in a logged change, a configuration file, or QEMU's command line and errors. */
+
+import { redactArgs, redactCommandLine } from '../fields/qemu-args.ts';
+import { applyScrubbers, type Span } from '../hide.ts';
+import type { Scrubbed } from '../marker.ts';
+import { SHELL_WORD } from '../shell-words.ts';
+
+/** Passes a part of each match through `redact`. `spanAt` gets the position after the match. */
+function redactAfter(text: string, lead: RegExp, spanAt: (start: number) => Span, redact: (part: string) => Scrubbed): Scrubbed {
+  let out = '';
+  let position = 0;
+  let redacted = 0;
+  for (const { index, 0: found } of text.matchAll(lead)) {
+    if (index < position) continue;
+    const { start, end } = spanAt(index + found.length);
+    const part = text.slice(start, end);
+    const result = redact(part);
+    const isChanged = result.redacted > 0 && result.text !== part;
+    out += text.slice(position, start) + (isChanged ? result.text : part);
+    position = end;
+    if (isChanged) redacted += result.redacted;
+  }
+  return { text: out + text.slice(position), redacted };
+}
+
+/** The setting as an option, a line of a file, a field, or a row that pvesh prints. */
+const SETTING = String.raw`--?args["']?[ =]|args\\?["']?(?:: {0,8}|=| => |, ?"(?:value|pending)": ?| {1,40}│ )`;
+/** Other programs have `args` too, so what follows must look like QEMU's options. */
+const FIRST_OPTION = String.raw`-[A-Za-z][\w-]|-[dDkLmMS] |--(?:append|object|device|fw_cfg|smbios) `;
+const ARGS = new RegExp(
+  String.raw`(?<![\w-])(?:${SETTING})(?=\\?["']?(?:${FIRST_OPTION}))| -args (?<=\bVM \d{1,9}:.{7,200})`,
+  'g',
+);
+
+/** Settings that can follow `args` in a logged change, and that QEMU has no option for. */
+const NEXT_SETTING = new RegExp(
+  '^--?(?:(?:audio|efidisk|hostpci|ide|ipconfig|net|numa|rng|sata|scsi|serial|smbios|tpmstate|unused|usb|virtio|virtiofs)\\d+|' +
+    'agent|autostart|background_delay|balloon|ci[a-z]+|cores|cpulimit|cpuunits|delete|description|digest|hookscript|hotplug|' +
+    'memory|nameserver|onboot|ostype|protection|scsihw|searchdomain|sockets|sshkeys|startup|tablet|tags|vcpus|vmgenid)$',
+);
+
+/** Up to the end of the line, or to the reason why the command failed. */
+function commandAt(text: string, start: number): Span {
+  const [line = ''] = text.slice(start).split('\n', 1);
+  const failed = line.lastIndexOf("' failed");
+  return { start, end: start + (failed > 0 ? failed : line.length) };
+}
+
+function argsAt(text: string, start: number): Span {
+  const { end } = commandAt(text, start);
+  const quote = /^\\?["']/.exec(text.slice(start, start + 2))?.[0];
+  const inside = start + (quote?.length ?? 0);
+  if (quote === '"') return { start: inside, end: inside + (/^(?:[^"\\]|\\.)*/.exec(text.slice(inside, end))?.[0].length ?? 0) };
+  for (const { index, 0: word } of text.slice(start, end).matchAll(SHELL_WORD)) {
+    if (quote === "'") return { start: inside, end: start + index + word.replace(/'[,;)}]{0,4}$/, '').length };
+    if (NEXT_SETTING.test(word)) return { start: inside, end: start + index - 1 };
+  }
+  return { start: inside, end };
+}
+
+/** Shows of a quoted `args` setting what its own field would show. */
+export function scrubQuotedArgs(text: string): Scrubbed {
+  if (!text.includes('args')) return { text, redacted: 0 };
+  return redactAfter(text, ARGS, (start) => argsAt(text, start), redactArgs);
+}
+
+const PROGRAM = String.raw`(?:\bkvm|\bqemu-system-\w{1,16})`;
+const COMMAND = new RegExp(String.raw`${PROGRAM} (?=-[A-Za-z][\w-]{0,30} )`, 'g');
+/** QEMU begins an error with the option that it is about. */
+const ERROR = new RegExp(`${PROGRAM}: (?=-[A-Za-z])`, 'g');
+/** The options that carry secrets, wherever they stand: qemu-img takes them, and `qm showcmd --pretty` gives each a line. */
+const LONE_OPTION =
+  /(?<![\w-])(?=--?(?:object ["']?(?:secret,|\{)|(?:fw_cfg|smbios|spice) ["']?[\w-]+=|device ["']?isa-applesmc))/g;
+
+/** The reason follows the first colon and space. */
+function blamedAt(line: string, start: number): Span {
+  const reason = line.indexOf(': ', start);
+  return { start, end: reason < 0 ? line.length : reason };
+}
+
+function optionAt(line: string, start: number): Span {
+  const [, value] = line.slice(start).matchAll(SHELL_WORD);
+  const length = value === undefined ? 0 : value.index + value[0].replace(/(?:''|:)$/, (end) => end.slice(1)).length;
+  return { start, end: Math.min(start + length, commandAt(line, start).end) };
+}
+
+/** Proxmox puts a VM's `args` among the options that it generates, so all of them are judged alike. */
+export function scrubQemuCommands(line: string): Scrubbed {
+  if (!line.includes(' -') && !line.startsWith('-')) return { text: line, redacted: 0 };
+  return applyScrubbers(line, [
+    (text) => redactAfter(text, COMMAND, (start) => commandAt(text, start), redactCommandLine),
+    (text) => redactAfter(text, ERROR, (start) => blamedAt(text, start), redactCommandLine),
+    (text) => redactAfter(text, LONE_OPTION, (start) => optionAt(text, start), redactCommandLine),
+  ]);
+}

@@ -1,0 +1,130 @@
+import { z } from 'zod';
+import { currentCheckId } from '../answer/earlier-releases.ts';
+import { ApiError } from '../api/errors.ts';
+import { guestInLabel } from '../util/words/guest-label.ts';
+import { resolveParameter, resolveValue } from './synonyms.ts';
+
+/** Far more than any tool takes. Validation reports each bad name or item, so without a limit its cost is the sender's choice. */
+const MAX_ARGUMENTS = 100;
+const MAX_ITEMS = 1_000;
+
+/** What n8n adds to every call from its own context. */
+const CLIENT_KEYS: ReadonlySet<string> = new Set(['toolCallId', 'sessionId', 'chatInput', 'action']);
+
+/** Models and gateways fill the arguments that they don't use with null, `""` or `[]`. */
+function isBlank(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length <= 1 && !value.some((item) => Array.isArray(item) || !isBlank(item));
+  return value === null || value === undefined || (typeof value === 'string' && value.trim() === '');
+}
+
+/**
+ * Leaves only the arguments that the caller meant to give.
+ *
+ * @throws ApiError `bad-argument` if there are too many
+ */
+export function givenArguments(raw: unknown): unknown {
+  if (raw === undefined || raw === null) return {};
+  if (typeof raw !== 'object' || Array.isArray(raw)) return raw;
+  const count = Object.keys(raw).length;
+  if (count > MAX_ARGUMENTS)
+    throw new ApiError('bad-argument', `${count} arguments were given; the maximum is ${MAX_ARGUMENTS}.`);
+  return Object.fromEntries(Object.entries(raw).filter(([key, value]) => !CLIENT_KEYS.has(key) && !isBlank(value)));
+}
+
+/** Whether a 0 only fills an unused argument, as in `vmid=0` or `limit=0`. */
+function isFiller(schema: unknown, value: unknown): boolean {
+  const isZero = value === 0 || (Array.isArray(value) && value.length === 1 && value[0] === 0);
+  return isZero && schema instanceof z.ZodType && !schema.safeParse(value).success;
+}
+
+/**
+ * Corrects unambiguous mistakes before validation, so that the published schema can stay simple. Models write `"100"` for a number,
+ * `"true"` for a boolean, a string for a list, `qemu/100` for a guest ID and `type` for `guest_type`.
+ */
+export function coerceArguments({ shape }: z.ZodObject, written: unknown): unknown {
+  const raw = givenArguments(written);
+  if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) return raw;
+  const given = Object.entries(raw);
+  const result: Record<string, unknown> = {};
+  const isKnown = (key: string): boolean => Object.hasOwn(shape, key);
+  for (const [key, value] of given) if (isKnown(key)) result[key] = coerce(key, shape[key], value);
+  const isFree = (key: string): boolean => !Object.hasOwn(result, key);
+  for (const [key, value] of given) {
+    if (isKnown(key)) continue;
+    const meant = resolveParameter(key, Object.keys(shape).filter(isFree)) ?? key;
+    result[meant] = coerce(meant, isKnown(meant) ? shape[meant] : undefined, value);
+  }
+  for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
+  return withGuests(result, isKnown('name') && isFree('name'));
+}
+
+/** A vmid that is no number is a guest's name, or a label with its id. `vm502` can be either, so it is tried as a name first. */
+function withGuests({ vmid, ...rest }: Record<string, unknown>, takesName: boolean): Record<string, unknown> {
+  if (vmid === undefined) return rest;
+  const idIn = (value: unknown): unknown => (typeof value === 'string' ? (guestInLabel(value)?.vmid ?? value) : value);
+  const [first, another] = [vmid].flat();
+  const canBeName = typeof first === 'string' && (idIn(first) === first || /^[\w.-]+$/.test(first));
+  if (takesName && canBeName && another === undefined) return { ...rest, name: first };
+  return { vmid: Array.isArray(vmid) ? vmid.map(idIn) : idIn(vmid), ...rest };
+}
+
+/** The parts of a schema's definition that matter here. */
+interface Definition {
+  readonly type?: unknown;
+  readonly innerType?: unknown;
+  /** The schema of a list's items. */
+  readonly element?: unknown;
+  /** The values of an enumeration. */
+  readonly entries?: unknown;
+}
+
+/** Unwraps `optional` and similar wrappers to get the underlying definition. */
+function innermost(schema: unknown): Definition {
+  let current = schema;
+  for (let depth = 0; depth < 6; depth += 1) {
+    const def = definitionOf(current);
+    if (def.type !== 'optional' && def.type !== 'default' && def.type !== 'nullable') return def;
+    current = def.innerType;
+  }
+  return {};
+}
+
+function definitionOf(schema: unknown): Definition {
+  if (typeof schema !== 'object' || schema === null || !('def' in schema)) return {};
+  return typeof schema.def === 'object' && schema.def !== null ? schema.def : {};
+}
+
+function coerce(key: string, schema: unknown, value: unknown): unknown {
+  const { type, element, entries } = innermost(schema);
+  if (type === 'array') {
+    const items = itemsOf(value);
+    if (items.length > MAX_ITEMS) throw new ApiError('bad-argument', `${key}: ${items.length} values were given, far too many.`);
+    return items.map((item) => coerce(key, element, item));
+  }
+  // Unwrap a single-item list.
+  const only: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
+  if (type === 'number' && typeof only === 'string') {
+    const text = only.trim().replace(/^(?:qemu|lxc|vm|ct)[/:]/i, '');
+    return /^-?\d+(?:\.\d+)?$/.test(text) ? Number(text) : only;
+  }
+  if (type === 'boolean') {
+    if (only === 1 || only === '1' || only === 'true' || only === 'yes') return true;
+    if (only === 0 || only === '0' || only === 'false' || only === 'no') return false;
+  }
+  if (key === 'check' && typeof only === 'string') return currentCheckId(only);
+  if (type === 'string' && typeof only === 'number') return String(only);
+  if (type === 'enum' && typeof only === 'string' && typeof entries === 'object' && entries !== null)
+    return resolveValue(only, Object.keys(entries)) ?? only;
+  return only;
+}
+
+/** Converts a value to a list. Accepts an array, a string such as `a, b` or `["a", "b"]`, or a single item. */
+function itemsOf(value: unknown): readonly unknown[] {
+  if (Array.isArray(value)) return value;
+  if (typeof value !== 'string') return [value];
+  return value
+    .replace(/^\[|\]$/g, '')
+    .split(',')
+    .map((part) => part.trim().replace(/^"|"$/g, ''))
+    .filter((part) => part !== '');
+}

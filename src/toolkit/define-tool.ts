@@ -1,0 +1,127 @@
+import { z } from 'zod';
+import type { Answer } from '../answer/answer.ts';
+import { outagesFirst } from '../answer/outages-first.ts';
+import type { OutputSpec, SortKey } from '../answer/spec.ts';
+import type { CallContext } from '../api/call.ts';
+import type { Product } from '../api/product.ts';
+import { deniedAsHidden } from '../api/reading.ts';
+import type { ToolChoice, ToolsetName } from '../config/toolsets.ts';
+import { stepFor, switchedOffNote } from '../util/words/phrase.ts';
+import { badArguments } from './bad-arguments.ts';
+import { coerceArguments } from './coerce.ts';
+
+/** The parameters of every tool with a paginated table. */
+export const paging = {
+  limit: z.number().int().min(1).max(1000).describe('Maximum rows').optional(),
+  cursor: z.string().min(1).max(2000).describe('From the previous answer').optional(),
+  fields: z.array(z.string().min(1).max(40)).max(40).describe('Columns to show').optional(),
+};
+
+/** The paging and column options passed to a tool. */
+export interface PageRequest {
+  /** Sort key of the last row that was shown; rows up to it need not be read again. */
+  readonly after: SortKey | undefined;
+  readonly limit: number | undefined;
+  /** Columns requested by name. Data for optional columns is read only if they are listed here. */
+  readonly fields: readonly string[] | undefined;
+  /** When the first page was requested, in whole seconds since the epoch. Relative times are measured from this point. */
+  readonly asked: number;
+}
+
+/** Identifies the page to read. For the first page, `after` is undefined. */
+export type PagePosition = Pick<PageRequest, 'after' | 'asked'>;
+
+interface ToolLabels {
+  /** In snake_case, starting with a verb. A tool's name must never change. */
+  readonly name: string;
+  readonly title: string;
+  readonly toolset: ToolsetName;
+  /**
+   * Describes the questions that the tool answers, in a user's words, and its main parameters (written like `node=`). Keep it
+   * short: it costs tokens in every conversation.
+   */
+  readonly description: string;
+  /** Extra keywords for clients that have a tool search; the model doesn't see them. */
+  readonly searchHint: string;
+}
+
+export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec, C = CallContext, P = PageRequest>
+  extends ToolLabels {
+  readonly params: S;
+  /** True if one of the tool's tables is paginated; adds `limit`, `cursor` and `fields`. */
+  readonly paged?: boolean;
+  /** Describes `fields`, if it takes more than the columns that an answer shows unasked. */
+  readonly aboutFields?: string;
+  /** True if the answer is paginated as a whole; adds only `cursor`. */
+  readonly resumable?: boolean;
+  readonly output: O;
+  run(args: z.output<z.ZodObject<S>>, call: C, page: P): Promise<Answer<O>>;
+}
+
+/** A call with validated arguments. */
+export interface PreparedCall {
+  /** The arguments other than paging parameters. The cursor is tied to them. */
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly limit: number | undefined;
+  readonly cursor: string | undefined;
+  readonly fields: readonly string[] | undefined;
+  run(context: CallContext, position: PagePosition): Promise<Answer>;
+}
+
+/** A tool with its argument and row types erased, for use in the rest of the program. */
+export interface Tool extends ToolLabels {
+  /** The product without which the tool has nothing to say. It may read others too. */
+  readonly product: Product;
+  readonly paged: boolean;
+  readonly output: OutputSpec;
+  /** The schema of the arguments, which `tools/list` returns as JSON Schema. */
+  readonly schema: z.ZodObject;
+  /** Stands in for this tool if only backup servers are configured. */
+  readonly withoutCluster?: Tool;
+  /** Validates the arguments, and throws a `bad-argument` ApiError if they are invalid. */
+  prepare(raw: unknown): PreparedCall;
+}
+
+/** The form of a tool that suits what is configured. */
+export function formFor(tool: Tool, { withoutCluster }: Pick<ToolChoice, 'withoutCluster'>): Tool {
+  return withoutCluster === true ? (tool.withoutCluster ?? tool) : tool;
+}
+
+const pagingSchema = z.object(paging);
+
+export function defineToolFor<const S extends z.ZodRawShape, const O extends OutputSpec>(
+  product: Product,
+  definition: ToolDefinition<S, O>,
+): Tool {
+  const { name, title, toolset, description, searchHint, params, paged = false, output } = definition;
+  const ownSchema = z.strictObject(params);
+  const fields = definition.aboutFields === undefined ? paging.fields : paging.fields.describe(definition.aboutFields);
+  const pageParams = paged ? { ...paging, fields } : definition.resumable === true ? { cursor: paging.cursor } : {};
+  const schema = z.strictObject({ ...params, ...pageParams });
+
+  function prepare(raw: unknown): PreparedCall {
+    const given = coerceArguments(schema, raw);
+    const checked = schema.safeParse(given);
+    if (!checked.success) throw badArguments(name, Object.keys(schema.shape), given, checked.error);
+    const isOwn = (key: string): boolean => !Object.hasOwn(pageParams, key);
+    const args = Object.fromEntries(Object.entries(checked.data).filter(([key, value]) => value !== undefined && isOwn(key)));
+    const typed = ownSchema.parse(args);
+    const { limit, cursor, fields } = pagingSchema.parse(
+      Object.fromEntries(Object.entries(checked.data).filter(([key]) => !isOwn(key))),
+    );
+    return {
+      args,
+      limit,
+      cursor,
+      fields,
+      async run(context, position) {
+        const answer = await definition.run(typed, context, { ...position, limit, fields });
+        const { next, ...rest } = outagesFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
+        const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
+        return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
+      },
+    };
+  }
+
+  return { name, title, toolset, description, searchHint, product, paged, output, schema, prepare };
+}

@@ -1,0 +1,45 @@
+import { ApiError } from '../api/errors.ts';
+import { NO_GAPS, type Reading } from '../api/reading.ts';
+import { closest } from '../config/suggest.ts';
+import { see } from '../util/words/phrase.ts';
+
+/** Maximum number of known names to list when there is no close match. */
+const MAX_NAMES = 20;
+
+/**
+ * Builds the error for a name or filter value that matches nothing, suggesting a similar name or listing the known ones. An answer
+ * with no rows would imply that the object exists but is empty.
+ *
+ * @param what the object type, such as `pool` or `snapshot of guest 101 named`
+ * @param reading indicates whether `known` is complete
+ */
+export function noSuch(
+  what: string,
+  given: string,
+  known: Iterable<string>,
+  { coverage }: Pick<Reading<unknown>, 'coverage'> = NO_GAPS,
+): ApiError {
+  const names = [...new Set(known)];
+  const near = closest(given, names);
+  const some = names.slice(0, MAX_NAMES).map(plain).join(', ');
+  const all = coverage === 'complete';
+  const wanted = `${what} ${JSON.stringify(given.slice(0, 60))}`;
+  const message = all
+    ? `There is no ${wanted}${names.length === 0 ? '; there are none at all' : ''}.`
+    : `No ${wanted} is visible to this token.`;
+  return new ApiError('not-found', message, {
+    hint:
+      near !== undefined
+        ? `Did you mean ${plain(near)}?`
+        : names.length === 0
+          ? all
+            ? see('search_inventory', 'shows what exists.')
+            : see('check_token_access', 'shows what this token can see.')
+          : `${all && names.length === 1 ? 'The only valid value is' : 'Use one of these:'} ${some}${names.length > MAX_NAMES ? ', ...' : '.'}`,
+  });
+}
+
+/** Names from the cluster are quoted unless they are plain words. */
+function plain(name: string): string {
+  return /^[\w./:@!+-]+$/.test(name) ? name : JSON.stringify(name);
+}

@@ -1,0 +1,84 @@
+/** The period that since= and until= ask for. */
+
+import { ApiError } from '../api/errors.ts';
+import { DAY } from '../util/time/durations.ts';
+import { type Moment, momentsMeant } from '../util/time/typed-moment.ts';
+import { ambiguityText, isoDay } from '../util/time/typed-times.ts';
+import { fromLocal, localMinute, offsetText, type TimeZone, toLocal, UTC } from '../util/time/zone.ts';
+
+export interface PeriodArguments {
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+}
+
+/** In seconds since the epoch; `to` is exclusive. */
+export interface AskedPeriod {
+  readonly from: number | undefined;
+  readonly to: number | undefined;
+  /** What the period is in local time, unless that is UTC. */
+  readonly notes: readonly string[];
+}
+
+export interface Clocks {
+  /** When the first page was requested, in seconds since the epoch. */
+  readonly now: number;
+  /** Undefined if it couldn't be read. */
+  readonly zone: TimeZone | undefined;
+  /** Such as `the nodes`. */
+  readonly of: string;
+}
+
+/** @throws ApiError `bad-argument`, with the parameter's name */
+export function parsePeriod(args: PeriodArguments, clocks: Clocks): AskedPeriod {
+  const since = args.since === undefined ? undefined : parseMoment('since', args.since, clocks);
+  const until = args.until === undefined ? undefined : parseMoment('until', args.until, clocks);
+  const from = since?.at;
+  const to = until && endOf(until, since);
+  // Soon after midnight, "this evening" is meant of the day before. An empty answer would hide that.
+  if (since?.assumed === 'local' && since.at > clocks.now)
+    throw new ApiError('bad-argument', `since must be in the past, but means ${localMinute(since.at, since.zone ?? UTC)}.`);
+  if (from !== undefined && to !== undefined && from >= to)
+    throw new ApiError('bad-argument', 'since must be before until.', {
+      hint: 'since= is the earlier time, for example since=48h until=24h.',
+    });
+  return { from, to, notes: zoneNotes({ from, to }, [since?.assumed, until?.assumed], clocks) };
+}
+
+function parseMoment(name: string, text: string, { now, zone = UTC }: Clocks): Moment {
+  const meant = momentsMeant(text, now, zone);
+  const subject = `${name}: ${JSON.stringify(text.trim().slice(0, 40))}`;
+  if (meant.length > 1)
+    throw new ApiError('bad-argument', `${subject} ${ambiguityText(meant.map(({ day = 0 }) => isoDay(day * 1000)))}.`);
+  const [moment] = meant;
+  if (moment !== undefined) return moment;
+  throw new ApiError('bad-argument', `${subject} is not a time.`, {
+    hint: "Use an age (24h, 7d), the nodes' local time (03:00, yesterday 22:00, Dec 24) or an ISO time (2026-11-29T02:00Z).",
+  });
+}
+
+function endOf(until: Moment, since: Moment | undefined): number {
+  const isSameDayTwice = until.form === 'day' && since?.form === 'day' && until.day === since.day;
+  if (isSameDayTwice || until.form === 'part of a day') return until.end ?? until.at;
+  if (until.form !== 'clock' || since === undefined || since.form === 'age') return until.at;
+  // As in "from monday 23:00 until 01:00": the first such time from the start on, on the same clock unless it names another.
+  const { zone: own = UTC, timeOfDay = 0 } = until;
+  const zone = until.assumed === undefined ? own : (since.zone ?? own);
+  const earliest = toLocal(since.at, zone) + (since.form === 'clock' ? 0 : 1);
+  const midnight = Math.ceil((earliest - timeOfDay) / DAY) * DAY;
+  return fromLocal(midnight + timeOfDay, zone);
+}
+
+export function zoneNotes(
+  { from, to }: Pick<AskedPeriod, 'from' | 'to'>,
+  assumed: readonly Moment['assumed'][],
+  { now, zone, of }: Clocks,
+): readonly string[] {
+  if (zone === undefined)
+    return assumed.includes('local') ? [`The time zone of ${of} couldn't be read, so the period was taken as UTC.`] : [];
+  const offset = zone.offsetAt(now);
+  if (offset === 0 && zone.offsetAt(from ?? to ?? now) === 0) return [];
+  const start = from === undefined ? 'up' : `from ${localMinute(Math.max(0, from), zone)}`;
+  const names = [...new Set([zone.name, offsetText(zone.offsetAt(to ?? now))])].join(', ');
+  const warning = assumed.includes('UTC') ? 'A full date without a zone is taken as UTC. ' : '';
+  return [`${warning}On ${of} (${names}), this is ${start} to ${localMinute(to ?? now, zone)}.`];
+}

@@ -1,0 +1,154 @@
+import { bool, int, list, type OutputSpec, type Paged, table, text, time, whole } from '../../answer/spec.ts';
+import { counted, isoTime } from '../../answer/units.ts';
+import type { Activity } from '../../models/access/last-activity.ts';
+import type { AccessData, AccessToken, AccessUser } from '../../pve/access/read-access.ts';
+
+/** The lists that review_access can show instead of the review, selected with `list=`. */
+export const ACCESS_LISTS = ['users', 'tokens', 'groups', 'roles', 'acl'] as const;
+export type AccessList = (typeof ACCESS_LISTS)[number];
+
+const ACTIVITY_COLUMNS = {
+  last_active: time('start of the newest task; blank if none was found'),
+  last_task: text(),
+};
+
+/** The columns for each access list (users, tokens, ...). An answer shows only one of these lists. */
+export const ACCESS_TABLES = {
+  users: table({
+    user: text(),
+    name: text(),
+    comment: text(),
+    enabled: bool(),
+    expires: text('a time, or "never"'),
+    groups: list(),
+    tokens: int(),
+    second_factors: list("enabled types; blank if they can't be read"),
+    ...ACTIVITY_COLUMNS,
+  }),
+  tokens: table({
+    token: text(),
+    privilege_separated: bool('no: it can do everything its user can'),
+    expires: text('a time, or "never"'),
+    comment: text(),
+    ...ACTIVITY_COLUMNS,
+  }),
+  groups: table({ group: text(), members: list(), permissions: list('role on path') }),
+  roles: table({ role: text(), built_in: bool(), privileges: whole(list()) }),
+  acl: table({
+    path: text(),
+    kind: text('user, group or token'),
+    who: text(),
+    role: text(),
+    propagates: bool('also applies below the path'),
+  }),
+} as const satisfies OutputSpec;
+
+/** Returns the requested list with its headline, or undefined if the token can't read it. */
+export function accessList(wanted: AccessList, data: AccessData, activity: Activity | undefined) {
+  switch (wanted) {
+    case 'users':
+      return (
+        data.users && {
+          headline: counted(data.users.length, 'user'),
+          sections: { users: sorted(userRows(data.users, data, activity), (row) => row.user) },
+        }
+      );
+    case 'tokens': {
+      const rows =
+        data.users &&
+        sorted(
+          tokenRows(
+            data.users.flatMap((u) => u.tokens),
+            activity,
+          ),
+          (row) => row.token,
+        );
+      return rows && { headline: counted(rows.rows.length, 'token'), sections: { tokens: rows } };
+    }
+    case 'groups':
+      return data.groups && { headline: counted(data.groups.length, 'group'), sections: { groups: groups(data.groups, data) } };
+    case 'roles':
+      return data.roles && { headline: counted(data.roles.length, 'role'), sections: { roles: roles(data.roles) } };
+    case 'acl':
+      return (
+        data.acl && {
+          headline: `${counted(data.acl.length, 'entry', 'entries')} in the access control list`,
+          sections: { acl: acl(data.acl) },
+        }
+      );
+  }
+}
+
+const sorted = <R>(rows: readonly R[], ...keys: readonly ((row: R) => string)[]): Paged<R> => ({
+  rows,
+  key: (row) => keys.map((key) => key(row)),
+});
+
+function expiry(expires: number | 'never' | undefined): string | undefined {
+  return typeof expires === 'number' ? isoTime(expires) : expires;
+}
+
+function activityOf(who: string, activity: Activity | undefined) {
+  const task = activity?.newest.get(who);
+  return task && { last_active: task.start, last_task: [task.type, task.id, 'on', task.node].filter(Boolean).join(' ') };
+}
+
+/** Says how far `last_active` can be trusted. */
+export function activityNotes(activity: Activity | undefined): readonly string[] {
+  if (activity === undefined) return [];
+  const since = activity.since === undefined ? '' : ` since ${isoTime(activity.since)}`;
+  return [`last_active counts only tasks${since}; logging in, reading and most changes of settings leave no task.`];
+}
+
+export function userRows(all: readonly AccessUser[], { tfa }: AccessData, activity: Activity | undefined) {
+  return all.map((u) => ({
+    ...u,
+    ...activityOf(u.user, activity),
+    expires: expiry(u.expires),
+    tokens: u.tokens.length,
+    second_factors: tfa === undefined ? undefined : factorsOf(u, tfa),
+  }));
+}
+
+function factorsOf(user: AccessUser, tfa: NonNullable<AccessData['tfa']>): readonly string[] {
+  const kinds = tfa.find((t) => t.user === user.user)?.enabled ?? [];
+  const known = user.legacyKeys ? [...kinds, 'old format'] : kinds;
+  return known.length === 0 ? ['none'] : known;
+}
+
+export function tokenRows(all: readonly AccessToken[], activity: Activity | undefined) {
+  return all.map(({ id, privsep, expires, comment }) => ({
+    token: id,
+    privilege_separated: privsep,
+    expires: expiry(expires),
+    comment,
+    ...activityOf(id, activity),
+  }));
+}
+
+function groups(all: NonNullable<AccessData['groups']>, data: AccessData) {
+  const rows = all.map((g) => ({
+    ...g,
+    permissions: data.acl?.filter((e) => e.type === 'group' && e.ugid === g.group).map((e) => `${e.role} on ${e.path}`),
+  }));
+  return sorted(rows, (row) => row.group);
+}
+
+export function roleRow({ role, builtIn, privileges }: NonNullable<AccessData['roles']>[number]) {
+  return { role, built_in: builtIn, privileges: [...privileges].sort() };
+}
+
+function roles(all: NonNullable<AccessData['roles']>) {
+  return sorted(all.map(roleRow), (row) => row.role);
+}
+
+function acl(all: NonNullable<AccessData['acl']>) {
+  const rows = all.map((e) => ({ ...e, kind: e.type, who: e.ugid, propagates: e.propagate }));
+  return sorted(
+    rows,
+    (row) => row.path,
+    (row) => row.kind,
+    (row) => row.who,
+    (row) => row.role,
+  );
+}

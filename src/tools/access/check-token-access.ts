@@ -1,0 +1,130 @@
+import { z } from 'zod';
+import { bool, list, record, table, text } from '../../answer/spec.ts';
+import { readTokenAccess } from '../../models/access/read-token.ts';
+import type { TokenAccess } from '../../models/access/token-access.ts';
+import type { AreaAccess } from '../../models/access/token-areas.ts';
+import type { Grant } from '../../models/access/token-grants.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { expiryText, missingText, reachText, tokenHeadline } from './token-text.ts';
+
+export const checkTokenAccess = defineTool({
+  name: 'check_token_access',
+  title: 'What this token can see',
+  toolset: 'access',
+  description:
+    "Permission denied (403)? Something hidden or missing? Shows what this server's API token can see, the missing privileges, how to grant them, and whether it is read-only.",
+  searchHint: 'permission permissions denied 403 forbidden hidden missing privilege privileges allowed read only see api',
+  params: { risky: z.boolean().describe('Also grants that allow changes').optional() },
+  output: {
+    token: record({
+      token: text(),
+      release: text(),
+      can_write: bool('based on its privileges; this server never writes'),
+      privilege_separated: bool(),
+      expires: text(),
+      owner_enabled: bool(),
+      owner_expires: text(),
+    }),
+    areas: table({
+      area: text(),
+      sees: text('visibility compared with PVEAuditor: all, all with exceptions, some, none or unknown'),
+      missing: list('privileges that would show the rest'),
+      optional: list('privileges beyond PVEAuditor that would show more'),
+      why: text(),
+    }),
+    excess_privileges: table({
+      privilege: text(),
+      allows: text('read, write, or use (only together with other privileges)'),
+      paths: list(),
+      needed_for: list('what this server reads with it'),
+      worth_keeping: bool('no: it is unused, or allows far more than that'),
+    }),
+    grants: table({
+      gives_access_to: text(),
+      kind: text('core or optional'),
+      command: text('run as root on a node'),
+      risk: text('what the token could then change'),
+    }),
+  },
+  async run({ risky = false }, call) {
+    // Clear the cache, because people often call this right after changing permissions.
+    call.session.clearCache();
+    const { data: access, ...gaps } = await readTokenAccess(call);
+    const offered = grantsToShow(access.grants);
+    const grants = offered.filter(({ risk }) => risky || risk === undefined);
+    return {
+      headline: tokenHeadline(access),
+      sections: {
+        token: tokenRecord(access, call.now()),
+        areas: access.areas.map(areaRow),
+        excess_privileges:
+          access.excess.length === 0
+            ? undefined
+            : access.excess.map((e) => ({
+                ...e,
+                allows: e.effect,
+                needed_for: e.opens,
+                worth_keeping: e.justified,
+              })),
+        grants:
+          grants.length === 0
+            ? undefined
+            : grants.flatMap((g) =>
+                g.lines.map((command) => ({ gives_access_to: opensText(g), kind: g.kind, command, risk: g.risk })),
+              ),
+      },
+      gaps,
+      notes: notesOf(access, grants),
+      next: grants.length < offered.length ? [see('check_token_access', 'risky=true adds the grants that allow changes')] : [],
+    };
+  },
+});
+
+function tokenRecord({ identity, release, canWrite, owner }: TokenAccess, nowMs: number) {
+  return {
+    token: identity.id,
+    release: release.text,
+    can_write: canWrite,
+    privilege_separated: owner?.token?.privsep,
+    expires: expiryText(owner?.token?.expires, nowMs),
+    owner_enabled: owner?.enabled,
+    owner_expires: expiryText(owner?.expires, nowMs),
+  };
+}
+
+function areaRow(area: AreaAccess) {
+  return {
+    ...area,
+    missing: missingText(area.lacks),
+    optional: missingText(area.couldSee),
+    why: reachText(area),
+  };
+}
+
+/**
+ * Selects the grants to suggest. Omits discouraged grants, and omits the individual PVEAuditor grants if a single grant covers them
+ * all.
+ */
+function grantsToShow(grants: readonly Grant[]): readonly Grant[] {
+  const everything = grants.some((g) => g.everything);
+  return grants.filter((g) => g.everything || g.kind === 'optional' || (g.kind === 'core' && !everything));
+}
+
+function opensText(grant: Grant): string {
+  return grant.everything ? 'everything that PVEAuditor can see' : grant.areas.join(', ');
+}
+
+function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string[] {
+  const notes = grants.flatMap((g) => g.notes);
+  if (grants.length > 0 && access.areas.some(({ sees, isByLogs }) => sees === 'some' && !isByLogs))
+    notes.push(
+      'This token sees only part of the cluster, which may be intentional. A role on / or /vms would let it see every guest.',
+    );
+  if (access.owner === undefined)
+    notes.push(
+      "The token can't read its own expiry date or privilege separation setting: that needs Sys.Audit on /access/groups.",
+    );
+  if (grants.length > 0) notes.push('The commands are for an administrator to run. This server changes nothing.');
+  return [...new Set(notes)];
+}

@@ -1,0 +1,173 @@
+import { z } from 'zod';
+import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { counted, shareOf } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import {
+  guestsIn,
+  nestedPools,
+  type Pool,
+  type PoolSums,
+  readPoolMembers,
+  readPools,
+  sumGuests,
+} from '../../pve/access/read-pools.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { memoryShare } from '../../pve/guests/guest-memory.ts';
+import { statusOf } from '../../pve/inventory/guest-state.ts';
+import { checkPoolName } from '../../pve/inventory/pools.ts';
+import { type Guest, guestCoverage, type Inventory, readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { mergeStorages, type Storage } from '../../pve/storage/read-storage.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { defineTool } from '../common/define-tool.ts';
+
+export const listPools = defineTool({
+  name: 'list_pools',
+  title: 'Resource pools',
+  toolset: 'cluster',
+  description:
+    'Resource pools: which VMs, containers and storages are in each pool, and how much they use. pool= shows the members of one pool.',
+  searchHint: 'pool pools members resource group dev prod',
+  params: { pool: z.string().min(1).max(200).optional() },
+  paged: true,
+  output: {
+    pool: record({
+      pool: text(),
+      comment: text(),
+      guests: int('direct members only'),
+      running: int(),
+      unknown: int('guests in unknown state; not included in the sums'),
+      cpus: number('assigned'),
+      memory: bytes('assigned'),
+      mem_used: bytes(),
+      nested: list('pools below it'),
+      networks: list(),
+    }),
+    pools: table({
+      pool: text(),
+      comment: text(),
+      guests: int(),
+      guests_including_nested: int('including those in pools below it'),
+      running: int(),
+      unknown: int('guests in unknown state; not included in the sums'),
+      cpus: number('assigned to its guests, without templates'),
+      cpus_used: number(),
+      memory: bytes('assigned'),
+      mem_used: bytes(),
+      boot_disks: bytes('including root file systems; other disks are not counted'),
+      vmids: list('its direct members'),
+    }),
+    guests: table({
+      vmid: int(),
+      type: text(),
+      name: text(),
+      node: text(),
+      status: text(),
+      cpu: percent('usage as a share of its CPUs'),
+      cpus: number('CPU count, or the CPU limit'),
+      mem: percent('memory usage'),
+      memory: bytes(),
+      boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
+    }),
+    storages: table({ storage: text(), state: text(), nodes: list(), used: percent(), total: bytes(), content: list() }),
+  },
+  async run(args, call) {
+    if (args.pool !== undefined) checkPoolName(args.pool);
+    const [pools, inventory, guests] = await Promise.all([readPools(call), readInventory(call), guestCoverage(call)]);
+    if (args.pool !== undefined) return onePool(call, args.pool, pools.data, inventory);
+    const rows = pools.data.map((p) => poolRow(p, pools.data, inventory, guests));
+    return {
+      headline: `${counted(rows.length, `${visiblePrefix(pools)}pool`)}${describeGuests(inventory.guests, pools, guests)}`,
+      sections: { pools: { rows, key: (row) => [row.pool ?? ''] } },
+      gaps: mergeGaps(pools, guests, offlineOf(inventory, inventory.guests)),
+    };
+  },
+});
+
+/** Describes the guest counts, omitting them if the token can't see any guests. */
+function describeGuests(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
+  if (guests.length === 0 && gaps.coverage !== 'complete') return "; this token can't see any guests";
+  const loose = guests.filter((g) => g.pool === undefined).length;
+  const count = (some: number) => counted(some, `${visiblePrefix(gaps)}guest`);
+  const inside = guests.length - loose;
+  // If the token can't see a pool, its guests appear not to be in any pool.
+  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visiblePrefix(pools)}pool`}`;
+}
+
+async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {
+  const members = await readPoolMembers(call, name, pools);
+  const guests = asListed(members.guests, inventory);
+  const merged = mergeStorages(inventory, []);
+  const storages = members.storages.flatMap((storage) => {
+    const rows = merged.filter((s) => s.storage === storage).map(storageRow);
+    // If the storage itself is hidden from this token, only its name is known.
+    return rows.length === 0 ? [{ storage }] : rows;
+  });
+  const sums = sumGuests(guests);
+  const nested = nestedPools(pools, name);
+  const unknown = sums.unknown === undefined ? '' : `, ${sums.unknown} unknown`;
+  const contents = [
+    `${counted(sums.guests, 'guest')} (${sums.running} running${unknown})`,
+    counted(members.storages.length, 'storage'),
+  ];
+  if (members.networks.length > 0) contents.push(counted(members.networks.length, 'network'));
+  if (nested.length > 0) contents.push(counted(nested.length, 'nested pool'));
+  return {
+    headline: `Pool ${name}: ${contents.join(', ')}`,
+    sections: {
+      pool: {
+        ...sums,
+        pool: name,
+        comment: members.comment,
+        mem_used: sums.memoryUsed,
+        nested: nested.length === 0 ? undefined : nested.map((p) => p.pool),
+        networks: nonEmpty(members.networks),
+      },
+      guests: { rows: guests.map(guestRow), key: (row: { vmid?: number | null | undefined }) => [row.vmid ?? 0] },
+      storages: nonEmpty(storages),
+    },
+    gaps: offlineOf(inventory, guests),
+  };
+}
+
+/** Replaces members with their inventory entries, so that all answers show the same state and metrics. */
+function asListed(members: readonly Guest[], inventory: Inventory): readonly Guest[] {
+  const guests = new Map(inventory.guests.map((g) => [g.vmid, g]));
+  return members.map((g) => guests.get(g.vmid) ?? g);
+}
+
+/** Reports missing or stale node data, but only for the nodes that host these guests. */
+function offlineOf(inventory: Inventory, guests: readonly Guest[]) {
+  return reportGaps(inventory, new Set(guests.map((g) => g.node)));
+}
+
+function poolRow(pool: Pool, pools: readonly Pool[], inventory: Inventory, gaps: Gaps) {
+  const members = inventory.guests.filter((g) => g.pool === pool.pool);
+  const sums: PoolSums = sumGuests(members);
+  // The pool may have guests that this token can't see, so zeros would be misleading.
+  if (sums.guests === 0 && gaps.coverage !== 'complete') return { pool: pool.pool, comment: pool.comment };
+  return {
+    ...sums,
+    pool: pool.pool,
+    comment: pool.comment,
+    cpus_used: sums.cpusUsed === undefined ? undefined : Math.round(sums.cpusUsed * 100) / 100,
+    mem_used: sums.memoryUsed,
+    boot_disks: sums.disk,
+    vmids: members.map((g) => String(g.vmid)),
+    guests_including_nested: nestedPools(pools, pool.pool).length === 0 ? undefined : guestsIn(inventory, pool.pool).length,
+  };
+}
+
+function guestRow(g: Guest) {
+  return {
+    ...g,
+    status: statusOf(g),
+    cpus: g.maxCpu,
+    mem: memoryShare(g),
+    memory: g.maxMem,
+    boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,
+  };
+}
+
+function storageRow(s: Storage) {
+  return { ...s, nodes: s.shared ? ['shared'] : s.nodes, used: shareOf(s.used, s.total) };
+}

@@ -1,0 +1,345 @@
+import { z } from 'zod';
+import { bool, extra, int, list, record, table, text, whole } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { attemptReading, complete, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { changeText } from '../../findings/advice.ts';
+import {
+  accessFindings,
+  administrators,
+  factorOf,
+  groupsText,
+  passwordOnlyAdministrators,
+  withOpenLogins,
+} from '../../models/access/access-findings.ts';
+import { describeUseLevel } from '../../models/access/access-verbs.ts';
+import type { KnownObjects } from '../../models/access/dangling-entries.ts';
+import { type AccessFacts, blockedText, factsOf, type Holder, holdersOf, rightsOf } from '../../models/access/holders.ts';
+import { readActivity } from '../../models/access/last-activity.ts';
+import { guestCoverageAt, objectPath, poolsOf } from '../../models/access/read-acl-object.ts';
+import { knownObjects } from '../../models/access/read-known-objects.ts';
+import { readOpenLogins } from '../../models/firewall/read-open-logins.ts';
+import { type AccessData, type AccessUser, readAccess } from '../../pve/access/read-access.ts';
+import { guestsIn } from '../../pve/access/read-pools.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { labelOf } from '../../pve/inventory/guest-names.ts';
+import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import {
+  ACCESS_LISTS,
+  ACCESS_TABLES,
+  type AccessList,
+  accessList,
+  activityNotes,
+  roleRow,
+  tokenRows,
+  userRows,
+} from './access-lists.ts';
+
+/** These findings are listed first within their severity, because they could let an attacker take over the cluster. */
+const TOP_PRIORITY: ReadonlySet<string> = new Set(['admin-without-second-factor', 'root-token', 'token-not-separated']);
+
+export const reviewAccess = defineTool({
+  name: 'review_access',
+  title: 'Users and permissions',
+  toolset: 'access',
+  description:
+    'Who can log in, and who has admin or root rights? Audits users, API tokens, groups, roles, permissions and missing two-factor authentication. on= shows who has access to a guest, node or storage, and what each can do.',
+  searchHint:
+    'user users accounts permissions acl roles rights admin administrator root login log in api token tokens 2fa tfa two factor security who can delete allowed',
+  params: {
+    on: z.string().min(1).max(200).describe('Guest (name or vmid), node, storage, pool or ACL path').optional(),
+    user: z.string().min(1).max(160).describe('Show what this user or token can do').optional(),
+    privilege: z.string().min(3).max(60).describe('Only users and tokens with this privilege, such as VM.Backup').optional(),
+    list: z.enum(ACCESS_LISTS).optional(),
+  },
+  paged: true,
+  output: {
+    summary: record({
+      users: int(),
+      tokens: int(),
+      groups: int(),
+      custom_roles: int(),
+      permissions: int('entries of the access control list'),
+      administrators: list('users, with their second factor, and tokens that could take over the cluster'),
+    }),
+    holders: table({
+      who: text(),
+      kind: text('user or token'),
+      level: text('has admin rights, can make changes, can use, read-only, or locked out (NoAccess)'),
+      roles: list(),
+      through: text(),
+      can: list(),
+      guests: list('guests in the pool'),
+      propagates: bool('also applies below the object'),
+      blocked: text("why the privileges can't be used now"),
+    }),
+    findings: table({
+      severity: text('warning or info'),
+      code: text(),
+      subject: text(),
+      what: text(),
+      command: extra(whole(text('only looks'))),
+      change: extra(whole(text('what a fix risks, then its commands'))),
+    }),
+    ...ACCESS_TABLES,
+  },
+  async run(args, call) {
+    if (args.list !== undefined && args.user === undefined) return listed(args.list, args, call);
+    const [{ data, ...gaps }, inventory] = await Promise.all([readAccess(call), readInventory(call)]);
+    if (args.on === undefined && args.user === undefined && args.privilege === undefined)
+      return review(call, data, gaps, inventory);
+    if (args.user !== undefined && args.on === undefined) return reviewUser(args.user, data, gaps, call, inventory);
+    const path = await objectPath(call, args.on ?? '/', inventory);
+    const guests = path.startsWith('/vms/') ? await guestCoverageAt(call, path, inventory) : NO_GAPS;
+    const pools = await poolsOf(call, path, inventory);
+    const all = mergeGaps(gaps, guests, pools.gaps);
+    const facts = factsOf(data, call.now(), pools.poolsOf);
+    if (facts === undefined || facts.users === undefined) {
+      return {
+        headline: `Can't show who can do what on ${path}: this token can't read ${lacking(data)}`,
+        sections: {},
+        gaps: all,
+      };
+    }
+    if (args.privilege !== undefined) requirePrivilege(args.privilege, facts);
+    const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
+    const holders = holdersOf(facts, path, args.privilege).filter((h) => selection === undefined || matchesUser(h, selection));
+    return {
+      headline: holdersHeadline(path, holders, args.privilege),
+      sections: {
+        holders: {
+          rows: holders.map(holderRow),
+          key: (row) => [LEVEL_ORDER.indexOf(row.level ?? ''), row.who ?? ''],
+        },
+        roles: customRoles(holders, facts),
+      },
+      gaps: all,
+      notes:
+        pools.unread.length === 0
+          ? []
+          : [`Permissions from the pools ${pools.unread.join(', ')} are not included, because their members were not read.`],
+    };
+  },
+});
+
+/** A user and all their tokens, or one specific token. */
+interface UserSelection {
+  readonly user: AccessUser;
+  readonly token: string | undefined;
+}
+
+function matchesUser({ principal }: Holder, { user, token }: UserSelection): boolean {
+  return token === undefined ? principal === user.user || principal.startsWith(`${user.user}!`) : principal === token;
+}
+
+/** Looks up a user (`Erik`) or token (`erik@pve!script`). The realm is optional, and case is ignored. */
+function resolveUser(given: string, users: readonly AccessUser[]): UserSelection {
+  const wanted = given.trim().toLowerCase();
+  const [name = ''] = wanted.split('!');
+  const found = users.filter(
+    ({ user }) => user.toLowerCase() === name || (!name.includes('@') && user.toLowerCase().startsWith(`${name}@`)),
+  );
+  const [user, ...others] = found;
+  const known = users.flatMap((u) => [u.user, ...u.tokens.map((t) => t.id)]);
+  if (user === undefined) throw noSuch('user or token', given, known);
+  if (others.length > 0)
+    throw new ApiError('bad-argument', `user: ${found.map((u) => u.user).join(' or ')}?`, { hint: 'Use only one of them.' });
+  const token = wanted.includes('!')
+    ? user.tokens.find(({ id }) => id.toLowerCase().endsWith(wanted.slice(name.length)))?.id
+    : undefined;
+  if (wanted.includes('!') && token === undefined) throw noSuch('user or token', given, known);
+  return { user, token };
+}
+
+function strongest(holders: readonly Holder[]): string {
+  const level = LEVELS.find((level) => holders.some((h) => h.level === level)) ?? 'locked out';
+  return level === 'can use' ? describeUseLevel(holders.flatMap((h) => h.privileges)) : level;
+}
+
+async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inventory: Inventory) {
+  const facts = factsOf(data, call.now());
+  if (facts?.users === undefined)
+    return { headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}`, sections: {}, gaps };
+  const selection = resolveUser(given, facts.users);
+  const { user, token } = selection;
+  const holders = rightsOf(facts, user).filter((h) => matchesUser(h, selection));
+  const blocked = blockedText(user, facts.now);
+  const tokens = user.tokens.filter(({ id }) => token === undefined || id === token);
+  const activity = await attemptReading(() => readActivity(call, inventory));
+  const groups = user.groups.length === 0 ? 'not in any group' : `in ${groupsText(user)}`;
+  const rights =
+    holders.length === 0
+      ? 'no permissions'
+      : blocked === undefined
+        ? strongest(holders)
+        : 'regains its permissions when reactivated';
+  return {
+    headline: `${token ?? user.user}, ${groups}${blocked === undefined ? '' : `, ${blocked}: currently has no access`}; ${rights}`,
+    sections: {
+      holders:
+        holders.length === 0 ? undefined : holders.map((h) => ({ ...holderRow(h), guests: namesInPool(h.path, inventory) })),
+      roles: customRoles(holders, facts),
+      users: userRows([user], data, activity.data),
+      tokens: tokens.length === 0 ? undefined : tokenRows(tokens, activity.data),
+    },
+    gaps: mergeGaps(gaps, activity),
+    notes: activityNotes(activity.data),
+  };
+}
+
+/** A custom role's name says nothing certain, and a word such as `view` doesn't show which privilege it lacks. */
+function customRoles(holders: readonly Holder[], { roles }: AccessFacts) {
+  const held = new Set(holders.flatMap((holder) => holder.roles));
+  return nonEmpty(roles.filter(({ role, builtIn }) => !builtIn && held.has(role)).map(roleRow));
+}
+
+/** Returns the names of a pool's guests, or just a count if there are many. */
+function namesInPool(path: string, inventory: Inventory): readonly string[] | undefined {
+  const pool = /^\/pool\/(.+)$/.exec(path)?.[1];
+  const members = pool === undefined ? [] : guestsIn(inventory, pool).map(labelOf);
+  if (members.length === 0) return undefined;
+  return members.length > FEW_GUESTS ? [`${members.length} guests`] : members;
+}
+
+const FEW_GUESTS = 10;
+
+async function listed(wanted: AccessList, args: { readonly on?: unknown; readonly privilege?: unknown }, call: Call) {
+  if (args.on !== undefined || args.privilege !== undefined)
+    throw new ApiError('bad-argument', "list= can't be combined with on= or privilege=.", { hint: 'Give either list= or on=.' });
+  const { data, ...gaps } = await readAccess(call);
+  const showsActivity = data.users !== undefined && (wanted === 'users' || wanted === 'tokens');
+  const activity = showsActivity ? await attemptReading(async () => readActivity(call, await readInventory(call))) : undefined;
+  const found = accessList(wanted, data, activity?.data);
+  if (found !== undefined) return { ...found, gaps: mergeGaps(gaps, activity ?? NO_GAPS), notes: activityNotes(activity?.data) };
+  return { headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}`, sections: {}, gaps };
+}
+
+const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
+const LEVEL_ORDER: readonly string[] = LEVELS;
+
+async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
+  const facts = factsOf(data, call.now());
+  if (facts === undefined) {
+    return { headline: `Access can't be reviewed: this token can't read ${lacking(data)}`, sections: {}, gaps };
+  }
+  const { data: known, ...unread } = await knownObjects(call, inventory);
+  const found = accessFindings(facts, known);
+  const logins = passwordOnlyAdministrators(found).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
+  const findings = withOpenLogins(found, logins.data);
+  const warnings = findings.filter((f) => f.severity === 'warning').length;
+  const unjudged = facts.users === undefined ? '; users, tokens and second factors could not be checked' : '';
+  return {
+    headline: `${counted(findings.length, 'access finding')}: ${counted(warnings, 'warning')}, ${findings.length - warnings} info${unjudged}`,
+    sections: {
+      summary: {
+        users: facts.users?.length,
+        tokens: facts.users?.reduce((sum, u) => sum + u.tokens.length, 0),
+        groups: facts.groups?.length,
+        custom_roles: facts.roles.filter((r) => !r.builtIn).length,
+        permissions: facts.acl.length,
+        administrators: facts.users === undefined ? undefined : administrators(facts).map((who) => withFactor(facts, who)),
+      },
+      findings: {
+        rows: findings.map(({ command = 'pveum acl list', change, ...row }) => ({
+          ...row,
+          command,
+          change: change && changeText(change),
+        })),
+        key: (row: {
+          severity?: string | null | undefined;
+          code?: string | null | undefined;
+          subject?: string | null | undefined;
+        }) => [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''],
+      },
+    },
+    gaps: mergeGaps(gaps, unread, logins),
+    notes: reviewNotes(facts, known),
+    next: [
+      ...inventory.guests
+        .slice(0, 1)
+        .map(({ vmid }) => see('review_access', `on=${vmid} shows who can do what to that guest (works with any)`)),
+      ...(facts.users === undefined ? [] : [see('review_access', 'list=users shows names, comments and last activity')]),
+      ...(findings.some(({ change }) => change)
+        ? [see('review_access', 'fields=subject,what,change shows the fixes and their risks')]
+        : []),
+    ],
+  };
+}
+
+const FACTORS = {
+  yes: ' (has a second factor)',
+  none: ' (NO second factor)',
+  'recovery-only': ' (recovery keys only)',
+  legacy: ' (old second factor)',
+  elsewhere: '',
+  unknown: '',
+} as const;
+
+/** Appends a user's two-factor status to the name. Token ids are returned unchanged, because tokens have no second factor. */
+function withFactor(facts: AccessFacts, who: string): string {
+  const user = facts.users?.find((u) => u.user === who);
+  return user === undefined ? who : `${who}${FACTORS[factorOf(facts, user)]}`;
+}
+
+function reviewNotes(facts: AccessFacts, known: KnownObjects): readonly string[] {
+  const unsure = [
+    known.vmids === undefined ? ['guests'] : [],
+    known.storages === undefined ? ['storages'] : [],
+    known.pools === undefined ? ['pools'] : [],
+  ].flat();
+  const open = (facts.realms ?? []).filter((r) => r.type === 'openid' && (facts.users ?? []).some((u) => u.realm === r.realm));
+  return [
+    ...(open.length === 0
+      ? []
+      : [
+          `The identity provider manages second factors for realm ${open.map((r) => r.realm).join(', ')}, so they can't be checked here.`,
+        ]),
+    ...(unsure.length === 0
+      ? []
+      : [
+          `ACL entries for deleted ${unsure.join(', ')} were not checked, because this token can't tell deleted ones from hidden ones.`,
+        ]),
+  ];
+}
+
+function lacking(data: AccessData): string {
+  const missing = [
+    ...(data.acl === undefined ? ['the access control list'] : []),
+    ...(data.roles === undefined ? ['roles'] : []),
+    ...(data.users === undefined ? ['users'] : []),
+  ];
+  return missing.join(' or ');
+}
+
+function requirePrivilege(privilege: string, facts: AccessFacts): void {
+  const known = facts.roles.flatMap((r) => [...r.privileges]).sort();
+  if (!known.includes(privilege)) throw noSuch('privilege', privilege, known);
+}
+
+function holdersHeadline(path: string, holders: readonly Holder[], privilege: string | undefined): string {
+  const able = holders.filter((h) => h.level !== 'locked out' && h.blocked === undefined);
+  const users = able.filter((h) => h.kind === 'user').length;
+  const holderCounts = `${counted(users, 'user')} and ${counted(able.length - users, 'token')}`;
+  if (privilege !== undefined) return `${holderCounts} hold ${privilege} on ${path}`;
+  const changing = able.filter((h) => h.level === 'has admin rights' || h.level === 'can make changes').length;
+  const closed = holders.filter((h) => h.level === 'locked out').length;
+  const locked = closed === 0 ? '' : `; ${closed} locked out by NoAccess`;
+  const blocked = holders.filter((h) => h.blocked !== undefined && h.level !== 'locked out').length;
+  const idle = blocked === 0 ? '' : `; ${blocked} more are disabled or expired`;
+  return `${holderCounts} have permissions on ${path}; ${changing} of them can make changes${idle}${locked}`;
+}
+
+function holderRow(h: Holder) {
+  return {
+    ...h,
+    who: h.principal,
+    roles: nonEmpty(h.roles),
+    can: nonEmpty(h.may),
+    // Propagation is irrelevant for a guest, storage or node, because their ACL paths have no children.
+    propagates: h.level === 'locked out' || /^\/(?:vms|storage|nodes)\/./.test(h.path) ? undefined : h.inherits,
+  };
+}

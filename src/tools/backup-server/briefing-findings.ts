@@ -1,0 +1,114 @@
+import { list, long, table, text } from '../../answer/spec.ts';
+import { shortList } from '../../answer/units.ts';
+import type { HealthSettings } from '../../config/settings.ts';
+import { entriesFor } from '../../findings/accepting.ts';
+import { relationsOf, type Trouble } from '../../findings/causes.ts';
+import { type CheckInfo, type CheckOn, checkContext, type Judged } from '../../findings/check.ts';
+import { evidenceByObject } from '../../findings/evidence.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
+import { groupsOf } from '../../findings/groups.ts';
+import { type Judgement, runChecks } from '../../findings/judge.ts';
+import { SEVERITIES } from '../../findings/severity.ts';
+import { serverChecks } from '../../health/backup-server/catalog.ts';
+import { onEveryServer, type ServerFacts } from '../../health/backup-server/check.ts';
+import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
+import { type ClaimsOn, retiredBy } from '../../models/backup-server/claims.ts';
+import type { Reports } from '../../models/backup-server/read-reports.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+export const findingsTable = table({
+  severity: text(SEVERITIES.join(', ')),
+  id: text(),
+  what: text(),
+  server: text('if there are several'),
+  on: text(),
+  evidence: long(text()),
+  caused_by: text('a less severe finding that explains this one'),
+  leads_to: list('what this finding explains'),
+  related: list('other findings of the same problem, neither cause nor effect'),
+});
+
+const CHECKS: readonly CheckOn<ServerFacts>[] = [...serverChecks.map(onEveryServer), unreadServerCheck];
+
+export async function judgeReports(
+  { reports, unread }: Pick<Reports, 'reports' | 'unread'>,
+  health: HealthSettings,
+  now: number,
+  claimsOn: ClaimsOn,
+): Promise<Judgement<CheckOn<ServerFacts>>> {
+  const { entries: acceptances } = await entriesFor(health, undefined);
+  const facts: ServerFacts = { reports, unread, retired: (group) => retiredBy(claimsOn(group)) };
+  return runChecks(CHECKS, facts, {
+    by: checkContext(now * 1000, health.thresholds),
+    acceptances,
+  });
+}
+
+/** Beyond this many findings of one check and severity, those that add no other reason share a row. */
+const MAX_ALIKE = 6;
+const MAX_NAMES = 30;
+
+/** The troubles of one check and severity on one object. They make one row, and count once. */
+type OnObject = readonly [Trouble, ...Trouble[]];
+
+export function byObject(troubles: readonly Trouble[]): readonly OnObject[] {
+  return [...groupBy(troubles, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
+}
+
+function reasonOf([{ finding, cause, consequences }]: OnObject): string {
+  const related = new Set([cause, ...consequences].map((other) => other?.check.id));
+  return `${finding.reason} ${[...related]}`;
+}
+
+function withOwnRow(alike: readonly OnObject[]): readonly OnObject[] {
+  if (alike.length <= MAX_ALIKE) return alike;
+  const firsts = new Set([...groupBy(alike, reasonOf).values()].map(([first]) => first));
+  return alike.filter((object, index) => index < MAX_ALIKE - 1 || firsts.has(object));
+}
+
+interface Naming {
+  object(on: FindingTarget): string;
+  /** Names a check's findings on these objects. */
+  findings(check: CheckInfo, objects: readonly string[]): readonly string[];
+}
+
+export const BY_ID: Naming = {
+  object: ({ object = '' }) => object,
+  findings: ({ id }, objects) => objects.map((object) => `${id} ${object}`),
+};
+export const IN_WORDS: Naming = {
+  object: ({ title, object = '' }) => title ?? object,
+  findings: ({ what }, objects) => [`${what}: ${objects.join(', ')}`],
+};
+
+export function findingRows(troubles: readonly Trouble[], several: boolean, naming: Naming) {
+  return groupsOf(troubles).flatMap(({ check, severity, members }) => {
+    const common = { severity, id: check.id, what: check.what };
+    const alike = byObject(members);
+    const shown = withOwnRow(alike);
+    const rest = alike.filter((object) => !shown.includes(object)).map(([{ finding }]) => naming.object(finding.on));
+    const rows = shown.map((object) => ({ ...common, ...cellsOf(object, several, naming) }));
+    return rest.length === 0 ? rows : [...rows, { ...common, on: `${rest.length} more`, evidence: shortList(rest, MAX_NAMES) }];
+  });
+}
+
+function cellsOf(troubles: OnObject, several: boolean, naming: Naming) {
+  const { on } = troubles[0].finding;
+  const relations = troubles.map(relationsOf);
+  const [cause] = relations.flatMap(({ causes }) => causes);
+  const listed = (others: readonly Judged[]): readonly string[] | undefined =>
+    nonEmpty(
+      [...groupBy(others, ({ check }) => check)].flatMap(([check, same]) =>
+        naming.findings(check, [...new Set(same.map(({ finding }) => naming.object(finding.on)))]),
+      ),
+    );
+  return {
+    server: several ? on.server : undefined,
+    on: naming.object(on) || 'host',
+    evidence: evidenceByObject(troubles.map(({ finding }) => finding))[0]?.evidence,
+    caused_by: cause && `${cause.check.what}: ${naming.object(cause.finding.on)} (${cause.finding.evidence})`,
+    leads_to: listed(relations.flatMap(({ effects }) => effects)),
+    related: listed(relations.flatMap(({ related }) => related)),
+  };
+}

@@ -1,0 +1,232 @@
+/** The briefing's tables about datastores, namespaces, jobs and hosts. */
+
+import { bytes, duration, forecast, int, list, number, percent, type RowOf, table, text, time } from '../../answer/spec.ts';
+import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';
+import { countMarks } from '../../health/backup-server/backups.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { lossIn } from '../../models/backup-server/lost-backups.ts';
+import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
+import { isKnownAt } from '../../models/backup-server/read-servers.ts';
+import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
+import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
+import { covers, placeText } from '../../pbs/datastores/place.ts';
+import { isScheduled, type Job, syncEndText } from '../../pbs/jobs/job.ts';
+import { keepText } from '../../pbs/jobs/retention.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
+import { hangText } from '../../pbs/tasks/hung.ts';
+import { reasonText } from '../../pbs/tasks/reasons.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+const server = text('if there are several');
+
+export const datastoresTable = table({
+  server,
+  datastore: text(),
+  state: text('available, read-only, offline, unplugged, emptied (its backups have vanished), error or unknown'),
+  used: percent('of its file system, other files included; for S3, of its cache'),
+  free: bytes('for S3, in its cache'),
+  total: bytes(),
+  full_in: forecast('if it keeps growing as in the last 30 days'),
+  snapshots: int(),
+  unverified: int('snapshots that were never verified on this datastore'),
+  dedup: number('size of all backups, divided by the space that they take'),
+  backup_data: bytes('the space that backups took at the last good garbage collection'),
+  gc: text("its garbage collection's state, as for jobs; no-schedule if it never ran and has none"),
+  gc_last: time(),
+  gc_next: time(),
+  gc_freed: bytes(),
+  gc_pending: bytes('no longer needed, but used too recently to be removed'),
+  largest: list('groups by the size of their newest backup, before deduplication'),
+});
+
+export function datastoreRows(report: ServerReport, now: number): RowOf<typeof datastoresTable.columns>[] {
+  const { datastores, groups, survey } = report;
+  return datastores.map((store) => {
+    const { datastore, state, space, collection, namespaces } = store;
+    const held = groups.filter(({ group }) => group.datastore === datastore);
+    const isListed = namespaces?.some((namespace) => survey.listed.has(placeText({ datastore, namespace }))) === true;
+    const { figures, last, nextRun, schedule } = collection?.job ?? {};
+    return {
+      datastore,
+      state: lossIn(store, report)?.left === 0 ? 'emptied' : state,
+      used: shareOf(space?.used, space?.total),
+      free: space?.free,
+      total: space?.total,
+      full_in: space?.fullAt && space.fullAt - now,
+      snapshots: isListed ? countOf(held.map(({ group }) => group)) : undefined,
+      unverified: isListed ? unverifiedIn(held) : undefined,
+      dedup: shareOf(figures?.logical, figures?.onDisk),
+      backup_data: figures?.onDisk,
+      gc: collection?.state === 'never-ran' && schedule === undefined ? 'no-schedule' : collection && stateOf(collection, survey),
+      gc_last: last?.end ?? figures?.time,
+      gc_next: nextRun,
+      gc_freed: figures?.removed,
+      gc_pending: figures?.pending,
+      largest: isListed ? largestOf(held, 2, true) : undefined,
+    };
+  });
+}
+
+function stateOf({ job, state }: JobVerdict, survey: ServerSurvey): string {
+  return hangOfJob(job, survey)?.silence === undefined ? state : 'stuck';
+}
+
+/** Undefined unless all snapshots were read. */
+function unverifiedIn(groups: readonly GroupVerdict[]): number | undefined {
+  return groups.every(({ snapshots }) => snapshots !== undefined)
+    ? countMarks(groups, 'never', 'elsewhere', 'not-yet')
+    : undefined;
+}
+
+function largestOf(groups: readonly GroupVerdict[], most: number, withNamespace: boolean): readonly string[] {
+  return groups
+    .flatMap(({ group, usable }) => (usable?.size === undefined ? [] : [{ group, size: usable.size }]))
+    .sort((a, b) => b.size - a.size)
+    .slice(0, most)
+    .map(({ group, size }) => `${withNamespace ? group.namespace : ''} ${groupName(group)} ${formatBytes(size)}`.trim());
+}
+
+export const namespacesTable = table(
+  {
+    server,
+    namespace: text('/ is the root'),
+    groups: int(),
+    snapshots: int(),
+    unverified: int(),
+    owners: list(),
+    jobs: list('the scheduled jobs that cover it'),
+    largest: list('groups by the size of their newest backup, before deduplication'),
+  },
+  'with datastore=',
+);
+
+export function namespaceRows({ groups, jobs }: ServerReport): RowOf<typeof namespacesTable.columns>[] {
+  return [...groupBy(groups, ({ group }) => placeText(group)).values()].map((held) => {
+    const [{ group: place }] = held;
+    const scopeOf = (job: Job) =>
+      job.kind === 'sync' && job.source.remote === undefined && job.source.datastore === place.datastore
+        ? { ...job, ...job.source }
+        : job;
+    return {
+      namespace: place.namespace || '/',
+      groups: held.length,
+      snapshots: countOf(held.map(({ group }) => group)),
+      unverified: unverifiedIn(held),
+      owners: [...new Set(held.flatMap(({ group }) => group.owner ?? []))],
+      jobs: jobs.flatMap(({ job }) => (isScheduled(job) && covers(scopeOf(job), place) ? [job.id] : [])),
+      largest: largestOf(held, 5, false),
+    };
+  });
+}
+
+export const jobsTable = table({
+  server,
+  kind: text('verify, prune, sync or tape'),
+  job: text(),
+  on: text('datastore/namespace; for a sync job, source > target'),
+  state: text(
+    'ok, misleading-ok (it skips a failed snapshot), warning, failed, running, stuck (it runs, but logs nothing), cannot-start, never-ran, disabled or idle (it keeps everything)',
+  ),
+  last_run: time(),
+  next_run: time('in the past if it cannot start'),
+  schedule: text("in the server's time zone; none means that it runs only when started by hand"),
+  settings: list(),
+  reason: text(),
+});
+
+export function jobRows(report: ServerReport): RowOf<typeof jobsTable.columns>[] {
+  const { jobs, survey } = report;
+  // If the table is cut, it loses the jobs that are in order.
+  const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok');
+  return [...jobs]
+    .sort((a, b) => isQuiet(a) - isQuiet(b))
+    .map((verdict) => {
+      const { job } = verdict;
+      const hang = hangOfJob(job, survey);
+      return {
+        kind: job.kind,
+        job: job.id,
+        on: job.kind === 'sync' ? `${syncEndText(job.source)} > ${syncEndText(job.target)}` : placeText(job),
+        state: stateOf(verdict, survey),
+        last_run: job.last?.end ?? job.last?.start,
+        next_run: isScheduled(job) ? job.nextRun : undefined,
+        schedule: job.schedule ?? 'none',
+        settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
+        reason: hang === undefined ? remarkOn(verdict, report) : hangText(hang),
+      };
+    });
+}
+
+function settingsOf(job: Job): readonly string[] {
+  const when = (isSet: boolean, words: string): readonly string[] => (isSet ? [words] : []);
+  switch (job.kind) {
+    case 'verify':
+      return job.skipsVerified
+        ? [job.outdatedAfter === undefined ? 'never again' : `again after ${job.outdatedAfter} d`]
+        : ['all each time'];
+    case 'prune':
+      return [`keeps ${keepText(job)}`];
+    case 'tape':
+      return [`pool ${job.pool}`, ...job.filters];
+    case 'gc':
+      return [];
+    case 'sync':
+      return [
+        ...job.filters,
+        ...when(job.transferLast !== undefined, `only the last ${job.transferLast}`),
+        ...when(job.verifiedOnly, 'only verified'),
+        ...when(job.encryptedOnly, 'only encrypted'),
+        ...when(job.removesVanished, 'removes what vanished at the source'),
+      ];
+  }
+}
+
+function remarkOn({ job, state, reasons, damaged }: JobVerdict, { groups, survey }: ServerReport): string | undefined {
+  if (state === 'cannot-start') return job.last?.status === 'OK' ? 'the server still shows its old OK' : undefined;
+  if (state === 'misleading-ok')
+    return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
+  const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
+  const missed = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
+  const isUnlisted = job.kind === 'verify' && !isKnownAt(survey, job);
+  const hasUnread = isUnlisted || covered.some(({ snapshots }) => snapshots === undefined);
+  const remarks = [
+    reasonText(job.last?.status, reasons),
+    missed > 0 && `${counted(missed, 'snapshot')} older than its last run never verified`,
+    state === 'ok' && hasUnread && 'an unread snapshot may have failed even so',
+  ];
+  return remarks.filter(Boolean).join('; ') || undefined;
+}
+
+export const hostsTable = table({
+  server: text(),
+  version: text(),
+  uptime: duration(),
+  cpu: percent(),
+  io_wait: percent(),
+  memory: percent('includes the ZFS cache'),
+  root_used: percent(),
+  services: text(),
+  zfs_pools: list(),
+  certificate_expires: time(),
+});
+
+export function hostRows({ host, survey }: ServerReport): RowOf<typeof hostsTable.columns>[] {
+  if (host === undefined) return [];
+  const { version, status, services, zfsPools, certificateExpires } = host;
+  const running = services?.filter(({ state }) => state === 'running').length;
+  return [
+    {
+      server: survey.server,
+      version,
+      uptime: status?.uptime,
+      cpu: status?.cpu,
+      io_wait: status?.ioWait,
+      memory: shareOf(status?.memory.used, status?.memory.total),
+      root_used: shareOf(status?.root.used, status?.root.total),
+      services: services && (services.length === 0 ? 'not reported' : `${running} of ${services.length} running`),
+      zfs_pools: zfsPools && (zfsPools.length === 0 ? ['none'] : zfsPools.map(({ name, health }) => `${name} ${health}`)),
+      certificate_expires: certificateExpires,
+    },
+  ];
+}

@@ -1,0 +1,122 @@
+/** Finds the groups and snapshots that one page of `list_backup_snapshots` is about. */
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import type { Paged, SortKey } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { ClaimsOn } from '../../models/backup-server/claims.ts';
+import { createCopyFinder, knownGroupsOf, secondCopyOf } from '../../models/backup-server/copies.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { groupSortKey, type ServerGroup, type Survey } from '../../models/backup-server/read-survey.ts';
+import { readVerdicts, type Verdicts } from '../../models/backup-server/read-verdicts.ts';
+import { damageOf } from '../../pbs/snapshots/damage.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
+
+export const STATES = ['failed', 'unfinished', 'unverified', 'protected', 'stale', 'uncopied', 'any'] as const;
+type State = (typeof STATES)[number];
+
+export interface Wanted {
+  readonly vmid?: number | undefined;
+  readonly name?: string | undefined;
+  readonly state?: State | undefined;
+}
+
+export interface FoundBackups extends Verdicts {
+  /** Undefined if only groups were asked for. */
+  readonly matches: readonly { readonly verdict: GroupVerdict; readonly snapshot: Snapshot }[] | undefined;
+  readonly unfinished: Paged<unknown>['unfinished'];
+  /** The number of all snapshots to look through, if this page has only some of them. */
+  readonly partOf: number | undefined;
+}
+
+const SNAPSHOT_FILTERS: Partial<Record<State, (snapshot: Snapshot, verdict: GroupVerdict) => boolean>> = {
+  failed: (snapshot) => damageOf(snapshot) !== undefined,
+  // This also finds a damaged manifest, as it always has.
+  unfinished: (snapshot) => !snapshot.finished,
+  unverified: (snapshot, { verified }) =>
+    snapshot.finished && verified.get(snapshot) !== 'ok' && verified.get(snapshot) !== 'failed',
+  protected: (snapshot) => snapshot.protected,
+  any: () => true,
+};
+
+const GROUP_FILTERS: Partial<Record<State, (verdict: GroupVerdict, survey: Survey) => boolean>> = {
+  stale: ({ isOverdue, usable, snapshots, state }) =>
+    isOverdue || (snapshots !== undefined && usable === undefined && state !== 'running'),
+  uncopied: ({ copies, group }, survey) => group.count > 0 && secondCopyOf(copies, survey) !== 'yes',
+};
+
+/** Without a search, a page needs no more snapshots than this. */
+const PAGE_BUDGET = 3_000;
+/** Sorts after every snapshot of a group. */
+const END = Number.MAX_VALUE;
+
+export function isOneGuest({ vmid, name }: Wanted): boolean {
+  return vmid !== undefined || name !== undefined;
+}
+
+export async function findBackups(
+  survey: Survey,
+  wanted: Wanted,
+  after: SortKey | undefined,
+  claimsOn: ClaimsOn,
+): Promise<Reading<FoundBackups>> {
+  const { vmid, name, state = isOneGuest(wanted) ? 'any' : undefined } = wanted;
+  const [snapshotFilter, groupFilter] = [state && SNAPSHOT_FILTERS[state], state && GROUP_FILTERS[state]];
+  const candidates = survey.groups.filter(({ type, id }) => vmid === undefined || (type !== 'host' && id === String(vmid)));
+  const isSearch = name !== undefined || (state ?? 'any') !== 'any';
+  const rest = candidates.filter((group) => after === undefined || compareSortKeys([...groupSortKey(group), END], after) > 0);
+  const planned = withinBudget(rest, isSearch ? SNAPSHOT_BUDGET : PAGE_BUDGET);
+  const relatives = snapshotFilter ? relativesOf(survey, planned) : [];
+  const { data, ...gaps } = await readVerdicts(survey, planned, [...planned, ...relatives]);
+  // What time didn't reach is left to the next page, which wouldn't help against an error.
+  const firstLate = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
+  const groups = firstLate < 0 ? planned : planned.slice(0, Math.max(1, firstLate));
+  const verdicts = data.verdicts
+    .slice(0, groups.length)
+    .filter((verdict) => hasName(verdict, name, claimsOn) && (groupFilter?.(verdict, survey) ?? true));
+  const matches =
+    snapshotFilter &&
+    verdicts.flatMap((verdict) =>
+      (verdict.snapshots ?? []).filter((one) => snapshotFilter(one, verdict)).map((snapshot) => ({ verdict, snapshot })),
+    );
+  const found = {
+    snapshots: data.snapshots,
+    // A guest's group is worth showing even if it is empty.
+    verdicts:
+      matches === undefined || (isOneGuest(wanted) && state === 'any')
+        ? verdicts
+        : [...new Set(matches.map(({ verdict }) => verdict))],
+    matches,
+    unfinished: unfinishedAfter(groups, rest),
+    partOf: groups.length < candidates.length ? countOf(candidates) : undefined,
+  };
+  return withGaps(found, gaps);
+}
+
+/** @param rest the groups from the cursor on, of which the page has the first */
+function unfinishedAfter(groups: readonly ServerGroup[], rest: readonly ServerGroup[]): FoundBackups['unfinished'] {
+  const last = groups.at(-1);
+  const left = rest.slice(groups.length);
+  if (last === undefined || left.length === 0) return undefined;
+  const why = `${counted(countOf(left), 'snapshot')} in ${counted(left.length, 'group')} not read yet`;
+  return { after: [...groupSortKey(last), END], why };
+}
+
+/** The copies and originals of these groups, as far as the budget allows. */
+function relativesOf(survey: Survey, groups: readonly ServerGroup[]): readonly ServerGroup[] {
+  const copiesOf = createCopyFinder(knownGroupsOf(survey), new Map());
+  return withinBudget(
+    groups.map(copiesOf).flatMap(({ synced, origin }) => [...synced, origin].flatMap((one) => one?.group ?? [])),
+  );
+}
+
+function hasName({ group, snapshots = [], copies }: GroupVerdict, name: string | undefined, claimsOn: ClaimsOn): boolean {
+  if (name === undefined) return true;
+  const wanted = name.trim().toLowerCase();
+  const guests = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
+  const texts = [group.comment, ...guests, ...snapshots.map(({ comment }) => comment)];
+  return (
+    [group.id, groupName(group)].some((id) => id.toLowerCase() === wanted) ||
+    texts.some((text) => text?.toLowerCase().includes(wanted))
+  );
+}

@@ -1,0 +1,76 @@
+/** What a list of snapshots adds from other requests: retention and the backup's duration. */
+
+import { complete, type Reading, withGaps } from '../../api/reading.ts';
+import { type GroupVerdict, SAME_RUN } from '../../models/backup-server/group-verdict.ts';
+import type { ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
+import { onServer } from '../../pbs/api/call.ts';
+import { covers } from '../../pbs/datastores/place.ts';
+import { readLocalTime } from '../../pbs/host/read-host.ts';
+import { isScheduled } from '../../pbs/jobs/job.ts';
+import { type Retention, retentionOf } from '../../pbs/jobs/retention.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import { datastoreOf, groupOf, readTasks } from '../../pbs/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+export interface SnapshotDetails {
+  readonly retention: ReadonlyMap<Snapshot, Retention>;
+  /** In seconds. */
+  readonly durations: ReadonlyMap<Snapshot, number>;
+}
+
+/** The server can't filter tasks by group, so this many backup tasks are searched. */
+const MAX_TASKS = 5_000;
+
+export async function readSnapshotDetails(
+  survey: Survey,
+  verdicts: readonly GroupVerdict[],
+  withDurations: boolean,
+): Promise<Reading<SnapshotDetails>> {
+  const byServer = groupBy(verdicts, ({ group }) => group.server);
+  const readEach = <T>(read: (server: ServerSurvey, own: readonly GroupVerdict[]) => Promise<Reading<readonly T[]>>) =>
+    Promise.all(
+      [...survey.servers.values()].map((server) => onServer(server.call, () => read(server, byServer.get(server.server) ?? []))),
+    );
+  const [outcomes, durations] = await Promise.all([readEach(readRetention), withDurations ? readEach(readDurations) : []]);
+  const details = {
+    retention: new Map(outcomes.flatMap(({ data = [] }) => data)),
+    durations: new Map(durations.flatMap(({ data = [] }) => data)),
+  };
+  return withGaps(details, ...outcomes, ...durations);
+}
+
+async function readRetention(
+  { call, pruneJobs = [] }: ServerSurvey,
+  verdicts: readonly GroupVerdict[],
+): Promise<Reading<readonly (readonly [Snapshot, Retention])[]>> {
+  const pruned = verdicts.flatMap(({ group, snapshots = [] }) =>
+    pruneJobs.filter((job) => isScheduled(job) && covers(job, group)).map((job) => ({ job, snapshots })),
+  );
+  if (pruned.length === 0) return complete([]);
+  const localTime = await readLocalTime(call);
+  const outcomes = pruned.flatMap(({ job, snapshots }) => [...retentionOf(job, snapshots, localTime)]);
+  // Later entries win, and one job that removes a snapshot is enough.
+  return complete([...outcomes, ...outcomes.filter(([, outcome]) => outcome === 'removed')]);
+}
+
+async function readDurations(
+  { call }: ServerSurvey,
+  verdicts: readonly GroupVerdict[],
+): Promise<Reading<readonly (readonly [Snapshot, number])[]>> {
+  if (verdicts.length === 0) return complete([]);
+  const { data, ...gaps } = await readTasks(call, { typefilter: 'backup' }, MAX_TASKS);
+  const tasks = groupBy(
+    data.filter(({ type, status }) => type === 'backup' && status === 'OK'),
+    (task) => `${datastoreOf(task)} ${groupOf(task)} ${task.user}`,
+  );
+  const durations = verdicts.flatMap(({ group, snapshots = [] }) =>
+    snapshots.flatMap((snapshot) => {
+      const own = tasks.get(`${group.datastore} ${groupName(group)} ${group.owner}`) ?? [];
+      // A task names no namespace, so two that fit leave it open which is this snapshot's.
+      const [task, another] = own.filter(({ start }) => Math.abs(start - snapshot.time) <= SAME_RUN);
+      return task?.end === undefined || another !== undefined ? [] : [[snapshot, task.end - task.start] as const];
+    }),
+  );
+  return withGaps(durations, gaps);
+}

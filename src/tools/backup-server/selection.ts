@@ -1,0 +1,149 @@
+/** The arguments that the backup server's tools share, and the errors and advice that go with them. */
+
+import { z } from 'zod';
+import { inSentence } from '../../answer/units.ts';
+import type { CallContext } from '../../api/call.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import type { Selection, ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
+import { backupServersOf, type ServerCall } from '../../pbs/api/call.ts';
+import { readRights } from '../../pbs/api/rights.ts';
+import { aclPathOf } from '../../pbs/datastores/place.ts';
+import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { see } from '../../util/words/phrase.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+
+export const server = z.string().min(1).max(32).optional();
+export const datastore = z.string().min(1).max(300).optional();
+export const vmid = z.number().int().min(1).max(999_999_999).optional();
+
+/** The servers that a call is about. */
+export function chosenServers(context: CallContext, name: string | undefined): readonly [ServerCall, ...ServerCall[]] {
+  const all = backupServersOf(context);
+  const [first, ...others] = all.filter(({ session }) => session.name === (name ?? session.name));
+  if (first !== undefined) return [first, ...others];
+  if (name !== undefined && all.length > 0)
+    throw noSuch(
+      'backup server',
+      name,
+      all.map(({ session }) => session.name),
+    );
+  throw new ApiError('not-configured', 'No backup server is configured.', { hint: 'Set PBS_URL and its token.' });
+}
+
+/** Accepts `datastore=main/office`, as answers write it, and `/` for the root namespace. */
+export function selectionOf(args: Selection): Selection {
+  const [store, ...levels] = args.datastore?.split('/') ?? [];
+  const namespace = (args.namespace ?? (levels.length === 0 ? undefined : levels.join('/')))?.replace(/^\/+|\/+$/g, '');
+  return { server: args.server, datastore: store, namespace };
+}
+
+/** Throws the reason if none of the chosen servers could be read, since an answer would then be empty. */
+export async function requireAnswer(chosen: readonly ServerCall[], answered: Iterable<string>, gaps: Gaps): Promise<void> {
+  const names = new Set(answered);
+  if (chosen.some(({ session }) => names.has(session.name))) return;
+  const problems = gaps.problems.filter(({ where }) => chosen.some(({ session }) => session.name === where.server));
+  const [first] = chosen;
+  // The reader has kept its error, which has the advice that a problem lacks.
+  const error = first && (await readFailureOf(first));
+  const message = problems.map(({ where, message: text }) => `Backup server ${where.server}: ${text}`).join(' ');
+  throw new ApiError(
+    error?.kind ?? problems[0]?.kind ?? 'upstream',
+    message || (error?.message ?? 'The backup server could not be read.'),
+    {
+      hint: error && adviceOn(error),
+      needs: error?.needs,
+    },
+  );
+}
+
+function adviceOn({ kind, hint = '' }: ApiError): string | undefined {
+  const isOff = kind === 'unreachable' ? ' A server that is switched on only for backups can be read only then.' : '';
+  return `${hint}${isOff}`.trim() || undefined;
+}
+
+/** What to do about the servers that couldn't be read. */
+export async function readFailureNotes(chosen: readonly ServerCall[]): Promise<readonly string[]> {
+  const errors = await Promise.all(chosen.map(readFailureOf));
+  return [...new Set(errors.flatMap((error) => (error && adviceOn(error)) ?? []))];
+}
+
+async function readFailureOf(call: ServerCall): Promise<ApiError | undefined> {
+  try {
+    await readRights(call);
+    await readDatastoreNames(call);
+    return undefined;
+  } catch (thrown) {
+    return toApiError(thrown);
+  }
+}
+
+/** Throws if the selection names something that isn't there, or that the token can't see. */
+export function requireSelected(survey: Survey, selection: Selection): void {
+  const { datastore: store, namespace } = selection;
+  const servers = [...survey.servers.values()].filter((one) => one.server === (selection.server ?? one.server));
+  // A server that didn't respond may have it.
+  if (survey.gaps.servers.problems.some(({ where }) => where.server === (selection.server ?? where.server))) return;
+  const names = servers.flatMap(({ datastores }) => datastores);
+  if (store !== undefined && !names.includes(store))
+    throw missing('datastore', store, names, servers, () => [`/datastore/${store}`]);
+  const stores = ({ stores: all }: ServerSurvey) => all.filter((one) => one.datastore === (store ?? one.datastore));
+  const listed = servers.flatMap(stores);
+  const known = listed.flatMap(({ namespaces = [] }) => namespaces);
+  // So may a datastore that couldn't be opened, but only one that was asked for by name makes that likely.
+  if (
+    namespace === undefined ||
+    known.includes(namespace) ||
+    (store !== undefined && listed.some(({ namespaces }) => namespaces === undefined))
+  )
+    return;
+  const paths = (one: ServerSurvey) =>
+    stores(one).length === 0 ? ['/datastore'] : stores(one).map((each) => aclPathOf({ ...each, namespace }));
+  const error = missing(
+    'namespace',
+    namespace || '/',
+    known.map((name) => name || '/'),
+    servers,
+    paths,
+  );
+  if (error.kind === 'forbidden' || listed.every(({ namespaces }) => namespaces !== undefined)) throw error;
+}
+
+function missing(
+  what: string,
+  given: string,
+  known: readonly string[],
+  servers: readonly ServerSurvey[],
+  paths: (server: ServerSurvey) => readonly string[],
+): ApiError {
+  const gaps = mergeGaps(
+    ...servers.flatMap((one) => paths(one).map((path) => one.rights.canSeeAll(what, 'Datastore.Audit', path))),
+  );
+  const [needs] = gaps.hidden;
+  if (needs === undefined && known.length > 0) return noSuch(what, given, known, gaps);
+  const message = `No ${what} ${JSON.stringify(given.slice(0, 60))} is visible to this token.`;
+  return new ApiError(needs === undefined ? 'not-found' : 'forbidden', message, {
+    needs,
+    hint: see('get_backup_server', 'shows what it can see.'),
+  });
+}
+
+/** The headline of a list, if no chosen server lets its token see anything. */
+export function noRightsHeadline(survey: Survey, { server: name }: Selection): string | undefined {
+  const chosen = [...survey.servers.values()].filter((one) => one.server === (name ?? one.server));
+  if (chosen.some(({ rights }) => rights.granted.size > 0)) return undefined;
+  return `The token has no privileges on backup server ${inSentence(chosen.map((one) => one.server))}, so no backup can be listed`;
+}
+
+/** Explains empty lists, which is all that the server gives a token without privileges. */
+export function noRightsNotes(survey: Survey): readonly string[] {
+  return [...survey.servers.values()].flatMap(({ server: name, call, rights }) => {
+    if (rights.granted.size > 0) return [];
+    const token = call.session.identity;
+    const grant = (id: string): string => `proxmox-backup-manager acl update / Audit --auth-id ${shellWord(id)}`;
+    return [
+      `The token has no privileges on ${name}, so its lists are empty. A token has only what both it and its user are granted: ${grant(token.split('!')[0] ?? '')}; ${grant(token)}. Repeat that for RemoteAudit and TapeAudit.`,
+    ];
+  });
+}

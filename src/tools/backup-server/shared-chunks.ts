@@ -1,0 +1,12 @@
+import { inSentence } from '../../answer/units.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+
+/** The server doesn't tell which groups need a bad chunk. Doubting them all would hide the one that is known to be damaged. */
+export function sharedChunkNotes(verdicts: readonly GroupVerdict[]): readonly string[] {
+  const withBadChunk = verdicts.filter(({ damaged }) => damaged.some(({ finished }) => finished));
+  const datastores = [...new Set(withBadChunk.map(({ group }) => group.datastore))];
+  if (datastores.length === 0) return [];
+  return [
+    `Groups share chunks, so others, such as a clone's, may be damaged too: verify all of ${inSentence(datastores)} without skipping verified snapshots.`,
+  ];
+}

@@ -1,0 +1,229 @@
+/** The two tables of `list_backup_snapshots`. */
+
+import { bool, bytes, duration, extra, int, list, type RowOf, table, text, time } from '../../answer/spec.ts';
+import { formatDuration, isoTime, shortList } from '../../answer/units.ts';
+import { type ClaimsOn, claimText } from '../../models/backup-server/claims.ts';
+import { endText, type SyncedCopy, secondCopyOf } from '../../models/backup-server/copies.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import type { ServerGroup, Survey } from '../../models/backup-server/read-survey.ts';
+import { covers } from '../../pbs/datastores/place.ts';
+import { isScheduled, serverJobTitle } from '../../pbs/jobs/job.ts';
+import { keepText } from '../../pbs/jobs/retention.ts';
+import { damageOf } from '../../pbs/snapshots/damage.ts';
+import { groupName } from '../../pbs/snapshots/read-groups.ts';
+import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
+import { outcomeOf } from '../../pbs/tasks/read-tasks.ts';
+import { reasonText } from '../../pbs/tasks/reasons.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { SnapshotDetails } from './read-snapshot-details.ts';
+
+const identity = {
+  server: text('if there are several'),
+  datastore: text(),
+  namespace: text('/ is the root'),
+  group: text('type/id; the same group in another namespace is another guest, unless it is a copy'),
+  name: text("from the backup's notes"),
+};
+const size = bytes('before deduplication, so not the space that it takes');
+const verified = text(
+  'ok, failed, damaged (its manifest is), doubtful (it may need a chunk that was found bad or missing), outdated, elsewhere or failed-elsewhere (the result came with a sync), unclear (it may have), not-yet (a job will get to it) or never',
+);
+const encryption = text('encrypted, signed (not encrypted) or none');
+
+export const groupsTable = table({
+  ...identity,
+  guest: list('the configured clusters that back up here as its owner, each with its guest of that id; ids get reused'),
+  state: text(
+    'ok; failed or older-failed (verification); damaged (its newest manifest); doubtful (a chunk is missing); unfinished; running; empty; stale; dormant (for over 30 days); kept (old, but protected or read-only); unread',
+  ),
+  last_usable: time('the newest snapshot that is finished and has not failed verification'),
+  usable_verified: verified,
+  snapshots: int(),
+  restorable_days: int('the age of its oldest usable snapshot'),
+  size,
+  encryption,
+  second_copy: text('yes, behind, unseen, or none that a job on the configured servers makes'),
+  copies: list(),
+  owner: text(),
+  remark: text(),
+  last_verified: extra(time('the newest snapshot that was verified on this datastore')),
+  oldest: extra(time()),
+  protected: extra(int()),
+  retention: extra(list('its prune jobs; a client can prune too')),
+});
+
+export const snapshotsTable = table({
+  ...identity,
+  time: time(),
+  state: text('finished, unfinished, running or damaged'),
+  verified,
+  verified_at: time(),
+  encryption,
+  protected: bool(),
+  size,
+  duration: duration('of its backup task; only for one guest, and while the server has the task'),
+  copies: list('where the same snapshot lies too'),
+  retention: text('the rule that keeps it, or removed if the next prune would remove it'),
+  archives: extra(list()),
+  owner: extra(text()),
+});
+
+export interface RowContext extends SnapshotDetails {
+  readonly survey: Survey;
+  readonly snapshots: ReadonlyMap<ServerGroup, readonly Snapshot[]>;
+  readonly claimsOn: ClaimsOn;
+}
+
+function identityOf({ group, name }: GroupVerdict, { survey }: RowContext) {
+  const { server, datastore, namespace, owner } = group;
+  return {
+    server: survey.identities.length > 1 ? server : undefined,
+    datastore,
+    namespace: namespace || '/',
+    group: groupName(group),
+    name,
+    owner,
+  };
+}
+
+export function groupRow(verdict: GroupVerdict, context: RowContext): RowOf<typeof groupsTable.columns> {
+  const { group, state, usable, snapshots } = verdict;
+  const oldest = snapshots?.findLast(isUsable)?.time;
+  const pruneJobs = context.survey.servers.get(group.server)?.pruneJobs ?? [];
+  const claims = context.claimsOn(verdict.copies.origin?.group ?? group);
+  const hasBackup = snapshots?.some(({ finished }) => finished) ?? group.count > 0;
+  const [copy, copies] = [secondCopyOf(verdict.copies, context.survey), copiesOf(verdict, context.survey.now)];
+  return {
+    ...identityOf(verdict, context),
+    guest: claims.length === 0 ? undefined : claims.map(claimText),
+    state,
+    last_usable: usable?.time,
+    usable_verified: usable && markOf(usable, verdict),
+    snapshots: group.count,
+    restorable_days: oldest && Math.floor((context.survey.now - oldest) / DAY),
+    size: usable?.size,
+    encryption: usable?.encryption,
+    second_copy: hasBackup || copy === 'yes' ? copy : undefined,
+    copies: copies.length > 0 && (hasBackup || copy === 'yes') ? copies : undefined,
+    remark: remarksOn(verdict, context.survey.now).join('; ') || undefined,
+    last_verified: lastVerified(verdict)?.time,
+    oldest,
+    protected: snapshots?.filter((snapshot) => snapshot.protected).length,
+    retention: pruneJobs.flatMap((job) =>
+      isScheduled(job) && covers(job, group) ? [`${serverJobTitle(job)} keeps ${keepText(job)}`] : [],
+    ),
+  };
+}
+
+/** Damage and doubt say more about a snapshot than that nobody has verified it here. */
+function markOf(snapshot: Snapshot, { doubtful, verified: marks }: GroupVerdict): string | undefined {
+  if (snapshot.hasDamagedManifest) return 'damaged';
+  return doubtful.has(snapshot) ? 'doubtful' : marks.get(snapshot);
+}
+
+function lastVerified({ snapshots, verified: marks }: GroupVerdict): Snapshot | undefined {
+  return snapshots?.find((snapshot) => marks.get(snapshot) === 'ok' || marks.get(snapshot) === 'outdated');
+}
+
+function copiesOf({ group, copies: { synced, tapes, origin } }: GroupVerdict, now: number): readonly string[] {
+  const result = (status: string | undefined, ran: boolean): string => (ran ? `job ${outcomeOf(status)}` : 'job never ran');
+  const describe = ({ route: { job }, place, state, newest, isFiltered, obstacle }: SyncedCopy): readonly string[] => {
+    const where = endText(place, group.server);
+    if (state === 'current') return [where];
+    const skipped = isFiltered ? `, now skipped by job ${serverJobTitle(job)}` : '';
+    const why = obstacle === undefined ? skipped : `, as job ${serverJobTitle(job)} skips ${obstacle} backups`;
+    const age = newest === undefined ? 'behind' : `${formatDuration(now - newest)} old`;
+    if (state === 'behind') return [`${where} (${age}${why})`];
+    if (state === 'unseen') return [`${where} (unseen, ${result(job.last?.status, job.last !== undefined)})`];
+    if (!isScheduled(job)) return [];
+    if (state === 'filtered') return [`${where} (skipped by the filter of job ${serverJobTitle(job)})`];
+    return [`${where} (${state === 'waiting' ? 'not yet' : state})`];
+  };
+  return [
+    ...(origin === undefined ? [] : [`copy of ${endText(origin.place, group.server)}`]),
+    ...synced.flatMap(describe),
+    ...tapes.map(({ pool, last }) => `tape ${pool} (${result(last?.status, last !== undefined)})`),
+  ];
+}
+
+function remarksOn(verdict: GroupVerdict, now: number): readonly string[] {
+  const { group, snapshots, failed, damaged, newestWritten, writing, hasOtherOwner, failedTask, longTask, usable } = verdict;
+  const days = (some: readonly Snapshot[]): string =>
+    shortList(
+      some.map((snapshot) => isoTime(snapshot.time)?.slice(0, 10) ?? ''),
+      3,
+    );
+  const broken = snapshots?.filter((snapshot) => isUnfinished(snapshot) && snapshot !== writing?.snapshot) ?? [];
+  const lacking = damaged.filter((snapshot) => damageOf(snapshot) === 'chunk');
+  const unreadable = damaged.filter((snapshot) => damageOf(snapshot) === 'manifest');
+  const inherited = snapshots?.filter((snapshot) => verdict.verified.get(snapshot) === 'failed-elsewhere') ?? [];
+  const kept = snapshots?.filter((snapshot) => snapshot.protected) ?? [];
+  const checked = lastVerified(verdict);
+  return [
+    failed.length > 0 && `failed verification: ${days(failed)}`,
+    inherited.length > 0 && `only its original failed verification, so verify this copy: ${days(inherited)}`,
+    lacking.length > 0 && `may need a chunk that garbage collection misses: ${days(lacking)}`,
+    unreadable.length > 0 && `damaged manifest: ${days(unreadable)}`,
+    newestWritten?.hasDamagedManifest === true && 'backups are refused until that snapshot is removed',
+    usable !== undefined &&
+      verdict.doubtful.has(usable) &&
+      !damaged.includes(usable) &&
+      'the others share its chunks, so they are in doubt',
+    broken.length > 0 && `unfinished: ${days(broken)}`,
+    writing !== undefined && (writing.maybe ? 'its newest is unfinished or still running' : 'a backup is running'),
+    longTask !== undefined && `may be stuck: its task has been running for ${formatDuration(now - longTask.start)}`,
+    failedTask !== undefined && broken.length === 0 && `last backup failed: ${reasonText(failedTask.status)}`,
+    verdict.state === 'ok' &&
+      verdict.interval === undefined &&
+      now - (usable?.time ?? now) > 2 * DAY &&
+      'too few backups to tell if one is overdue',
+    hasOtherOwner && "another owner than the namespace's current backups",
+    checked !== undefined && checked !== usable && `newest verified: ${days([checked])}`,
+    kept.length > 0 && `protected: ${days(kept)}`,
+    snapshots === undefined &&
+      group.lastFinished !== undefined &&
+      `its newest is ${formatDuration(now - group.lastFinished)} old`,
+  ].filter((remark) => remark !== false);
+}
+
+export function snapshotRow(
+  verdict: GroupVerdict,
+  snapshot: Snapshot,
+  context: RowContext,
+): RowOf<typeof snapshotsTable.columns> {
+  const copies = snapshot.finished ? sameSnapshotIn(verdict, snapshot, context) : [];
+  return {
+    ...snapshot,
+    ...identityOf(verdict, context),
+    name: snapshot.comment ?? verdict.name,
+    state: snapshotStateOf(snapshot, verdict),
+    verified: markOf(snapshot, verdict),
+    verified_at: snapshot.verification?.time,
+    retention: context.retention.get(snapshot),
+    duration: context.durations.get(snapshot),
+    // An empty list says that there is none.
+    copies: copies.length > 0 || context.survey.showsAllCopyJobs ? copies : undefined,
+  };
+}
+
+function snapshotStateOf(snapshot: Snapshot, { writing }: GroupVerdict): string {
+  if (snapshot.finished) return 'finished';
+  if (snapshot.hasDamagedManifest) return 'damaged';
+  return snapshot === writing?.snapshot && !writing.maybe ? 'running' : 'unfinished';
+}
+
+function sameSnapshotIn(
+  { group, copies: { synced, origin, tapes } }: GroupVerdict,
+  { time: at }: Snapshot,
+  context: RowContext,
+): readonly string[] {
+  const relatives = [...synced, ...(origin === undefined ? [] : [{ ...origin, state: 'unseen' }])];
+  const places = relatives.flatMap(({ place, group: other, state }) => {
+    const where = endText(place, group.server);
+    const there = other && context.snapshots.get(other);
+    if (there === undefined) return other !== undefined || state === 'unseen' ? [`${where} (unseen)`] : [];
+    const same = there.find((one) => one.time === at && one.finished);
+    return same === undefined ? [] : [isUsable(same) ? where : `${where} (failed)`];
+  });
+  return [...places, ...tapes.flatMap(({ pool, last }) => ((last?.start ?? 0) > at ? [`tape ${pool} (unseen)`] : []))];
+}

@@ -1,0 +1,37 @@
+/** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
+
+import { inSentence } from '../../answer/units.ts';
+import { type Gaps, isNotApplicable, type Problem } from '../../api/reading.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+
+const MAX_NAMED = 3;
+
+/**
+ * Says what didn't answer, such as `datastore nas did not respond`. A missing privilege is an answer.
+ *
+ * @param several whether there are several servers, which a datastore's name doesn't tell apart
+ */
+export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, several: boolean): readonly string[] {
+  const failed = problems.filter((problem) => problem.kind !== 'forbidden' && !isNotApplicable(problem));
+  const datastoreOf = ({ where: { server, datastore } }: Problem): readonly string[] =>
+    datastore === undefined ? [] : [`${datastore.split('/')[0]}${several ? ` on ${server}` : ''}`];
+  const servers = new Set(failed.flatMap(({ where }) => (where.datastore === undefined ? (where.server ?? []) : [])));
+  const silent = new Set(failed.filter(({ kind }) => kind === 'timeout').flatMap(datastoreOf));
+  const unread = new Set(failed.flatMap(datastoreOf).filter((name) => !silent.has(name)));
+  return [
+    ...clauseOf('datastore', silent, 'did not respond'),
+    ...clauseOf('datastore', unread, 'could not be read in full'),
+    ...clauseOf('backup server', servers, 'left requests unanswered'),
+  ];
+}
+
+function clauseOf(noun: string, names: ReadonlySet<string>, predicate: string): readonly string[] {
+  if (names.size === 0) return [];
+  return [`${noun}${names.size === 1 ? '' : 's'} ${inSentence([...names], 'and', MAX_NAMED)} ${predicate}`];
+}
+
+/** Puts the clauses in front of a headline. */
+export function ledBy(clauses: readonly string[], headline: string): string {
+  const lead = clauses.join('; ');
+  return lead === '' ? headline : `${capitalise(lead)}. ${headline}`;
+}

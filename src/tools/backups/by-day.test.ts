@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import { backup, judge, place } from '../../../test/support/backup-facts.ts';
+import { task } from '../../../test/support/health-facts.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
+import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
+import { daysOf, reasonOf } from './by-day.ts';
+
+const DAY = 86_400;
+const MIDNIGHT = Date.UTC(2026, 11, 17) / 1000;
+const NOW = MIDNIGHT + 7 * 3_600;
+/** Two in the morning, `ago` days ago. */
+const night = (ago: number): number => MIDNIGHT - ago * DAY + 2 * 3_600;
+
+function guest(times: readonly number[], more: Partial<GuestCoverage> = {}): GuestCoverage {
+  const none = judge({ everywhere: { backups: [], places: [place('nas')] } });
+  return { ...none, good: times.map((time) => backup(0, { time })), ...more };
+}
+
+function runs(known: number | undefined, ...own: readonly GuestRun[]): BackupRuns {
+  return { byGuest: new Map([[100, own]]), knownSince: new Map(known === undefined ? [] : [['pve1', known]]) };
+}
+const ok = (ago: number): GuestRun => ({ task: task('vzdump'), time: night(ago), ok: true, why: undefined, storage: undefined });
+const failed = (ago: number, why?: string): GuestRun => ({
+  task: task('vzdump'),
+  time: night(ago),
+  ok: false,
+  why,
+  storage: undefined,
+});
+
+test("a day without a backup is unknown unless that day's runs are known", () => {
+  const kept = guest([night(0), night(1), night(2)]);
+  expect(daysOf(kept, 'fresh', runs(undefined), NOW)).toBe('???????????bbb');
+  expect(daysOf(kept, 'fresh', runs(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
+  expect(daysOf(kept, 'fresh', runs(night(5)), NOW)).toBe('?????????nnbbb');
+});
+
+test('a successful run counts as a backup even if the backup has since been pruned', () => {
+  expect(daysOf(guest([night(1)]), 'fresh', runs(night(30), ok(1), failed(2), failed(3), ok(4), ok(5)), NOW)).toBe(
+    'nnnnnnnnbboobf',
+  );
+});
+
+test('today shows the current state of the guest', () => {
+  expect(daysOf(guest([]), 'unseen', runs(night(30)), NOW)).toBe('nnnnnnnnnnnnn?');
+  expect(daysOf(guest([night(3)]), 'old', runs(undefined), NOW)).toBe('??????????b??o');
+});
+
+test('gives the most specific known reason', () => {
+  const why = (more: Partial<GuestCoverage>, ...own: readonly GuestRun[]) => reasonOf(guest([], { ...more, runs: own }), 'old');
+  expect(why({}, failed(1, 'no space'), failed(2), ok(3))).toBe('failed 2 times: no space');
+  expect(why({ mayHaveMoreFailures: true }, failed(1), failed(2))).toBe('failed at least 2 times');
+  expect(why({}, failed(1), failed(2))).toBe('failed 2 times');
+  expect(why({}, ok(1), failed(2))).toMatchInlineSnapshot(`"never backed up by job nightly"`);
+  expect(why({ targets: [] })).toMatchInlineSnapshot(`"not in any job"`);
+  expect(why({ copies: [backup(0)], flaws: ['newest backup is unusable'] })).toMatchInlineSnapshot(`"newest backup is unusable"`);
+  expect(why({ age: 9 * DAY })).toMatchInlineSnapshot(`"no recent backup from job nightly; the last backup is 9 d old"`);
+  const volumes = [{ key: 'scsi1', size: 2 ** 37 }];
+  const incomplete = guest([], { state: 'incomplete', leftOut: { volumes, data: volumes, loss: 'most' } });
+  expect(reasonOf(incomplete, 'fresh')).toMatchInlineSnapshot(`"its backups lack scsi1 (128 GiB)"`);
+});

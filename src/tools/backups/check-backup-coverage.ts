@@ -1,0 +1,257 @@
+import { z } from 'zod';
+import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
+import { counted, formatDuration } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
+import { failedNewest } from '../../models/backups/backup-flaws.ts';
+import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
+import { betterCopyText } from '../../models/backups/coverage-issues.ts';
+import { guestsWithoutJob } from '../../models/backups/guests-without-job.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { type OrphanGroup, orphansOf, REUSED } from '../../models/backups/orphans.ts';
+import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
+import { COVERAGE_STATES, type CoverageState } from '../../models/backups/verdict.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
+import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
+import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
+import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { isHarmful } from '../../pve/tasks/survived-errors.ts';
+import { secondsIn } from '../../util/time/typed-times.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node, vmid } from '../common/params.ts';
+import { guestColumns, guestRow } from './coverage-row.ts';
+import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
+import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
+
+export const checkBackupCoverage = defineTool({
+  name: 'check_backup_coverage',
+  title: 'Backup coverage',
+  toolset: 'backups',
+  description:
+    'Is everything backed up? Shows which VMs are not backed up, or have only an old or incomplete backup, and why: no backup job, last backup failed or too old, disks left out. Worst first. Also finds backups of deleted guests.',
+  searchHint: 'backups backed up last recent missing not without restore unprotected failed old pbs vzdump vm vms guests job',
+  params: {
+    state: z.enum(COVERAGE_STATES).optional(),
+    node: node.optional(),
+    pool: z.string().min(1).max(200).optional(),
+    vmid: vmid.optional(),
+    max_age: z.string().min(2).max(12).describe('Maximum backup age, such as 36h; default: from the job schedule').optional(),
+  },
+  paged: true,
+  output: {
+    guests: table(guestColumns),
+    orphans: table(
+      {
+        vmid: int(),
+        type: text(),
+        storage: text(),
+        backups: int(),
+        newest: time(),
+        size: bytes(),
+        protected: int(),
+        guest: text(),
+        other_owner: text("its owner on the backup server, if that isn't this cluster"),
+      },
+      'backups without a guest',
+    ),
+    log_excerpt: prose("with vmid=, of the guest's last backup if that failed"),
+  },
+  async run(args, call, page) {
+    const maxAge = args.max_age === undefined ? undefined : ageOf(args.max_age);
+    const inventory = await readInventory(call);
+    if (args.node !== undefined) requireNode(inventory, args.node);
+    if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
+    if (args.vmid !== undefined) await resolveGuest(call, { vmid: args.vmid });
+    const matching = inventory.guests.filter((g) => matches(g, args));
+    const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
+    const judged = chosen.filter((g) => !g.template);
+    if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported);
+    const asks = (field: string): boolean => page.fields?.includes(field) === true;
+    const byDay = ['days', 'days_verified', 'days_copies', 'reason'].some(asks);
+    const asked = args.state === 'template' || args.vmid !== undefined ? chosen : judged;
+    const [{ data, ...gaps }, guests] = await Promise.all([
+      readCoveragePage(call, inventory, { guests: asked, maxAge, byDay }, page),
+      guestCoverage(call),
+    ]);
+    const { covered, scan, part, keys } = data;
+    // A guest's row waits for the page that reads its snapshots.
+    const inPart = part && new Set(part.guests);
+    const shown = covered.filter((c) => (args.state ?? c.state) === c.state && inPart?.has(c.guest) !== false);
+    const filtered = args.state !== undefined || args.node !== undefined || args.pool !== undefined || args.vmid !== undefined;
+    const orphans =
+      filtered || scan.continued ? [] : await labelled(call, orphansOf(data.found, inventory.guests, data.creationTimes), guests);
+    const unread = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
+    const visible = visiblePrefix(guests);
+    const isOnePage = scan.unfinished === undefined && !scan.continued;
+    const one = args.vmid === undefined ? undefined : covered.find(({ state }) => state !== 'template');
+    const summary = one ? guestHeadline(one, page.asked) : headlineOf({ covered, visible, asked: args.state, orphans });
+    const excerpt = one && (await readRunExcerpt(call, one.guest.vmid, one.lastRun));
+    const rowOf = (c: GuestCoverage) => {
+      const row = guestRow(c, data.definitions, page.asked, byDay ? data.runs : undefined);
+      // The headline about one guest names its best copy.
+      const better = one ? undefined : betterCopyText(c, page.asked);
+      return better === undefined ? row : { ...row, issues: [...(row.issues ?? []), better] };
+    };
+    return {
+      headline: `${isOnePage ? '' : wholeText(judged.length, data.withoutJob, visible)}${summary}`,
+      sections: {
+        guests: {
+          rows: shown.map(rowOf),
+          key: (row) => keys.get(row.vmid ?? 0) ?? [],
+          unfinished: scan.unfinished ?? part?.unfinished,
+        },
+        orphans: orphans.length === 0 ? undefined : orphans.map(orphanRow),
+        log_excerpt: excerpt?.data,
+      },
+      gaps: mergeGaps(
+        gaps,
+        unreported,
+        excerpt ?? guests,
+        offlineGaps(inventory, new Set(chosen.map((g) => g.node))),
+        truncationGaps(part !== undefined, unread),
+      ),
+      notes: notesOf({ ...data, templates: chosen.length - judged.length, orphans, maxAge }),
+      next: await stepsToFailure(call, shown),
+    };
+  },
+});
+
+async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
+  const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
+  const toLog = failed.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows the log of a failed run.`));
+  return [...(await readServerSideSteps(call, failed)), ...toLog];
+}
+
+interface Filters {
+  readonly node?: string | undefined;
+  readonly pool?: string | undefined;
+  readonly vmid?: number | undefined;
+}
+
+function matches(guest: Guest, filters: Filters): boolean {
+  return (
+    (filters.node === undefined || guest.node === filters.node) &&
+    (filters.pool === undefined || isInPool(guest, filters.pool)) &&
+    (filters.vmid === undefined || guest.vmid === filters.vmid)
+  );
+}
+
+/** Parses `max_age` into seconds. */
+function ageOf(given: string): number {
+  const seconds = secondsIn(given);
+  if (seconds === undefined)
+    throw new ApiError('bad-argument', `max_age: ${JSON.stringify(given)} is not an age.`, { hint: 'Use 36h, 2d or 1w.' });
+  return seconds;
+}
+
+interface LabelledOrphan extends OrphanGroup {
+  /** Undefined if the VMID now belongs to another guest. */
+  readonly absence: Absence | undefined;
+}
+
+/**
+ * Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops backups that belong to hidden guests.
+ */
+async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
+  const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
+  const absence = await absenceOf(call, numbers, guests);
+  return orphans
+    .map((o): LabelledOrphan => ({ ...o, absence: o.numberReused ? undefined : absence(o.vmid) }))
+    .filter(({ absence }) => absence !== 'hidden');
+}
+
+interface HeadlineFacts {
+  readonly covered: readonly GuestCoverage[];
+  readonly visible: string;
+  /** The `state` that the caller asked for. */
+  readonly asked: CoverageState | undefined;
+  readonly orphans: readonly LabelledOrphan[];
+}
+
+/** What is known of all guests if a page judges only some of them. */
+function wholeText(guests: number, withoutJob: number | undefined, visible: string): string {
+  const uncovered = withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`;
+  return `${counted(guests, `${visible}guest`)}${uncovered}. On this page: `;
+}
+
+/** Answers "Can I restore it?". */
+function guestHeadline({ state, best, errors }: GuestCoverage, now: number): string {
+  const logged = errors
+    .filter(isHarmful)
+    .slice(0, 1)
+    .map(({ means }) => `; its last backup logged an error: ${means}`);
+  return `1 guest: 1 ${stateText(state)}${logged.join('')}${best === undefined ? '' : `; ${bestCopyText(best, now)}`}`;
+}
+
+function stateText(state: CoverageState): string {
+  return state === 'hidden' ? 'not checked' : state;
+}
+
+function headlineOf({ covered, visible, asked, orphans }: HeadlineFacts): string {
+  const judged = covered.filter((c) => c.state !== 'template');
+  const counts = COVERAGE_STATES.filter((s) => s !== 'template')
+    .map((state) => ({ state, count: judged.filter((c) => c.state === state).length }))
+    .filter(({ state, count }) => count > 0 || state === asked)
+    .map(({ state, count }) => `${count} ${stateText(state)}`);
+  const excluded = judged.filter((c) => c.leftOut.volumes.length > 0).length;
+  const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
+  const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
+  const orphanClause = orphans.some(({ absence }) => absence === 'unknown')
+    ? 'whose guest is deleted or hidden'
+    : 'with no matching guest';
+  const left = vmids === 0 ? '' : `; also found backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
+  const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
+  return `${counted(judged.length, `${visible}guest`)}${states}${disks}${safetyClause(judged)}${left}`;
+}
+
+/** Counts the guests with a backup that logged errors or failed verification, and those without a second copy. */
+function safetyClause(judged: readonly GuestCoverage[]): string {
+  const known = judged.filter(({ safety }) => safety !== undefined);
+  const counts = [
+    [judged.filter(({ errors }) => errors.some(isHarmful)), 'whose last backup logged errors'],
+    [known.filter(({ copies }) => failedNewest(copies) !== undefined), 'whose newest backup failed verification'],
+    [known.filter(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no'), 'without a second copy'],
+  ] as const;
+  return counts.map(([{ length }, words]) => (length === 0 ? '' : `; ${length} ${words}`)).join('');
+}
+
+function orphanRow(o: LabelledOrphan) {
+  return {
+    ...o,
+    backups: o.count,
+    newest: o.newest.time,
+    protected: o.protectedCount === 0 ? undefined : o.protectedCount,
+    guest: o.absence === undefined ? REUSED : ABSENCE_LABELS[o.absence],
+    other_owner: o.newest.otherOwner,
+  };
+}
+
+interface NoteFacts extends CoveragePage {
+  readonly templates: number;
+  readonly orphans: readonly LabelledOrphan[];
+  readonly maxAge: number | undefined;
+}
+
+function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, unsearched }: NoteFacts): readonly string[] {
+  const notes: string[] = [];
+  if (maxAge !== undefined) notes.push(`Backups older than ${formatDuration(maxAge)} (max_age) count as stale.`);
+  if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
+  const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
+  if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
+  if (covered.some(({ judged, best }) => judged?.source === 'dry-run' || best?.source === 'dry-run'))
+    notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
+  if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
+  if (unsearched > 0) notes.push(`The last backup's log of ${counted(unsearched, 'guest')} was not searched for errors.`);
+  if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
+  if (servers !== '' && !scan.continued && covered.length > 1)
+    notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
+  const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
+  if (shared) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
+  if (orphans.some(({ absence }) => absence === 'unknown'))
+    notes.push("Guests that this token can't see look like deleted guests.");
+  return notes;
+}

@@ -1,0 +1,92 @@
+import { bool, bytes, detail, duration, extra, int, list, type RowOf, text, time, whole } from '../../answer/spec.ts';
+import { verificationOf } from '../../models/backups/best-copy.ts';
+import { countOfCopies, SOURCE_ABOUT } from '../../models/backups/copy.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { issuesOf } from '../../models/backups/coverage-issues.ts';
+import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
+import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
+import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { retentionOf } from '../../pve/backups/retention.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { DAYS_ABOUT, DAYS_COPIES_ABOUT, DAYS_VERIFIED_ABOUT, daysCopiesOf, daysOf, daysVerifiedOf, reasonOf } from './by-day.ts';
+import { safetyColumns, safetyRow } from './safety-answer.ts';
+
+export const guestColumns = {
+  vmid: int(),
+  name: text(),
+  node: text(),
+  state: text(COVERAGE_STATES.join(', ')),
+  today: extra(text('whether it could be restored now: fresh, old, none (found) or unseen')),
+  days: extra(text(DAYS_ABOUT)),
+  days_verified: extra(text(DAYS_VERIFIED_ABOUT)),
+  days_copies: extra(text(DAYS_COPIES_ABOUT)),
+  reason: extra(text('why it is not fresh, or what is left out')),
+  last_backup: time('newest usable backup'),
+  max_age: duration('maximum age according to the schedules'),
+  backup_storage: text(),
+  size: extra(bytes()),
+  verified: extra(text('ok, failed or none')),
+  encrypted: extra(bool()),
+  ...safetyColumns,
+  verified_at: detail(safetyColumns.verified_at),
+  last_verified_backup: detail(safetyColumns.last_verified_backup),
+  second_copy_on: detail(safetyColumns.second_copy_on),
+  second_copy_time: detail(safetyColumns.second_copy_time),
+  oldest_backup: detail(safetyColumns.oldest_backup),
+  best_copy: detail(time('the backup to restore from, which may be a synced copy')),
+  best_copy_on: detail(text()),
+  best_copy_verified: detail(text('yes, no, doubtful or unseen')),
+  backups: detail(int('on all storages')),
+  protected: extra(int()),
+  jobs: detail(list('enabled jobs that select it')),
+  job_titles: extra(list('the same jobs, by their comment or their schedule and target')),
+  excluded: list('volumes excluded from its backups'),
+  retention: extra(text()),
+  issues: whole(list()),
+  source: detail(text(SOURCE_ABOUT)),
+};
+
+/**
+ * @param now seconds since the epoch
+ * @param runs given if the columns about the last days are wanted
+ */
+export function guestRow(
+  c: GuestCoverage,
+  definitions: readonly StorageDefinition[],
+  now: number,
+  runs: BackupRuns | undefined,
+): RowOf<typeof guestColumns> {
+  const { guest, copies, best, restorable: today, targets = [] } = c;
+  const [last] = c.good;
+  const isUncounted = (copies.length === 0 && !c.isAllRead) || copies.some(({ source }) => source === 'log');
+  const rules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
+  return {
+    // Spread `guest` last, because Node 20 is slow to add properties after a spread.
+    state: c.state,
+    today,
+    source: c.source,
+    days: runs && daysOf(c, today, runs, now),
+    days_verified: runs && daysVerifiedOf(c, now),
+    days_copies: runs && daysCopiesOf(c, now),
+    reason: runs && reasonOf(c, today),
+    last_backup: last?.time,
+    max_age: c.allowed,
+    backup_storage: last?.storage,
+    size: last?.size,
+    verified: last?.verification,
+    encrypted: last?.encrypted,
+    best_copy: best?.time,
+    best_copy_on: best?.storage,
+    best_copy_verified: best && verificationOf(best),
+    backups: isUncounted ? undefined : countOfCopies(copies.filter(({ unfinished }) => !unfinished)),
+    protected: copies.filter((copy) => copy.protected === true).length || undefined,
+    jobs: nonEmpty(targets.map(({ job }) => job.id)),
+    job_titles: nonEmpty(targets.map(({ job }) => backupJobTitle(job))),
+    excluded: nonEmpty(c.leftOut.volumes.map(({ key }) => key)),
+    retention: [...rules].join('; ') || undefined,
+    issues: nonEmpty(issuesOf(c)),
+    ...(c.safety && safetyRow(c.safety, last)),
+    ...guest,
+  };
+}

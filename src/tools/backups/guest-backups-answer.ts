@@ -1,0 +1,123 @@
+/** What get_guest says about a guest's backups. */
+
+import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { SOURCE_ABOUT, sourceOf } from '../../models/backups/copy.ts';
+import { doubtsOn, otherNameText, otherOwnerText, othersText } from '../../models/backups/coverage-issues.ts';
+import { lossText } from '../../models/backups/left-out.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { type GuestBackups, type StorageBackups, summarize } from '../../models/backups/read-guest-backups.ts';
+import { safetyIssues } from '../../models/backups/safety-issues.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import { describeSafety, NO_SECOND_COPY_NOTE, type safetyColumns, safetyRow } from './safety-answer.ts';
+
+export const backupColumns = {
+  storage: text(),
+  node: text('local storages only'),
+  backups: int(),
+  newest: time('newest usable backup'),
+  oldest: time(),
+  protected: int(),
+  newest_size: bytes(),
+  verified: text('verification state of the newest backup'),
+  verified_elsewhere: bool('that state was synced from another copy'),
+  source: detail(text(SOURCE_ABOUT)),
+};
+
+export function backupRows(backups: GuestBackups | undefined, nowMs: number): readonly RowOf<typeof backupColumns>[] | undefined {
+  if (backups === undefined) return undefined;
+  const mirrors = new Map(backups.safety?.mirrors.map(({ label, copies }) => [label, copies]));
+  const mirrored = [...mirrors].map(([storage, copies]) => summarize({ storage, node: undefined, copies }, nowMs / 1000));
+  return [...backups.storages, ...mirrored]
+    .filter((s) => s.count > 0)
+    .map((s) => ({
+      ...s,
+      backups: s.isByLogs ? undefined : s.count,
+      source: s.newest && sourceOf(s.newest),
+      newest: s.newest?.time,
+      oldest: s.count > 1 && !s.isByLogs ? s.oldest : undefined,
+      protected: s.protectedCount === 0 ? undefined : s.protectedCount,
+      newest_size: s.newest?.size,
+      verified: s.newest?.isDoubtful && !s.newest.mayBeUnfinished ? 'doubtful' : s.newest?.verification,
+      verified_elsewhere: s.newest?.isVerifiedHere === false || undefined,
+    }));
+}
+
+export function backupSafety(backups: GuestBackups | undefined): RowOf<typeof safetyColumns> | undefined {
+  return backups?.safety?.everywhere.length ? safetyRow(backups.safety, backups.storages[0]?.newest) : undefined;
+}
+
+/**
+ * Summarises the backups, e.g. `newest backup is 14 h old, on pbs-main`. Never claims that an unchecked
+ * storage has no backups.
+ */
+export function describeBackups(backups: GuestBackups, nowMs: number): string {
+  const newest = backups.storages[0]?.newest;
+  const { best } = backups;
+  if (newest?.isDoubtful && best !== undefined && !best.isDoubtful)
+    return `the backups on ${newest.storage} are in doubt; ${bestCopyText(best, nowMs / 1000)}`;
+  const parts = [describeNewest(backups, nowMs), describeTrust(backups, nowMs / 1000), newest && lossText(backups.leftOut)];
+  return parts.filter((part) => part !== undefined).join('; ');
+}
+
+/** What suggests that backups with its id are another guest's. */
+export function ownershipClauses({ storages, others, otherName }: GuestBackups): readonly string[] {
+  const newest = storages[0]?.newest;
+  const clauses = newest === undefined ? [othersText(others)] : [otherNameText(otherName), otherOwnerText([newest])];
+  return clauses.filter((clause) => clause !== undefined);
+}
+
+/** Whether the newest backup can be trusted and, if not, which to restore from. */
+function describeTrust({ storages, safety, best }: GuestBackups, now: number): string | undefined {
+  const newest = storages[0]?.newest;
+  if (best === undefined) return undefined;
+  if (newest === undefined) return bestCopyText(best, now);
+  if (newest.isDoubtful) return newest.mayBeUnfinished ? 'it may be unfinished' : 'it is in doubt';
+  return safety && describeSafety(safety, newest, now);
+}
+
+function describeNewest(backups: GuestBackups, nowMs: number): string {
+  if (backups.storages.length === 0) return 'backups unknown';
+  const good = backups.flaws.length > 0 ? 'good ' : '';
+  const newest = backups.storages.find((s) => s.newest?.time !== undefined);
+  if (newest?.newest?.time !== undefined) {
+    // The storages that were not read may hold a newer backup.
+    const left = backups.notAsked.length + backups.unread;
+    const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
+    const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
+    return `newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
+  }
+  if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
+  // The storages that couldn't be read may hold a good backup.
+  if (backups.unread > 0 && (good !== '' || backups.storages.every((s) => s.count === 0))) {
+    const read =
+      backups.storages.length > 3
+        ? `the ${backups.storages.length} storages checked`
+        : inSentence(backups.storages.map(placeOf), 'or');
+    return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
+  }
+  if (good !== '') return 'NO GOOD BACKUP on the storages checked';
+  if (backups.storages.some((s) => s.count > 0)) return 'backups of unknown age';
+  return backups.hidden ? 'no backup on the storages this token can see' : 'NO BACKUP on the storages checked';
+}
+
+function placeOf({ storage, node }: StorageBackups): string {
+  return node === undefined ? storage : `${storage} (${node})`;
+}
+
+export function backupNotes(backups: GuestBackups | undefined, thorough: boolean): readonly string[] {
+  const without = backups?.storages.filter((s) => s.count === 0 && !s.isByLogs).map(placeOf) ?? [];
+  const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
+  const hasBackup = backups?.best !== undefined;
+  const isByLogs = backups?.storages.some((s) => s.isByLogs && (s.count > 0 || !hasBackup));
+  const flaws = [
+    ...(isByLogs ? [BY_LOGS_NOTE] : []),
+    ...issues.map((issue) => `${capitalise(issue)}.`),
+    ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
+  ];
+  const hasNone = without.length === backups?.storages.length;
+  if (without.length === 0 || !(hasNone || thorough)) return flaws;
+  const all = thorough ? '' : '; sections=backups checks all storages';
+  return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}${all}.`];
+}

@@ -1,0 +1,277 @@
+import { z } from 'zod';
+import { bytes, extra, forecast, int, list, number, percent, type RowOf, record, table, text } from '../../answer/spec.ts';
+import { counted, FORECAST_REACH, shareOf } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { forecastStorages, type StorageForecast } from '../../models/metrics/forecast.ts';
+import { readStorageHistories } from '../../models/metrics/read-storage-histories.ts';
+import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
+import { type NodeCapacity, type NodeOutlook, outlooksOf } from '../../models/placement/capacity.ts';
+import { readPlacement } from '../../models/placement/read-placement.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
+import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { byFileSystem } from '../../pve/storage/file-systems.ts';
+import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node, storage } from '../common/params.ts';
+import { headlineOf, overviewNotes, storageHeadline, tightPools } from './capacity-text.ts';
+import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts';
+import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
+
+/** Maximum number of names to show when listing the guests that don't fit on any other node. */
+const MAX_NAMED = 6;
+
+const nodeColumns = {
+  node: text(),
+  status: text(),
+  cpus: int(),
+  cpu: percent('usage across all CPUs'),
+  vcpus: number('assigned to active guests'),
+  vcpus_per_cpu: number(),
+  memory: bytes(),
+  mem: percent('used'),
+  mem_allocated: percent('share of memory assigned to active guests'),
+  active_guests: int('guests that hold memory: running, paused, starting'),
+  if_node_fails: text('fits, fits-by-use, does-not-fit, nothing-runs, no-other-node or unknown'),
+  no_room: list("guests whose assigned memory wouldn't be free elsewhere"),
+  no_room_count: extra(int()),
+  pinned: list("HA guests for which HA's rules leave no other node"),
+  quorum_if_node_fails: text('kept or lost'),
+  ceph_if_node_fails: text('stops or may stop; empty if it keeps working'),
+  without_ha: extra(int("running guests that HA wouldn't restart")),
+};
+
+const storageColumns = {
+  storage: text(),
+  node: text('local storages only'),
+  type: text(),
+  used: percent(),
+  free: bytes('some of the unused space may be reserved'),
+  total: bytes(),
+  per_day: bytes('growth of its file system'),
+  full_in: forecast(),
+  trend: text('growing, flat, shrinking, noisy or short-history'),
+  confidence: text('how reliable full_in is'),
+};
+
+export const checkCapacity = defineTool({
+  name: 'check_capacity',
+  title: 'Capacity and forecast',
+  toolset: 'metrics',
+  description:
+    'When will a disk or storage be full? Where does a new VM fit (memory=16G disk=200G)? Is memory overcommitted? What happens if a node fails or goes down for maintenance: can the others keep everything running (N-1)? deep=true finds oversized VMs (one or two requests each).',
+  searchHint:
+    'forecast growth grow full space room fit another vm overcommit overcommitted memory n-1 node host fails failover oversized rightsizing planning',
+  params: {
+    node: node.optional(),
+    storage: storage.optional(),
+    deep: z.boolean().optional(),
+    memory: z.string().max(20).optional(),
+    disk: z.string().max(20).optional(),
+  },
+  paged: true,
+  output: {
+    cluster: record({
+      cpus: int(),
+      vcpus_per_cpu: number('counts active guests and online nodes'),
+      memory: bytes(),
+      mem: percent('used'),
+      mem_allocated: percent('for active guests'),
+    }),
+    nodes: table(nodeColumns),
+    storages: table(storageColumns),
+    thin_pools: table({
+      pool: text(),
+      node: text(),
+      storages: list(),
+      size: bytes(),
+      data: percent('used'),
+      metadata: percent('used; if it is full, all writes stop'),
+      provisioned: bytes('total size of its volumes, which take up space only as they fill'),
+      overcommit: number('provisioned, compared with its size'),
+    }),
+    sizing: table(sizingColumns, 'guests that are oversized or undersized, from a week of measurements'),
+    ...newGuestOutput,
+  },
+  async run(args, call, page) {
+    const wish = parseWish(args);
+    if (wish !== undefined && args.deep === true)
+      throw new ApiError('bad-argument', "deep=true sizes existing guests, so it can't be combined with memory= or disk=.");
+    const inventory = await readInventory(call);
+    if (args.node !== undefined) requireNode(inventory, args.node);
+    if (args.deep === true) return rightSizing(call, inventory, args.node, page);
+    if (wish === undefined) return overview(call, inventory, args.node, args.storage);
+    const storages = await readWantedStorages(call, inventory, args.node, args.storage);
+    return newGuestAnswer(call, inventory, wish, storages, args.node);
+  },
+});
+
+async function readWantedStorages(call: Call, inventory: Inventory, onNode: string | undefined, onStorage: string | undefined) {
+  const definitions = await readStorageDefinitions(call);
+  const merged = mergeStorages(inventory, definitions.data);
+  const storages = onNode === undefined ? merged : storagesOf(onNode, merged);
+  const wanted = storages.filter((s) => onStorage === undefined || s.storage === onStorage);
+  if (onStorage !== undefined && wanted.length === 0)
+    throw noSuch(
+      'storage',
+      onStorage,
+      storages.map((s) => s.storage),
+      definitions,
+    );
+  return { definitions, merged, wanted };
+}
+
+async function overview(call: Call, inventory: Inventory, onNode: string | undefined, onStorage: string | undefined) {
+  const [{ definitions, merged, wanted }, guests, figures] = await Promise.all([
+    readWantedStorages(call, inventory, onNode, onStorage),
+    guestCoverage(call),
+    nodeCoverage(call, inventory),
+  ]);
+  const about = onStorage === undefined;
+  // Include other storages on the same file system, because they use up the same free space.
+  const sharing = byFileSystem(merged).filter((group) => group.some((s) => wanted.includes(s)));
+  const measured = [...new Set([...sharing.flat(), ...wanted])];
+  const [histories, free, placement, thin] = await Promise.all([
+    readStorageHistories(call, measured, inventory),
+    // Put the requested node's storages first, so that shared storages are queried through that node.
+    readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
+    about ? readPlacement(call, inventory) : undefined,
+    onStorage === undefined || wanted.some((s) => s.plugin === 'lvmthin')
+      ? readThinPoolUse(call, inventory, definitions.data, onNode)
+      : { data: [], ...NO_GAPS },
+  ]);
+  const forecasts = forecastStorages(histories.data, free.data).filter(({ storage }) => wanted.includes(storage));
+  const model = placement?.data;
+  const outlooks = model === undefined ? [] : outlooksOf(model).filter((n) => onNode === undefined || n.node === onNode);
+  const running = inventory.guests.filter((g) => isActive(g) && (onNode === undefined || g.node === onNode)).length;
+  return {
+    headline: [
+      about ? headlineOf(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageHeadline(forecasts),
+      ...tightPools(thin.data, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
+    ].join('; '),
+    sections: {
+      cluster: about && onNode === undefined ? clusterRecord(outlooks) : undefined,
+      nodes: about ? outlooks.map(nodeRow) : undefined,
+      storages: { rows: forecasts.filter((f) => f.storage.total !== undefined).map(storageRow), key: soonestFirst },
+      thin_pools: thin.data.length === 0 ? undefined : thin.data.map(thinRow),
+    },
+    gaps: mergeGaps(
+      figures,
+      about ? guests : NO_GAPS,
+      placement ?? NO_GAPS,
+      definitions,
+      histories,
+      free,
+      thin,
+      inactive(wanted),
+    ),
+    notes: overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
+    next:
+      about && running > 0
+        ? [see('check_capacity', `deep=true finds oversized and undersized guests (reads ${counted(running, 'guest')})`)]
+        : [],
+  };
+}
+
+function inactive(storages: readonly Storage[]): Gaps {
+  const dead = storages.filter((s) => s.state === 'inactive' && !s.content.every((c) => c === 'none'));
+  return {
+    problems: dead.map((s) => ({
+      where: s.shared ? { storage: s.storage } : { node: s.nodes[0] ?? '', storage: s.storage },
+      kind: 'unreachable' as const,
+      message: 'The storage is not active, so its usage is unknown.',
+    })),
+    coverage: dead.length === 0 ? 'complete' : 'partial',
+    hidden: [],
+  };
+}
+
+function clusterRecord(nodes: readonly NodeOutlook[]) {
+  const online = nodes.filter((n) => n.status === 'online' && n.memory !== undefined);
+  if (online.length === 0) return undefined;
+  const total = (pick: (n: NodeCapacity) => number | undefined): number => online.reduce((sum, n) => sum + (pick(n) ?? 0), 0);
+  const memory = total((n) => n.memory);
+  const cores = total((n) => n.cores);
+  const blind = online.every((n) => n.blind);
+  const perCore = shareOf(
+    total((n) => n.vcpus),
+    cores,
+  );
+  const mem = shareOf(
+    total((n) => n.memUsed),
+    memory,
+  );
+  const allocated = shareOf(
+    total((n) => n.allocated),
+    memory,
+  );
+  return {
+    cpus: cores,
+    vcpus_per_cpu: blind ? undefined : perCore,
+    memory,
+    mem,
+    mem_allocated: blind ? undefined : allocated,
+  };
+}
+
+function nodeRow(n: NodeOutlook): RowOf<typeof nodeColumns> {
+  const { down } = n;
+  const isCounted = n.status === 'online' && !n.blind;
+  return {
+    ...n,
+    cpus: n.cores,
+    vcpus: isCounted ? n.vcpus : undefined,
+    vcpus_per_cpu: isCounted ? shareOf(n.vcpus, n.cores) : undefined,
+    mem: shareOf(n.memUsed, n.memory),
+    mem_allocated: isCounted ? shareOf(n.allocated, n.memory) : undefined,
+    active_guests: isCounted ? n.active : undefined,
+    without_ha: isCounted ? n.withoutHa : undefined,
+    if_node_fails: down?.verdict,
+    no_room: guestList(down?.leftOut ?? [], (g) => (isManaged(g.haState) ? `${g.vmid} (HA)` : String(g.vmid))),
+    no_room_count: down?.leftOut.length,
+    pinned: guestList(down?.pinned ?? [], (g) => String(g.vmid)),
+    quorum_if_node_fails: n.quorum === 'kept' || n.quorum === 'lost' ? n.quorum : undefined,
+    ceph_if_node_fails: n.ceph && (n.ceph.isCertain ? 'stops' : 'may stop'),
+  };
+}
+
+function guestList(guests: readonly Guest[], name: (guest: Guest) => string): readonly string[] | undefined {
+  if (guests.length === 0) return undefined;
+  const rest = guests.length - MAX_NAMED;
+  return [...guests.slice(0, MAX_NAMED).map(name), ...(rest > 0 ? [`${rest} more`] : [])];
+}
+
+function storageRow({ storage: s, free, forecast: f }: StorageForecast): RowOf<typeof storageColumns> {
+  return {
+    ...s,
+    type: s.plugin,
+    node: s.shared ? undefined : s.nodes[0],
+    used: shareOf(s.used, s.total),
+    free,
+    per_day: f?.perDay === undefined ? undefined : Math.round(f.perDay),
+    full_in: f?.fullIn,
+    trend: f?.trend,
+    confidence: (f?.fullIn ?? 0) > FORECAST_REACH ? 'low' : f?.confidence,
+  };
+}
+
+/** Sorts storages by time until full, then by usage, highest first. */
+function soonestFirst(row: RowOf<typeof storageColumns>): readonly (string | number)[] {
+  return [row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
+}
+
+function thinRow(p: ThinPoolUse) {
+  return {
+    ...p,
+    pool: p.name,
+    data: shareOf(p.used, p.size),
+    metadata: shareOf(p.metadataUsed, p.metadataSize),
+    overcommit: shareOf(p.provisioned, p.size),
+  };
+}

@@ -1,0 +1,184 @@
+/** The answer of check_capacity with memory= or disk=. */
+
+import { bool, bytes, list, percent, table, text } from '../../answer/spec.ts';
+import { formatBytes, shareOf, shortList } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { sizeOf } from '../../api/lenient.ts';
+import { mergeGaps } from '../../api/reading.ts';
+import type { FailoverVerdict } from '../../models/placement/capacity.ts';
+import { quorumWithout } from '../../models/placement/fencing.ts';
+import { type Model, memoryNote } from '../../models/placement/model.ts';
+import {
+  type Candidate,
+  candidatesFor,
+  type Space,
+  spacesFor,
+  type Wish,
+  worstFailover,
+} from '../../models/placement/new-guest.ts';
+import { readPlacement } from '../../models/placement/read-placement.ts';
+import { readStoppedPools } from '../../models/placement/read-stopped-pools.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
+import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { storageLabel } from '../../pve/storage/read-storage.ts';
+import { nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+const MAX_SPACES = 12;
+
+export const newGuestOutput = {
+  candidates: table(
+    {
+      node: text(),
+      fits: text('yes, no or unknown'),
+      lacks: list(),
+      memory_left: bytes('free afterwards'),
+      storage: text('its best one'),
+      failover: text('if_node_fails of the worst node, with the new guest here'),
+    },
+    'for a new guest, best first',
+  ),
+  candidate_storages: table(
+    {
+      storage: text(),
+      node: text('local storages only'),
+      type: text(),
+      fits: bool(),
+      free_after: bytes(),
+      used_after: percent(),
+      problem: text(),
+    },
+    'for its disk: shared ones first, then by room',
+  ),
+};
+
+/** Returns undefined if neither is given. Throws `bad-argument` for a size without a unit, which could be MiB or GiB. */
+export function parseWish(given: { readonly memory?: string | undefined; readonly disk?: string | undefined }): Wish | undefined {
+  const [memory, disk] = (['memory', 'disk'] as const).map((name) => {
+    const text = given[name]?.replace(/\s/g, '').toUpperCase().replace('I', 'i');
+    if (text === undefined) return undefined;
+    const size = /[MGT]/.test(text) ? sizeOf(text) : undefined;
+    if (size !== undefined && size > 0) return size;
+    throw new ApiError('bad-argument', `${name}: ${JSON.stringify(given[name])} is not a size.`, {
+      hint: 'Use 512M, 16G or 2T.',
+    });
+  });
+  return memory === undefined && disk === undefined ? undefined : { memory, disk };
+}
+
+export async function newGuestAnswer(
+  call: Call,
+  inventory: Inventory,
+  wish: Wish,
+  { wanted: storages, merged }: Record<'wanted' | 'merged', readonly Storage[]>,
+  onNode?: string,
+) {
+  const { disk } = wish;
+  const [placement, free, guests, figures] = await Promise.all([
+    readPlacement(call, inventory),
+    readFreeSpace(call, disk === undefined ? [] : storages, inventory),
+    guestCoverage(call),
+    nodeCoverage(call, inventory),
+  ]);
+  const model = placement.data;
+  const roomy = spacesFor(model, disk ?? 0, storages, free.data).flatMap(({ storage, fits }) => (fits ? [storage] : []));
+  const pools = await Promise.all(
+    roomy.map(async (on) => ({ on, ...(await readStoppedPools(call, inventory, on.nodes[0] ?? '', [on.storage])) })),
+  );
+  const stopped = pools.filter(({ data }) => data.length > 0);
+  const writable = new Map(free.data);
+  const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
+  const unmounted = roomy.filter((on) => nodesWithoutMount(on, zfsPools, inventory.nodes).length > 0);
+  for (const on of unmounted) writable.delete(on);
+  for (const { on } of stopped) writable.set(on, 0);
+  const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
+  const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
+  const candidates = candidatesFor(model, hosts, wish, spaces);
+  const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
+  return {
+    headline: headlineOf(model, wish, candidates, spaces),
+    sections: {
+      candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
+        node: host.node,
+        fits,
+        lacks: nonEmpty(lacks),
+        memory_left: memoryAfter !== undefined && memoryAfter >= 0 ? memoryAfter : undefined,
+        storage: space?.fits === true ? space.storage.storage : undefined,
+        failover: isTied(model, space) && failover?.startsWith('fits') ? undefined : failover,
+      })),
+      candidate_storages: storageRows?.slice(0, MAX_SPACES),
+    },
+    inExport: { candidate_storages: storageRows },
+    gaps: mergeGaps(figures, guests, placement, free, ...pools),
+    notes: [
+      ...stopped.map(({ on, data }) => `Nothing fits on ${storageLabel(on)}: ${shortList(data)} takes no writes.`),
+      ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),
+      ...(wish.memory === undefined ? [] : [memoryNote(model)]),
+      ...(disk === undefined
+        ? []
+        : ['The disk counts with its full size. On local storage, the guest can fail over only with replication.']),
+      ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
+        ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
+        : []),
+      ...(spaces.length > MAX_SPACES ? [`${spaces.length - MAX_SPACES} storages with less room are not shown.`] : []),
+    ],
+  };
+}
+
+function spaceRow({ storage: { storage, shared, nodes, plugin, used, total }, fits, freeAfter, ceph }: Space, disk: number) {
+  const after = fits === true ? { free_after: freeAfter, used_after: shareOf((used ?? 0) + disk, total) } : {};
+  return {
+    storage,
+    node: shared ? undefined : nodes[0],
+    type: plugin,
+    fits,
+    ...after,
+    problem: fits === true ? ceph?.risk : ceph?.why,
+  };
+}
+
+function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly Candidate[], spaces: readonly Space[]): string {
+  const sizes = [
+    ...(memory === undefined ? [] : [`${formatBytes(memory)} of memory`]),
+    ...(disk === undefined ? [] : [`a disk of ${formatBytes(disk)}`]),
+  ];
+  const guest = `A guest with ${sizes.join(' and ')}`;
+  const [best, ...others] = candidates.filter(({ fits }) => fits === 'yes');
+  if (best === undefined)
+    return candidates.some(({ fits }) => fits === 'unknown')
+      ? `${guest}: can't tell where it fits`
+      : `${guest} fits on no node checked`;
+  const storage = best.space === undefined ? '' : ` (storage ${best.space.storage.storage})`;
+  const also = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
+  const isLocal = isTied(model, best.space);
+  const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
+  return [
+    `${guest} fits best on ${best.host.node}${storage}${also}`,
+    ...(isLocal ? [`on a local disk it can't fail over${sharedText(spaces)}`] : []),
+    ...(best.failover === undefined || (isLocal && best.failover === 'fits')
+      ? []
+      : [describeFailover(worstFailover(model), best.failover)]),
+    ...(losesQuorum ? ['one more failed node can cost the quorum'] : []),
+  ].join('; ');
+}
+
+/** Whether the disk would tie the guest to its node, although there are others. */
+function isTied({ hosts }: Model, space: Space | undefined): boolean {
+  return hosts.size > 1 && space?.storage.shared === false;
+}
+
+function sharedText(spaces: readonly Space[]): string {
+  const shared = spaces.filter(({ storage }) => storage.shared);
+  if (shared.length === 0 || shared.some(({ fits }) => fits !== false)) return ' without replication';
+  return `, and it does NOT fit on shared storage (${shortList(shared.map(({ storage }) => storage.storage))})`;
+}
+
+function describeFailover(before: FailoverVerdict | undefined, after: FailoverVerdict): string {
+  if (after === 'no-other-node') return 'there is no other node to fail over to';
+  if (after === 'unknown') return "can't tell whether failover still fits";
+  if (after === 'fits-by-use') return 'failover then fits only if guests use no more memory than now';
+  if (after !== 'does-not-fit') return 'failover still fits afterwards';
+  return before === after ? "failover doesn't fit even now" : 'failover then NO LONGER FITS';
+}

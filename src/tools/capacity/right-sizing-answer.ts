@@ -1,0 +1,89 @@
+/** The answer of check_capacity with deep=true. */
+
+import { bytes, int, list, number, percent, type RowOf, text } from '../../answer/spec.ts';
+import { counted, formatDuration } from '../../answer/units.ts';
+import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Sizing, sizingOf } from '../../models/placement/right-sizing.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { readByGuest, remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import { type Guest, guestCoverage, type Inventory, onlineNodes, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { readMetrics } from '../../pve/metrics/read-metrics.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+import { gridOf } from '../metrics/metrics-digest.ts';
+
+/** Maximum number of guests to right-size per call, since a week of history is read for each. */
+const MAX_SIZED = 150;
+/** First part of the sort key for rows of the right-sizing table. */
+const SIZING = 0;
+
+export const sizingColumns = {
+  vmid: int(),
+  name: text(),
+  node: text(),
+  cpus: number(),
+  cpu_p95: percent('usage as a share of its CPUs'),
+  cpu_p99: percent(),
+  memory: bytes(),
+  mem_p99: percent('memory usage'),
+  advice: list(),
+};
+
+export async function rightSizing(call: Call, inventory: Inventory, onNode: string | undefined, page: PageRequest) {
+  const online = new Set(onlineNodes(inventory));
+  const chosen = inventory.guests.filter((g) => isActive(g) && online.has(g.node) && (onNode === undefined || g.node === onNode));
+  const rest = remainingGuests(chosen, page.after, SIZING) ?? [];
+  const continued = page.after !== undefined;
+  const [scan, guests] = await Promise.all([
+    readByGuest(call, rest, (guest) => readSizing(call, guest), { most: MAX_SIZED }),
+    guestCoverage(call),
+  ]);
+  const looked = scan.results.map(({ guest, data }) => ({ guest, ...data }));
+  const wrong = looked.filter((s) => s.sizing.advice.length > 0);
+  // Half an hour from 9.0 on, three hours before.
+  const step = Math.max(0, ...looked.map((s) => s.step));
+  const tooNew = looked.filter((s) => s.sizing.days < 3).length;
+  const rows = wrong.map(
+    ({ guest, sizing }): RowOf<typeof sizingColumns> => ({
+      ...guest,
+      cpus: guest.maxCpu,
+      cpu_p95: sizing.cpuTypical,
+      cpu_p99: sizing.cpuMost,
+      memory: guest.maxMem,
+      mem_p99: sizing.memMost,
+      advice: sizing.advice,
+    }),
+  );
+  const active = `${visiblePrefix(guests)}active guests`;
+  const found =
+    looked.length === tooNew && rest.length > 0
+      ? `None of the ${rest.length} ${active} could be assessed`
+      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${tooNew === 0 ? '' : `; not enough history to assess ${counted(tooNew, 'guest')}`}`;
+  return {
+    headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
+    sections: {
+      sizing: {
+        rows,
+        key: (row: RowOf<typeof sizingColumns>) => [SIZING, row.vmid ?? 0],
+        unfinished: resumePoint(SIZING, scan.stoppedAfter, 'up to two requests per guest'),
+      },
+    },
+    gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
+    notes: [
+      `Paused and suspended guests count as active. The values are averages${step === 0 ? '' : ` of ${formatDuration(step)} each`} over a week, so shorter peaks are missed. For VMs without a balloon driver, cache counts as used memory.`,
+    ],
+  };
+}
+
+/**
+ * Reads a week of a guest's metrics, and a VM's live status, because the balloon can starve it at any usage that its history shows.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata?timeframe=week, and .../status/current.
+ */
+async function readSizing(call: Call, guest: Guest): Promise<{ readonly sizing: Sizing; readonly step: number }> {
+  const { node, vmid, type, maxCpu: cores, maxMem: memory } = guest;
+  const points = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
+  const live = type === 'qemu' ? await readGuestStatus(call, guest) : undefined;
+  return { sizing: sizingOf({ type, cores, memory, live }, points), step: gridOf(points).step };
+}

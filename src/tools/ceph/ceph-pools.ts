@@ -1,0 +1,125 @@
+/** What get_ceph_status says about Ceph's parts, and about what rests on them. */
+
+import { counted, formatBytes, shortList, wholePercent } from '../../answer/units.ts';
+import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { osdUsage, shortRule } from '../../health/ceph/ceph-parts.ts';
+import { copiesOf, poolRisks } from '../../models/placement/ceph-risks.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import type { CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+import { FULL, roomIn, tightestTakeover } from '../../pve/ceph-map/room.ts';
+import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
+import { guestCoverage, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { mayHideUsers, readGuestsForCeph, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
+import type { DeadDaemon } from '../../pve/related-lines/ceph-lines.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { guestsOnStorages, type StorageMap } from '../../pve/storage-map/storage-map.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+const MAX_GUESTS = 12;
+/** More OSDs than this are counted instead of named. */
+const MAX_OSDS = 24;
+/** From this share on, it is worth knowing how full an OSD's failure would leave its node. */
+const TIGHT = 0.75;
+
+interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
+  /** True if no storage or guest is hidden or unread. */
+  readonly isWhole: boolean;
+}
+
+/** Reads the guests' configurations only if a pool with a storage has a problem. */
+export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): Promise<Reading<PoolUsers | undefined>> {
+  return attemptReading(async () => {
+    const { data: definitions, ...defined } = await readStorageDefinitions(call);
+    const troubled = (map.pools ?? []).filter((pool) => problemsOf(map, pool).length > 0);
+    const seesAll = defined.coverage === 'complete' && !mayHideUsers(definitions);
+    if (storagesOnPools(definitions, troubled).length === 0)
+      return withGaps({ definitions, configs: [], isWhole: seesAll }, defined);
+    const [{ data: configs, ...gaps }, seen] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
+    const isWhole = seesAll && seen.coverage === 'complete' && gaps.coverage === 'complete';
+    return withGaps({ definitions, configs, isWhole }, defined, gaps, seen);
+  });
+}
+
+function problemsOf(map: CephMap, pool: CephPool): readonly string[] {
+  const reported = map.status.checks.flatMap((check) => {
+    const [line] = partsOf(check, map.pools).parts.find(({ kind, name }) => kind === 'pool' && name === pool.name)?.lines ?? [];
+    if (line === undefined) return [];
+    return line.startsWith('pg ') ? check.check : line.replace(`pool '${pool.name}' is `, '');
+  });
+  const rule = reported.some((code) => code.startsWith('PG_')) ? shortRule(map, pool) : undefined;
+  return [...reported, ...(rule === undefined ? [] : [rule]), ...poolRisks([pool]).map(({ text }) => text)];
+}
+
+export function poolRows(map: CephMap, users: PoolUsers | undefined) {
+  return map.pools?.map((pool) => {
+    const problems = problemsOf(map, pool);
+    const isStopped = stoppagesOf(map, { kind: 'rbd', pool: pool.name, dataPool: pool.name }).some(({ isCertain }) => isCertain);
+    const storages = storagesOnPools(users?.definitions ?? [], [pool]);
+    const vmids = users === undefined ? [] : guestsOnStorages(users, storages).map(({ guest }) => guest.vmid);
+    const ifNone = users?.isWhole === true ? 'none' : undefined;
+    return {
+      ...pool,
+      pool: pool.name,
+      full: pool.usedShare,
+      copies:
+        pool.size === undefined
+          ? undefined
+          : `${pool.type === 'erasure' ? copiesOf(pool) : pool.size}, min ${pool.minSize ?? '?'}`,
+      pgs: pool.groups,
+      pgs_optimal: pool.wantedGroups === pool.groups ? undefined : pool.wantedGroups,
+      application: pool.applications,
+      problem: problems.join('; ') || undefined,
+      free: isStopped ? 0 : roomIn(map, pool, FULL)?.bytes,
+      storages: nonEmpty(storages),
+      guests: problems.length === 0 ? undefined : shortList(vmids, MAX_GUESTS) || ifNone,
+    };
+  });
+}
+
+export function osdsByNode(map: CephMap | undefined): readonly string[] | undefined {
+  const byHost = [...groupBy(map?.osds ?? [], ({ host = 'no node' }) => host)];
+  const isLarge = (map?.osds?.length ?? 0) > MAX_OSDS;
+  return nonEmpty(
+    byHost.map(([host, osds]) => {
+      const down = osds.filter(({ up }) => up === false).length;
+      if (isLarge) return `${host}: ${counted(osds.length, 'OSD')}${down === 0 ? '' : ` (${down} DOWN)`}`;
+      return `${host}: ${osds.map(({ id, up }) => `osd.${id}${up === false ? ' (DOWN)' : ''}`).join(' ')}`;
+    }),
+  );
+}
+
+/** Those on online nodes. Monitors are usually named after their nodes. */
+export function deadDaemons({ status, osds = [] }: CephMap, { nodes }: Inventory): readonly DeadDaemon[] {
+  const monitors = status.monitors.filter((name) => !status.inQuorum.includes(name));
+  const isOffline = status.checks.some(({ check }) => check === 'MDS_ALL_DOWN');
+  return [
+    ...monitors.map((name) => ({ kind: 'mon', name, node: name })),
+    ...osds.filter(({ up }) => up === false).map(({ id, host = '' }) => ({ kind: 'osd', name: String(id), node: host })),
+    // Ceph no longer knows where these ran. They usually run beside the monitors.
+    ...(status.managerAvailable === false ? status.monitors.map((name) => ({ kind: 'mgr', name, node: name })) : []),
+    ...(isOffline ? status.monitors.map((name) => ({ kind: 'mds', name, node: name })) : []),
+  ].filter(({ node }) => isOnline(nodes, node));
+}
+
+export function roomNotes(map: CephMap | undefined): readonly string[] {
+  if (map === undefined) return [];
+  const notes: string[] = [];
+  const [fullest] = (map.osds ?? []).toSorted((a, b) => (b.usedShare ?? 0) - (a.usedShare ?? 0));
+  if (fullest !== undefined && (fullest.usedShare ?? 0) >= TIGHT) {
+    const left = formatBytes(Math.max(0, FULL * (fullest.size ?? 0) - (fullest.used ?? 0)));
+    notes.push(
+      `The fullest OSD counts: osd.${fullest.id} is ${osdUsage(map, String(fullest.id))}. By default, its pools stop taking writes at ${wholePercent(FULL)}, after ${left} more on it.`,
+    );
+  }
+  const takeover = tightestTakeover(map);
+  if (takeover !== undefined && takeover.share >= TIGHT) {
+    const { osd, share } = takeover;
+    notes.push(
+      `If osd.${osd.id} fails, its data can only go to the other OSDs of ${osd.host}, and would take ${wholePercent(share)} of their space with their own.`,
+    );
+  }
+  return notes;
+}

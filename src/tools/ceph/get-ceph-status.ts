@@ -1,0 +1,311 @@
+import { z } from 'zod';
+import { bool, bytes, int, list, percent, prose, rate, record, table, text } from '../../answer/spec.ts';
+import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import {
+  attempt,
+  errorOf,
+  mergeGaps,
+  NOT_ASKED,
+  optional,
+  type Reading,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
+import { whatWasLogged } from '../../health/ceph/ceph-parts.ts';
+import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
+import type { Call } from '../../pve/api/call.ts';
+import {
+  type CephReading,
+  CephSilent,
+  likelyNodes,
+  readCephFlags,
+  readCephStatus,
+  readCephVersions,
+} from '../../pve/ceph/read-ceph.ts';
+import {
+  readCephConfig,
+  readCephCrush,
+  readCephDaemons,
+  readCephFileSystems,
+  readCephRules,
+} from '../../pve/ceph/read-ceph-details.ts';
+import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import type { CephCheck, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
+import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
+import { keepSilence } from '../../pve/needs/ceph-storages.ts';
+import { readLastErrors } from '../../pve/related-lines/ceph-lines.ts';
+import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { absentAnswer } from './absent-answer.ts';
+import { deadDaemons, osdsByNode, poolRows, readPoolUsers, roomNotes } from './ceph-pools.ts';
+
+const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
+type Section = (typeof SECTIONS)[number];
+/** Sections that are read by default, in addition to the health status. */
+const DEFAULT_SECTIONS: readonly Section[] = ['pools', 'versions'];
+
+const MAX_STEPS = 2;
+
+export const getCephStatus = defineTool({
+  name: 'get_ceph_status',
+  title: 'Ceph status',
+  toolset: 'ceph',
+  description:
+    'Is Ceph healthy? Why does it report HEALTH_WARN? Monitors, OSDs up and in, placement groups, pools, usage and flags.',
+  searchHint: 'health healthy pg placement groups monitors pools warning usage rebalance',
+  params: { sections: z.array(z.enum(SECTIONS)).min(1).optional() },
+  output: {
+    ceph: record({
+      health: text(),
+      monitors: text(),
+      managers: text(),
+      mds: text(),
+      osds: text(),
+      pgs: text('placement groups by state'),
+      degraded: percent('share of all object copies'),
+      misplaced: percent('share of all object copies'),
+      used: bytes(),
+      size: bytes(),
+      full: percent(),
+      objects: int(),
+      reading: rate(),
+      writing: rate(),
+      read_ops: int('per second'),
+      write_ops: int('per second'),
+      recovering: rate(),
+      flags: list('set'),
+      fsid: text(),
+      osds_by_node: list(),
+    }),
+    checks: table({ check: text(), severity: text(), summary: text(), details: list() }),
+    pools: table({
+      pool: text(),
+      used: bytes(),
+      full: percent('share of its capacity in use'),
+      copies: text('size and min_size'),
+      pgs: int(),
+      pgs_optimal: int('recommended by the autoscaler, if different'),
+      autoscale: text(),
+      rule: text(),
+      application: list(),
+      problem: text(),
+      id: int('begins the ids of its PGs'),
+      free: bytes('until its fullest OSD stops all writes'),
+      storages: list(),
+      guests: text('only for a pool with a problem'),
+    }),
+    versions: table({ kind: text(), version: text(), count: int(), where: list() }),
+    daemons: table({
+      kind: text('mon, mgr or mds'),
+      name: text(),
+      host: text(),
+      address: text(),
+      state: text(),
+      in_quorum: bool('monitors only'),
+      filesystem: text(),
+    }),
+    filesystems: table({ name: text(), metadata_pool: text(), data_pools: list() }),
+    placement: record({ rules: list() }),
+    settings: table({ section: text(), name: text(), value: text(), mask: text() }, "in the monitors' database"),
+    config: prose('ceph.conf'),
+    crush: prose('placement map'),
+    journal: prose('last errors of the daemons that are down'),
+  },
+  async run(args, call) {
+    const wants = (section: Section): boolean => (args.sections ?? DEFAULT_SECTIONS).includes(section);
+    const inventory = await readInventory(call);
+    const [status, flags] = await Promise.all([
+      attempt({}, () => readCephStatus(call, onlineNodes(inventory)).catch(keepSilence)),
+      optional(() => readCephFlags(call)),
+    ]);
+    if (status.data instanceof CephSilent) return silentAnswer(call, status.data, inventory);
+    if (status.data?.state === 'absent') return absentAnswer(status.data, inventory);
+    const versions = wants('versions') ? await optional(() => readCephVersions(call)) : NOT_ASKED;
+    const data = status.data?.data;
+    const [problem] = status.problems;
+    // If nothing could be read, this must be an error: an empty answer would look as if all were well.
+    if (data === undefined && flags.data === undefined && versions.data === undefined && problem !== undefined)
+      throw errorOf(problem, 'Ceph status');
+    const nodes = likelyNodes(data?.monitors ?? [], inventory);
+    const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
+      wants(section) ? present(section, () => reader(call, nodes)) : NOT_ASKED;
+    const [map, daemons, fileSystems, rules, config, crush] = await Promise.all([
+      data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
+      read('daemons', readCephDaemons),
+      read('filesystems', readCephFileSystems),
+      read('rules', readCephRules),
+      read('config', readCephConfig),
+      read('crush', readCephCrush),
+    ]);
+    const dead = data === undefined ? [] : deadDaemons(map.data ?? { status: data }, inventory);
+    const [users, errors] = await Promise.all([
+      map.data === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map.data),
+      readLastErrors(call, dead),
+    ]);
+    const pools = map.data && poolRows(map.data, users.data);
+    return {
+      headline: data === undefined ? 'Ceph: its health could not be read' : headline(map.data ?? { status: data }, inventory),
+      sections: {
+        ceph:
+          data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map.data) },
+        checks: data === undefined || data.checks.length === 0 ? undefined : data.checks.map(checkRow),
+        pools,
+        versions: versions.data === undefined || versions.data.length === 0 ? undefined : versions.data.map(versionRow),
+        daemons: daemons.data?.map((d) => ({
+          ...d,
+          in_quorum: d.inQuorum,
+          filesystem: d.fileSystem,
+        })),
+        filesystems: fileSystems.data?.map((f) => ({ name: f.name, metadata_pool: f.metadataPool, data_pools: f.dataPools })),
+        placement: rules.data === undefined ? undefined : { rules: rules.data },
+        settings: config.data?.data.settings,
+        config: config.data?.data.file,
+        crush: crush.data,
+        journal: pickedText(errors.data, call.now()),
+      },
+      gaps: mergeGaps(
+        status,
+        flags,
+        versions,
+        map,
+        users,
+        errors,
+        daemons,
+        fileSystems,
+        rules,
+        config,
+        crush,
+        ...(config.data === undefined ? [] : [config.data]),
+      ),
+      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map.data)],
+      next:
+        data === undefined
+          ? []
+          : [
+              ...dead.slice(0, MAX_STEPS).map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
+              ...nextSteps(data),
+            ],
+    };
+  },
+});
+
+async function silentAnswer(call: Call, { message, monitors }: CephSilent, inventory: Inventory) {
+  const daemons = monitors.map(({ kind, name, host = name }) => ({ kind, name, node: host }));
+  const reachable = daemons.filter(({ node }) => isOnline(inventory.nodes, node));
+  const errors = await readLastErrors(call, reachable);
+  return {
+    headline: `${message} Guests on it hang`,
+    sections: { daemons: monitors, journal: pickedText(errors.data, call.now()) },
+    gaps: mergeGaps(
+      errors,
+      offlineGaps(inventory),
+      unreadGaps(true, "Ceph's health, pools and OSDs can't be read without the monitors"),
+    ),
+    next: [whatWasLogged({}, 'mon')],
+  };
+}
+
+/**
+ * Reads one section of the answer. Ceph is known to be in use, so if no node returns the data, it is reported as missing rather
+ * than empty.
+ */
+async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
+  const { data, ...gaps } = await optional(read);
+  const unread = truncationGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);
+  return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
+}
+
+/** Ceph's checks say what is wrong, and the journals of its nodes say why. */
+function nextSteps({ checks, osds, osdsUp = osds }: CephStatus): readonly Words[] {
+  if (osdsUp === osds && checks.every(({ muted }) => muted)) return [];
+  return [
+    ...(osdsUp === osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
+    withJournal(
+      undefined,
+      see('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),
+    ),
+  ];
+}
+
+function checkRow(c: CephCheck) {
+  return {
+    ...c,
+    severity: c.muted ? `${shortHealth(c.severity)} (muted)` : shortHealth(c.severity),
+    details: nonEmpty(c.details),
+  };
+}
+
+function shortHealth(health: string): string {
+  return health.replace(/^HEALTH_/, '').toLowerCase();
+}
+
+/** A check's summary only counts its pools and daemons. */
+function summaryOf(check: CephCheck, pools: readonly CephPool[]): string {
+  const { parts, isCut } = partsOf(check, pools);
+  const names = isCut ? [] : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? name : `${kind}.${name}`));
+  const remarks = [shortList(names, 3), check.muted && 'muted'].filter(Boolean);
+  return remarks.length === 0 ? check.summary : `${check.summary} (${remarks.join('; ')})`;
+}
+
+function headline({ status: s, pools = [] }: CephMap, { nodes }: Inventory): string {
+  const checks = [
+    ...s.checks.map((check) => summaryOf(check, pools)),
+    ...(s.managerAvailable === false ? [WITHOUT_MANAGER] : []),
+    ...poolRisks(pools).map(({ pool, text }) => `pool ${pool} has ${text}`),
+    ...(hasTooFewMonitors(s, nodes.length) ? [`only ${counted(s.monitors.length, 'monitor')}`] : []),
+  ];
+  const used = s.used === undefined || !s.total ? '' : `, ${formatPercent(s.used / s.total)} used`;
+  const osds = s.osds === undefined ? '' : `: ${s.osdsUp ?? '?'} of ${s.osds} OSDs up, ${s.osdsIn ?? '?'} in${used}`;
+  return `Ceph health ${s.health}${osds}${checks.length === 0 ? '' : ` - ${checks.join('; ')}`}`;
+}
+
+function cephRecord(s: CephStatus, flags: readonly string[] | undefined) {
+  const out = s.monitors.filter((m) => !s.inQuorum.includes(m));
+  return {
+    ...s,
+    monitors:
+      s.monitors.length === 0
+        ? undefined
+        : `${s.inQuorum.length} of ${s.monitors.length} in quorum (${s.inQuorum.join(', ')})${out.length === 0 ? '' : `; OUT: ${out.join(', ')}`}`,
+    managers: managerText(s),
+    mds: metadataServers(s),
+    osds: s.osds === undefined ? undefined : `${s.osds} (${s.osdsUp ?? '?'} up, ${s.osdsIn ?? '?'} in)`,
+    pgs: s.groups === undefined ? undefined : `${s.groups} (${s.groupStates.map((g) => `${g.count} ${g.state}`).join(', ')})`,
+    size: s.total,
+    full: s.used === undefined || !s.total ? undefined : s.used / s.total,
+    reading: s.readRate,
+    writing: s.writeRate,
+    read_ops: s.readOps,
+    write_ops: s.writeOps,
+    recovering: s.recoveryRate,
+    flags,
+  };
+}
+
+function managerText(s: CephStatus): string | undefined {
+  if (s.managerAvailable === undefined && s.activeManager === undefined) return undefined;
+  const active = s.managerAvailable === false ? 'NONE active' : `${s.activeManager ?? 1} active`;
+  return `${active}, ${s.standbyManagers ?? 0} standby`;
+}
+
+function versionRow(v: CephVersion) {
+  return { ...v, where: v.who, count: v.who.length };
+}
+
+function mixedVersions(versions: readonly CephVersion[]): string[] {
+  const running = new Set(versions.filter((v) => v.kind !== 'node').map((v) => v.version));
+  return running.size > 1
+    ? [`The daemons are running ${running.size} different versions: ${[...running].sort().join(', ')}.`]
+    : [];
+}
+
+function metadataServers({ mdsActive = [], mdsMax, mdsStandby = 0 }: CephMap['status']): string | undefined {
+  if (mdsMax === undefined && mdsActive.length === 0) return undefined;
+  return `${mdsActive.length}${mdsMax === undefined ? '' : ` of ${mdsMax}`} active, ${mdsStandby} standby`;
+}

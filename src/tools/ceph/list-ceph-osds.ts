@@ -1,0 +1,161 @@
+import { z } from 'zod';
+import { bool, bytes, int, list, number, percent, record, table, text, time } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import { NO_GAPS, type Reading } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isCephTimeout } from '../../pve/api/http-error.ts';
+import { readCephOsds } from '../../pve/ceph/read-ceph.ts';
+import { type CephOsdDetail, readCephOsdDetail } from '../../pve/ceph/read-ceph-details.ts';
+import type { CephOsd } from '../../pve/ceph-map/parse-ceph.ts';
+import { FULL, NEAR_FULL } from '../../pve/ceph-map/room.ts';
+import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { serviceStep } from '../../pve/inventory/steps.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node } from '../common/params.ts';
+import { absentAnswer } from './absent-answer.ts';
+
+export const listCephOsds = defineTool({
+  name: 'list_ceph_osds',
+  title: 'Ceph OSDs',
+  toolset: 'ceph',
+  description: 'Which OSD is down, out or nearly full? All Ceph OSDs with host, weight, usage, latency and version.',
+  searchHint: 'osd down out full weight latency tree',
+  params: {
+    node: node.describe('Only OSDs on this host').optional(),
+    osd: z.number().int().min(0).max(999_999).describe('Only this OSD, with its devices').optional(),
+  },
+  paged: true,
+  output: {
+    osds: table({
+      osd: text(),
+      host: text(),
+      class: text(),
+      status: text('up or down, in or out'),
+      problem: text(),
+      full: percent(),
+      size: bytes(),
+      used: bytes(),
+      weight: number('CRUSH weight, based on capacity'),
+      reweight: number('1 means its full share of data'),
+      pgs: int(),
+      apply_ms: number(),
+      commit_ms: number(),
+      version: text(),
+    }),
+    detail: record({
+      devices: list(),
+      volume: text('volume group/logical volume'),
+      created: time(),
+      encrypted: bool(),
+      store: text(),
+      memory: bytes('used by the daemon'),
+      front: text('address'),
+      back: text('address'),
+      version: text(),
+    }),
+  },
+  async run(args, call) {
+    const inventory = await readInventory(call);
+    if (args.node !== undefined) requireNode(inventory, args.node);
+    const online = onlineNodes(inventory);
+    // Any node with Ceph reports all OSDs; the requested node is tried first.
+    const asked =
+      args.node === undefined ? online : [...online.filter((n) => n === args.node), ...online.filter((n) => n !== args.node)];
+    const reading = await readCephOsds(call, asked).catch(explainTimeout);
+    if (reading.state === 'absent') return absentAnswer(reading, inventory);
+    const { osds, flags } = reading.data;
+    const chosen = osds.filter(
+      (osd) => (args.node === undefined || osd.host === args.node) && (args.osd === undefined || osd.id === args.osd),
+    );
+    if (args.osd !== undefined && chosen.length === 0)
+      throw noSuch(
+        'OSD',
+        `osd.${args.osd}`,
+        osds.map(({ id }) => `osd.${id}`),
+      );
+    const detail = args.osd === undefined ? undefined : await readDetail(call, chosen[0], inventory);
+    const rows = chosen.map(toRow);
+    const set = flags.filter((flag) => /^(?:no|pause)/.test(flag));
+    return {
+      headline: headline(rows, osds.length, args.node),
+      sections: { osds: { rows, key: (row: OsdRow) => [row.rank, row.id] }, detail: detail?.data },
+      gaps: detail ?? NO_GAPS,
+      notes: [
+        ...reading.notes,
+        ...(set.length === 0 ? [] : [`Flags set: ${set.join(', ')}.`]),
+        ...(rows.some((row) => (row.full ?? 0) >= NEAR_FULL)
+          ? [`Near full means Ceph's default of ${NEAR_FULL * 100}% (full: ${FULL * 100}%).`]
+          : []),
+      ],
+      next: chosen
+        .filter(({ up, host }) => !up && online.some((node) => node === host))
+        .slice(0, 1)
+        .flatMap(({ id, host = '' }) => [
+          serviceStep(host, `ceph-osd@${id}`),
+          see('list_node_disks', `node=${host} shows its disks.`),
+        ]),
+    };
+  },
+});
+
+/** Device details are only available from the OSD's host. */
+async function readDetail(
+  call: Call,
+  osd: CephOsd | undefined,
+  inventory: Inventory,
+): Promise<Reading<CephOsdDetail | undefined> | undefined> {
+  const host = inventory.nodes.find((n) => n.node === osd?.host);
+  if (osd === undefined || host === undefined) return undefined;
+  if (host.status !== 'online') return { data: undefined, ...offlineGaps(inventory, new Set([host.node])) };
+  return readCephOsdDetail(call, host.node, osd.id);
+}
+
+type OsdRow = ReturnType<typeof toRow>;
+
+function toRow(osd: CephOsd) {
+  const problem = problemOf(osd);
+  return {
+    ...osd,
+    osd: `osd.${osd.id}`,
+    class: osd.deviceClass,
+    status: [osd.up === undefined ? undefined : osd.up ? 'up' : 'down', osd.in === undefined ? undefined : osd.in ? 'in' : 'out']
+      .filter((word) => word !== undefined)
+      .join(', '),
+    problem,
+    full: osd.usedShare,
+    pgs: osd.groups,
+    apply_ms: osd.applyLatency,
+    commit_ms: osd.commitLatency,
+    rank: osd.up === false ? 0 : osd.in === false ? 1 : problem !== undefined ? 2 : 3,
+  };
+}
+
+function problemOf(osd: CephOsd): string | undefined {
+  const found: string[] = [];
+  if (osd.up === false) found.push(osd.in === false ? 'down and out' : 'down');
+  else if (osd.in === false) found.push('out: holds no data');
+  if (osd.usedShare !== undefined && osd.usedShare >= FULL) found.push('full');
+  else if (osd.usedShare !== undefined && osd.usedShare >= NEAR_FULL) found.push('near full');
+  return found.length === 0 ? undefined : found.join(', ');
+}
+
+function headline(rows: readonly OsdRow[], all: number, host: string | undefined): string {
+  const where = host === undefined ? '' : ` on ${host} (${all} in the cluster)`;
+  if (rows.length === 0) return `No OSDs${where}`;
+  const count = (test: (row: OsdRow) => boolean) => rows.filter(test).length;
+  const down = count((r) => r.rank === 0);
+  const out = count((r) => r.in === false);
+  const full = count((r) => (r.full ?? 0) >= FULL);
+  const near = count((r) => (r.full ?? 0) >= NEAR_FULL) - full;
+  return `${counted(rows.length, 'OSD')}${where}: ${down} down, ${out} out, ${full === 0 ? '' : `${full} full, `}${near} near full`;
+}
+
+function explainTimeout(thrown: unknown): never {
+  if (!isCephTimeout(toApiError(thrown))) throw thrown;
+  const hint = see('get_ceph_status', 'shows whether its monitors have a quorum, and whether a manager is active.');
+  throw new ApiError('upstream', "Ceph didn't answer in time.", { hint });
+}

@@ -1,0 +1,84 @@
+import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
+import { mergeGuests, pageOfGuests } from '../../answer/merge-guests.ts';
+import type { OutputSpec } from '../../answer/spec.ts';
+import { brokenIn } from '../../api/outage.ts';
+import { attempt, deniedAsHidden } from '../../api/reading.ts';
+import { type Call, clusterCallIn } from '../../pve/api/call.ts';
+import { allowsChanges } from '../../pve/api/privileges.ts';
+import { pve } from '../../pve/api/product.ts';
+import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import { membershipOutages } from '../../pve/inventory/outage.ts';
+import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { withGrantedSteps } from '../../pve/inventory/steps.ts';
+import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../toolkit/define-tool.ts';
+import { awaitAll } from '../../util/await-all.ts';
+import { vmids } from './params.ts';
+import { withNamesSpelt } from './spell-names.ts';
+
+export interface PageRequest extends Page {
+  /** True if the answer covers several guests, in which case each guest's section must be short. */
+  readonly isMultiGuest: boolean;
+}
+
+interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> extends ToolDefinition<S, O, Call, PageRequest> {
+  /** True if `vmid` accepts several guests. The tool then runs once per guest and the answers are combined. */
+  readonly severalGuests?: boolean;
+  /** Names the one node that a call is about, if any. That node is asked even if it is out of the cluster. */
+  nodeOf?(args: z.output<z.ZodObject<S>>): string | undefined;
+}
+
+/** Defines a tool that runs on one Proxmox VE cluster. */
+export function defineTool<const S extends z.ZodRawShape, const O extends OutputSpec>(
+  definition: ClusterToolDefinition<S, O>,
+): Tool {
+  const { severalGuests = false, params, output } = definition;
+  const forOneGuest = z.strictObject(params);
+  return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
+    ...definition,
+    params: severalGuests ? { ...params, vmid: vmids } : params,
+    async run(typed, context, page) {
+      const call = clusterCallIn(context);
+      const args = await withNamesSpelt(call, typed);
+      const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
+      const runFor = (vmid: number | undefined): Promise<Answer> => {
+        const own = forOneGuest.parse(vmid === undefined ? args : { ...args, vmid });
+        const run = () => definition.run(own, call, { ...page, isMultiGuest: guests.length > 1 });
+        return reachingNode(call, definition.nodeOf?.(own), run);
+      };
+      const readAll = (wanted: readonly number[]) =>
+        awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
+      const before = Number(page.after?.[0] ?? 0);
+      const answer = await followingMigration(call, async () => {
+        if (guests.length <= 1) return runFor(guests[0]);
+        if (definition.resumable === true) return pageOfGuests(output, await readAll(guests.slice(before)), before);
+        return mergeGuests(output, await readAll(guests));
+      });
+      return withGrantedSteps(call, withRisks(answer));
+    },
+  });
+}
+
+/** If the node is out of the cluster and responds, the tool reads it like any other, and the answer says so first. */
+async function reachingNode(call: Call, node: string | undefined, run: () => Promise<Answer>): Promise<Answer> {
+  if (node === undefined || isOnline((await readInventory(call)).nodes, node)) return run();
+  const outages = membershipOutages(await readInventoryAbout(call, node));
+  const answer = await run();
+  return { ...answer, broken: [...outages, ...(answer.broken ?? brokenIn(answer.gaps.problems))] };
+}
+
+/** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */
+function withRisks(answer: Answer): Answer {
+  const gaps = deniedAsHidden(answer.gaps);
+  const hidden = gaps.hidden.map((needs) =>
+    [needs.privilege, ...(needs.and ?? [])].some(allowsChanges) ? { ...needs, allowsChanges: true } : needs,
+  );
+  return { ...answer, gaps: { ...gaps, hidden } };
+}
+
+/** If a guest moved to another node during the call, reruns the tool against the new node. */
+async function followingMigration(call: Call, run: () => Promise<Answer>): Promise<Answer> {
+  const first = run();
+  await Promise.allSettled([first]);
+  return (await call.guestMoved().catch(() => false)) ? run() : first;
+}

@@ -1,0 +1,11 @@
+import { expect, test } from 'vitest';
+import type { Judged } from '../../findings/check.ts';
+import { optionalSteps } from './facts-step.ts';
+
+test.each([
+  ['warning', 1],
+  ['info', 0],
+])("only a finding that alarms leads to Ceph's tool: %s", (severity, count) => {
+  // The cast leaves out what doesn't bear on the step.
+  expect(optionalSteps([{ severity, check: { area: 'ceph' } } as Judged])).toHaveLength(count);
+});

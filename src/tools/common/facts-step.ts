@@ -1,0 +1,86 @@
+/** Leads from a finding to the facts behind it. */
+
+import { adviceFor } from '../../findings/advice.ts';
+import { relationsOf, type Trouble } from '../../findings/causes.ts';
+import type { Area, Judged } from '../../findings/check.ts';
+import type { FindingTarget } from '../../findings/finding.ts';
+import type { FindingGroup } from '../../findings/groups.ts';
+import { TO_SDN } from '../../pve/inventory/steps.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+
+/** The finding that the most severe trouble starts from. */
+export function worstCause([worst]: readonly FindingGroup<Trouble>[]): Judged | undefined {
+  const [trouble] = worst?.members ?? [];
+  return trouble && (relationsOf(trouble).causes[0] ?? trouble);
+}
+
+/** The finding's own step, or else the tool that shows its object. */
+export function factsStep({ check, finding }: Pick<Judged, 'check' | 'finding'>): Words | undefined {
+  const { on } = finding;
+  const { next } = adviceFor(check, finding);
+  if (next !== undefined) return next;
+  if (on.server !== undefined) return see('get_backup_server', 'shows its datastores and jobs.');
+  if (check.id === 'PVE-S03') return historyStep(on);
+  return STEPS[check.area]?.(on);
+}
+
+/** Of the default tools. An area is missing if its findings say all that those have. */
+const STEPS: Partial<Record<Area, (on: FindingTarget) => Words | undefined>> = {
+  cluster: nodeStep,
+  nodes: nodeStep,
+  guests: guestStep,
+  backups: ({ vmid }) =>
+    vmid === undefined
+      ? see('list_backup_jobs', 'shows how the jobs are set up.')
+      : see('check_backup_coverage', `vmid=${vmid} shows its newest backup, and any failed run.`),
+  // Without a storage, it is about a thin pool.
+  storage: (on) => (on.storage === undefined ? diskStep(on) : see('list_storage', 'shows what is under each storage.')),
+  disks: diskStep,
+  network: ({ node }) => node && see('list_node_network', `node=${node} shows its interfaces.`),
+  ha: () => see('get_ha_status', 'shows its resources and managers.'),
+  replication: () => see('list_replication', 'shows the jobs and their errors.'),
+};
+
+function nodeStep({ node }: FindingTarget): Words | undefined {
+  return node && see('get_node_status', `node=${node}`);
+}
+
+function guestStep({ vmid }: FindingTarget): Words | undefined {
+  return vmid === undefined ? undefined : see('get_guest', `vmid=${vmid} shows its settings, and any failed tasks.`);
+}
+
+function historyStep({ storage, node }: FindingTarget): Words {
+  return see(
+    'get_metrics',
+    `storage=${storage} ${node === undefined ? '' : `node=${node} `}timeframe=month shows when it filled.`,
+  );
+}
+
+function diskStep({ node, object }: FindingTarget): Words | undefined {
+  if (node === undefined) return undefined;
+  if (object?.startsWith('/dev/')) return see('list_node_disks', `node=${node} smart=${object} shows its counters.`);
+  return see('list_node_disks', `node=${node} shows its pools and disks.`);
+}
+
+const TO_CEPH = see('get_ceph_status', 'adds details.');
+
+/** The areas whose facts are in a tool that is off by default. */
+export const OPTIONAL_STEPS: Partial<Record<Area, Words>> = {
+  ceph: TO_CEPH,
+  cluster: see('get_cluster_config', 'sections=corosync shows the votes and links.'),
+  notifications: see('get_cluster_config', 'sections=notifications shows the targets and matchers.'),
+  certificates: see('list_certificates', 'shows their names and issuers.'),
+  updates: see('list_updates', 'repositories=true shows the packages and their sources.'),
+};
+
+/**
+ * Only for Ceph and SDN: findings about updates and the like stay for months, and so would a note on the tool.
+ *
+ * @param dependencies of a subject that is in trouble
+ */
+export function optionalSteps(findings: readonly Judged[], dependencies: readonly Dependency[] = []): readonly Words[] {
+  const checks = findings.filter(({ severity }) => severity !== 'info').map(({ check }) => check);
+  if (checks.some(({ area }) => area === 'ceph') || dependencies.some(({ kind }) => kind === 'Ceph')) return [TO_CEPH];
+  return checks.some(({ id }) => id === 'PVE-W03') ? [TO_SDN] : [];
+}

@@ -1,0 +1,21 @@
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+
+/** Formats a guest for use in a headline, e.g. `web-01 (VM 100) on pve1`. */
+export function guestTitle(guest: Guest): string {
+  const id = `${guest.type === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`;
+  // Proxmox VE gives unnamed guests a name like "VM 105", so avoid printing "VM 105 (VM 105)".
+  return `${guest.name === undefined || guest.name === id ? id : `${guest.name} (${id})`} on ${guest.node}`;
+}
+
+/** Only the guest puts QEMU in the state `suspended`. Pausing a VM gives `paused`, and hibernating it `stopped` with a lock. */
+export function stateInWords(status: string): string {
+  return status === 'suspended' ? 'suspended (its own system went to sleep; resuming wakes it)' : status;
+}
+
+/** In guest lists, Proxmox VE caps a guest's CPU count at that of its node, even if more are configured. */
+export function cpuNotes({ maxCpu, node }: Guest, config: GuestConfig | undefined): readonly string[] {
+  const cpus = config === undefined ? undefined : summarizeConfig(config).cpus;
+  if (cpus === undefined || maxCpu === undefined || cpus <= maxCpu) return [];
+  return [`${cpus} CPUs are configured; guest lists show ${maxCpu} because ${node} has only ${maxCpu}.`];
+}

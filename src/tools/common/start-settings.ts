@@ -1,0 +1,24 @@
+/** The settings that a start can fail on, although its log needn't name them. */
+
+import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+
+const KEYS = {
+  lxc: ['hookscript', 'unprivileged', 'features', 'ostype'],
+  qemu: ['hookscript', 'args', 'cpu', 'machine', 'memory', 'hugepages', 'affinity', 'vga', 'vmstate'],
+} as const;
+
+/** As `key: value`. What a guest takes from its node comes first, because that changes without a change of the guest. */
+export function startSettings(config: GuestConfig): readonly string[] {
+  const { type, values, disks, rawLines } = config;
+  const ofNode = disks.filter(({ volume }) => volume.startsWith('/') || volume === 'cdrom');
+  const mounted = disks.filter(({ kind }) => kind === 'mount');
+  const textsOf = (keys: readonly string[]): readonly string[] =>
+    [...new Set(keys)].filter((key) => values.has(key)).map((key) => `${key}: ${values.get(key)}`);
+  const hooksFirst = rawLines.toSorted((a, b) => Number(b.key.startsWith('lxc.hook')) - Number(a.key.startsWith('lxc.hook')));
+  return [
+    ...textsOf([...ofNode, ...claimedDevices(config), ...mounted].map(({ key }) => key)),
+    ...textsOf(KEYS[type]),
+    ...hooksFirst.map(({ key, value }) => `${key}: ${value}`),
+  ];
+}

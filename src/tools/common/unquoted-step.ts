@@ -1,0 +1,44 @@
+/** A digest names a program that isn't quoted, and cuts the lines of others, so the answer must say where the whole lines are. */
+
+import type { LineGroup } from '../../logs/digest.ts';
+import { isPostfix } from '../../logs/postfix-lines.ts';
+import { type Search, searchArguments, searchStep } from '../../pve/logs/search-steps.ts';
+import { onlyWith, type Phrase, phrase } from '../../util/words/phrase.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
+
+/**
+ * For the first trouble that isn't quoted, or else the first that is cut.
+ *
+ * @param groups most telling first
+ */
+export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
+  const trouble = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
+  const group = trouble.find(({ example }) => example === undefined) ?? trouble.find(({ cut }) => cut !== undefined);
+  if (group === undefined) return [];
+  const search = { node, service: group.program, from: group.first };
+  if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];
+  const lines = group.example === undefined ? "the lines that aren't quoted" : 'what is cut from its lines';
+  return [ownersStep(search, lines)];
+}
+
+/** A name with spaces only describes a program that has none of its own. */
+export function hasOwnName({ program }: Pick<LineGroup, 'program'>): boolean {
+  return !program.includes(' ');
+}
+
+/** The command is for callers who lack `get_node_log`. */
+export function ownersStep(
+  { node, service, grep, from, to }: Search & { readonly node: string; readonly from: number },
+  shows: string,
+): Phrase {
+  const end = to === undefined ? undefined : Math.floor(to) + 1;
+  const command = [
+    'journalctl',
+    ...(service === undefined ? [] : [`--identifier=${shellWord(service)}`]),
+    `--since=@${Math.floor(from)}`,
+    ...(end === undefined ? [] : [`--until=@${end}`]),
+    ...(grep === undefined ? [] : [`| grep -iFe ${shellWord(grep)}`]),
+  ].join(' ');
+  const search = onlyWith('get_node_log', `; so does get_node_log ${searchArguments({ node, service, grep, from, to: end })}`);
+  return phrase`On ${node}, ${command} shows ${shows}${isPostfix(service ?? '') ? '' : search}.`;
+}

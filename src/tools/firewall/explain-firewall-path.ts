@@ -1,0 +1,241 @@
+import { z } from 'zod';
+import { list, record, table, text } from '../../answer/spec.ts';
+import { ApiError } from '../../api/errors.ts';
+import { mergeGaps, type Reading } from '../../api/reading.ts';
+import type { LevelResult } from '../../models/firewall/chain.ts';
+import type { PathVerdict } from '../../models/firewall/path.ts';
+import { PROTOCOL_NAMES, protoName, WITH_PORTS } from '../../models/firewall/ports.ts';
+import { readNodePath, readPath } from '../../models/firewall/read-path-facts.ts';
+import { type Connection, type TracedNic, type TracedPath, traceAll, traceToNode } from '../../models/firewall/trace.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import { type Guest, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { guestTitle } from '../common/guest-text.ts';
+import { guest, node } from '../common/params.ts';
+
+const EVERYWHERE = '0.0.0.0/0';
+
+export const explainFirewallPath = defineTool({
+  name: 'explain_firewall_path',
+  title: 'Firewall path',
+  toolset: 'firewall',
+  description:
+    'Is a port on a VM or node open to this address, or is the connection blocked? Traces the connection through every firewall level and names the deciding rule.',
+  searchHint: 'reach port blocked blocks allowed connect connection open internet access traffic ssh http',
+  params: {
+    source: z.string().min(1).max(128).describe('IP address, CIDR, "any", or a guest (vmid or name)'),
+    vmid: guest.vmid,
+    name: guest.name,
+    node: node.describe('Or this node').optional(),
+    port: z.number().int().min(1).max(65_535).optional(),
+    protocol: z.string().min(1).max(12).describe('tcp (default), udp, icmp (ping), ...').optional(),
+    nic: z
+      .string()
+      .max(32)
+      .regex(/^[\w.-]+$/, 'a name such as net0 or vmbr0')
+      .describe('Only this interface, such as net0')
+      .optional(),
+  },
+  output: {
+    verdict: record({
+      verdict: text(
+        'allowed or blocked (either may add: except from some sources), not filtered, unknown, or depends on the interface',
+      ),
+      decided_by: text(),
+      from: text(),
+      to: text(),
+      traffic: text(),
+    }),
+    interfaces: table({
+      nic: text(),
+      from: text('interface of the source guest'),
+      bridge: text(),
+      addresses: list(),
+      verdict: text(),
+      decided_by: text(),
+    }),
+    path: table({
+      level: text(),
+      rule: text("position; 1.0 is the first rule of the group at position 1, dc:1 a datacenter's rule"),
+      what: text(),
+      result: text('match, no-match, off, ignored, partly, unknown; or what this level does'),
+      why: text(),
+      decides: text(),
+    }),
+  },
+  async run(args, call) {
+    const proto = protoName(args.protocol ?? 'tcp');
+    if (!/^\d{1,3}$/.test(proto) && !PROTOCOL_NAMES.includes(proto)) throw noSuch('protocol', proto, PROTOCOL_NAMES);
+    if (WITH_PORTS.has(proto) && args.port === undefined) throw new ApiError('bad-argument', `Which port? ${proto} needs port=.`);
+    const target = await targetOf(args, call);
+    const source = await sourceOf(args.source, call, target.inventory);
+    const connection: Connection = { source, nic: args.nic, proto, port: WITH_PORTS.has(proto) ? args.port : undefined };
+    const { data: path, ...gaps } = await trace(call, connection, target);
+    if (path.traces.length === 0) throw withoutNic(connection, target, path);
+    const { verdict, by } = overall(path.traces);
+    const from = sourceText(args.source, source, path);
+    const traffic = connection.port === undefined ? proto : `${proto}/${connection.port}`;
+    const [only] = path.traces;
+    return {
+      headline: `${from} to ${titleOf(target)}, ${traffic}: ${verdict}`,
+      sections: {
+        verdict: { verdict, decided_by: by, from, to: targetText(target, path.traces), traffic },
+        interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),
+        path: stepsOf(path.traces.length === 1 && only !== undefined ? only.result.levels : uniqueLevels(path.traces)),
+      },
+      gaps: path.traces.some(({ result }) => result.verdict === 'unknown') ? mergeGaps(gaps, path.addressGaps) : gaps,
+      notes: [...target.notes, ...notesOf(connection, target, path)],
+      next: [
+        target.guest === undefined
+          ? see('get_firewall_rules', `node=${target.node} shows its own rules`)
+          : see('get_firewall_rules', `vmid=${target.guest.vmid} shows all rules, and the filters on MAC and IP addresses`),
+      ],
+    };
+  },
+});
+
+/** A guest on its node, or the node itself. */
+interface Destination {
+  readonly node: string;
+  readonly guest: Guest | undefined;
+  readonly inventory: Inventory;
+  /** On a node that was given with a guest, and isn't that guest's. */
+  readonly notes: readonly string[];
+}
+
+async function targetOf(
+  {
+    vmid,
+    name,
+    node,
+  }: { readonly vmid?: number | undefined; readonly name?: string | undefined; readonly node?: string | undefined },
+  call: Call,
+): Promise<Destination> {
+  if (vmid === undefined && name === undefined && node !== undefined) {
+    const inventory = await readInventory(call);
+    return { node: requireOnlineNode(inventory, node), guest: undefined, inventory, notes: [] };
+  }
+  const { guest, inventory, notes } = await resolveGuest(call, { vmid, name, node });
+  return { node: requireOnlineNode(inventory, guest.node), guest, inventory, notes };
+}
+
+async function trace(call: Call, connection: Connection, { node, guest }: Destination): Promise<Reading<TracedPath>> {
+  const sender = 'guest' in connection.source ? connection.source.guest : undefined;
+  if (guest === undefined) {
+    const reading = await readNodePath(call, node, sender);
+    return { ...reading, data: traceToNode(connection, reading.data) };
+  }
+  if (sender?.vmid === guest.vmid)
+    throw new ApiError('bad-argument', 'source and target are the same guest, with no firewall in between.');
+  const reading = await readPath(call, guest, sender);
+  return { ...reading, data: traceAll({ ...connection, target: guest }, reading.data) };
+}
+
+function titleOf({ node, guest }: Destination): string {
+  return guest === undefined ? `node ${node}` : guestTitle(guest);
+}
+
+async function sourceOf(given: string, call: Call, inventory: Inventory): Promise<Connection['source']> {
+  const wanted = given.trim();
+  const range = parseIpRange(isAnywhere(wanted, inventory) ? EVERYWHERE : wanted);
+  if (range !== undefined) return { range };
+  if (/^[\d.:/]+$/.test(wanted) && !/^\d+$/.test(wanted))
+    throw new ApiError('bad-argument', `source: ${JSON.stringify(wanted.slice(0, 60))} is not an address or a guest.`, {
+      hint: 'For example 192.0.2.7, 10.0.0.0/8 or 2001:db8::1.',
+    });
+  const vmid = /^(?:(?:qemu|lxc|vm|ct)[/:])?(\d{3,9})$/i.exec(wanted)?.[1];
+  const { guest: found } = await resolveGuest(call, vmid === undefined ? { name: wanted } : { vmid: Number(vmid) });
+  requireOnlineNode(inventory, found.node);
+  return { guest: found };
+}
+
+/** Whether `wanted` is a keyword for "any address", such as `any` or `internet`. A guest with that name takes precedence. */
+function isAnywhere(wanted: string, { guests }: Inventory): boolean {
+  return resolveValue(wanted, ['any']) !== undefined && !guests.some((g) => g.name === wanted);
+}
+
+function withoutNic({ source, nic }: Connection, { node, guest }: Destination, path: TracedPath): ApiError {
+  const names = (path.targetNics ?? []).map((n) => n.key);
+  const target = guest === undefined ? `Node ${node}` : `Guest ${guest.vmid}`;
+  if (names.length > 0 && nic !== undefined && !names.includes(nic))
+    return new ApiError('bad-argument', `${target} has no interface ${nic}.`, { hint: `It has ${names.join(', ')}.` });
+  const who = names.length > 0 && 'guest' in source ? `Guest ${source.guest.vmid}` : target;
+  return new ApiError('not-configured', `${who} has no network interface, so there is nothing to filter.`);
+}
+
+/** Combines the interfaces' verdicts into one if they agree. */
+function overall(traces: readonly TracedNic[]): {
+  readonly verdict: PathVerdict | 'depends on the interface';
+  readonly by: string;
+} {
+  const [first] = traces;
+  const kinds = new Set(traces.map((t) => t.result.verdict));
+  if (first !== undefined && kinds.size === 1) return first.result;
+  const ways = (kind: PathVerdict): string =>
+    [...new Set(traces.filter((t) => t.result.verdict === kind).map((t) => t.nic))].join(', ');
+  if (kinds.size === 2 && kinds.has('allowed') && kinds.has('not filtered'))
+    return {
+      verdict: 'allowed',
+      by: `every interface lets it in: ${ways('allowed')} by its rules, ${ways('not filtered')} without a filter`,
+    };
+  const words = [...kinds].map((kind) => `${kind}${kind.includes(',') ? ',' : ''} through ${ways(kind)}`);
+  return { verdict: 'depends on the interface', by: `${words.join('; ')}. Use nic= to check one interface` };
+}
+
+function sourceText(given: string, source: Connection['source'], path: TracedPath): string {
+  if ('range' in source) return resolveValue(given, ['any']) === undefined ? given.trim() : `anywhere (${EVERYWHERE})`;
+  const addresses = path.sourceAddresses.length === 0 ? 'IP address unknown' : path.sourceAddresses.join(', ');
+  return `${guestTitle(source.guest)} (${addresses})`;
+}
+
+function targetText(target: Destination, traces: readonly TracedNic[]): string {
+  const addresses = [...new Set(traces.flatMap((t) => t.addresses))];
+  return `${titleOf(target)} (${addresses.length === 0 ? 'IP address unknown' : addresses.join(', ')})`;
+}
+
+function nicRow(t: TracedNic) {
+  return {
+    ...t,
+    addresses: nonEmpty(t.addresses),
+    verdict: t.result.verdict,
+    decided_by: t.result.by,
+  };
+}
+
+/** Removes duplicates, so that a firewall level shared by several interfaces is shown only once. */
+function uniqueLevels(traces: readonly TracedNic[]): readonly LevelResult[] {
+  const seen = new Map<string, LevelResult>();
+  for (const level of traces.flatMap((t) => t.result.levels)) seen.set(JSON.stringify(level), level);
+  return [...seen.values()];
+}
+
+function stepsOf(levels: readonly LevelResult[]) {
+  return levels.flatMap((level) =>
+    level.steps.map((s) => ({
+      ...s,
+      decides: s.decides ? 'yes' : undefined,
+    })),
+  );
+}
+
+function notesOf(question: Connection, { guest }: Destination, path: TracedPath): readonly string[] {
+  const ofNode = 'range' in question.source ? "a node's outbound rules if the source is that node, " : '';
+  const notes = [
+    `Not checked: whether the rules were loaded, ${ofNode}${guest === undefined ? '' : "a guest's MAC filter (on by default), "}firewalls inside guests, other routers, NAT, and whether anything is listening on the port. Replies to an accepted connection always pass.`,
+  ];
+  if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
+  if (guest === undefined && question.nic === undefined)
+    notes.push("A packet is taken to arrive on the interface that has the address; nic= checks another, such as a VPN's.");
+  if (guest !== undefined && guest.status !== 'running')
+    notes.push(`The guest's status is ${guest.status}; the verdict applies once it is running.`);
+  if (path.unplugged.length > 0) notes.push(`Disconnected interfaces (link_down) were ignored: ${path.unplugged.join(', ')}.`);
+  if (path.family === 4 && 'guest' in question.source)
+    notes.push('Only IPv4 was checked. For IPv6, use an IPv6 address as the source.');
+  return notes;
+}

@@ -1,0 +1,305 @@
+import { z } from 'zod';
+import { entries, int, list, type RowOf, record, table, text } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { attempt, attemptReading, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
+import { macroPatterns } from '../../models/firewall/macros.ts';
+import type { Call } from '../../pve/api/call.ts';
+import {
+  type FirewallLevel,
+  type FirewallOptions,
+  type FirewallRule,
+  guestFilters,
+  levelEnabled,
+  policies,
+  readFirewallAliases,
+  readFirewallMacros,
+  readFirewallOptions,
+  readFirewallRules,
+  readIpSets,
+  readSecurityGroups,
+  type SecurityGroup,
+} from '../../pve/firewall/read-rules.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { guest, node } from '../common/params.ts';
+
+const SECTIONS = ['rules', 'options', 'groups', 'aliases', 'ipsets', 'macros'] as const;
+type Section = (typeof SECTIONS)[number];
+
+const ruleColumns = {
+  pos: int(),
+  state: text('"off": the rule is disabled'),
+  type: text(),
+  action: text('for type group: the name of the security group'),
+  macro: text(),
+  proto: text(),
+  source: text(),
+  dest: text(),
+  sport: text(),
+  dport: text(),
+  icmp: text(),
+  iface: text(),
+  log: text(),
+  comment: text(),
+  errors: text('errors that the API reports for the rule'),
+};
+
+export const getFirewallRules = defineTool({
+  name: 'get_firewall_rules',
+  title: 'Firewall rules',
+  toolset: 'firewall',
+  description:
+    'Is the firewall enabled, and which ports are open? Rules, options, security groups, aliases and IP sets of the datacenter, a node, a guest or a VNet.',
+  searchHint: 'firewall rule port ports open ipset alias security group enabled policy',
+  params: {
+    scope: z
+      .enum(['cluster', 'node', 'guest', 'vnet'])
+      .describe('Defaults to the guest, VNet or node specified; otherwise the cluster')
+      .optional(),
+    ...guest,
+    node: node.optional(),
+    vnet: z.string().max(64).optional(),
+    sections: z.array(z.enum(SECTIONS)).optional(),
+  },
+  output: {
+    state: record({
+      level: text(),
+      firewall: text(),
+      policy_in: text(),
+      policy_out: text(),
+      policy_forward: text(),
+      besides_rules: list("what a guest's firewall filters anyway"),
+    }),
+    rules: table(ruleColumns),
+    options: entries(),
+    group_rules: table({ group: text(), group_comment: text(), ...ruleColumns }, 'rules of security groups'),
+    aliases: table({ name: text(), cidr: text(), comment: text() }),
+    ipsets: table({ name: text(), entries: list('"!" excludes it'), comment: text() }),
+    macros: table(
+      { macro: text(), ports: list('protocol/port, if known'), description: text() },
+      'names that rules can refer to',
+    ),
+  },
+  nodeOf: (args) => args.node,
+  async run(args, call) {
+    const { level, label, notes, guest: owner } = await locate(args, call);
+    const wants = (section: Section): boolean => args.sections === undefined || args.sections.includes(section);
+    const where = 'node' in level ? { node: level.node } : {};
+    const hasNames = level.scope === 'cluster' || level.scope === 'guest';
+    const [options, rules, aliases, ipsets, macros, datacenter, config] = await Promise.all([
+      attempt(where, () => readFirewallOptions(call, level)),
+      attempt(where, () => readFirewallRules(call, level)),
+      wants('aliases') && hasNames ? attempt(where, () => readFirewallAliases(call, level)) : undefined,
+      wants('ipsets') && hasNames ? attemptReading(() => readIpSets(call, level), where) : undefined,
+      // The hundred or so macros are the same in every cluster, so they are read only on request.
+      args.sections?.includes('macros') === true ? attempt({}, () => readFirewallMacros(call)) : undefined,
+      level.scope === 'cluster' ? undefined : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
+      owner && attempt(where, () => readGuestConfig(call, owner, { current: true })),
+    ]);
+    if (level.scope === 'vnet' && options.data === undefined && rules.data === undefined)
+      throw noVnet(level.vnet, options.problems);
+    // Show all security groups for the datacenter; for other levels, only the groups that their rules refer to.
+    const named = new Set((rules.data ?? []).filter((r) => r.type === 'group').map((r) => r.action));
+    const groups =
+      wants('groups') && (level.scope === 'cluster' || named.size > 0)
+        ? await attemptReading(() => readSecurityGroups(call, level.scope === 'cluster' ? undefined : named))
+        : undefined;
+    const gapsIn = (readings: readonly (Gaps | undefined)[], of: string) =>
+      readings.flatMap((reading) => (reading === undefined ? [] : [deniedAsHidden(reading, `${of} firewall`)]));
+    const gaps = mergeGaps(
+      ...gapsIn([options, rules, aliases, ipsets, config], label),
+      ...gapsIn([datacenter, groups, macros], DATACENTER),
+    );
+    const state = stateOf(level, options.data, datacenter?.data, config?.data?.nics);
+    return {
+      headline: `${capitalise(label)} firewall: ${state.firewall}; ${ruleCount(rules.data)}`,
+      sections: {
+        state: { level: label, ...state },
+        rules: wants('rules') ? rules.data?.map(ruleRow) : undefined,
+        options: wants('options') ? options.data : undefined,
+        group_rules: groups?.data?.flatMap(groupRows),
+        aliases: aliases?.data,
+        ipsets: ipsets?.data,
+        macros: macros?.data?.map((m) => ({ ...m, ports: macroPorts(m.macro) })),
+      },
+      gaps,
+      notes,
+      next: [
+        ...(rules.data?.some(isInvalid) ? [see('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
+        ...pathHint(level, config?.data?.nics),
+      ],
+    };
+  },
+});
+
+function pathHint(level: FirewallLevel, nics: readonly GuestNic[] = []): readonly Words[] {
+  const hint = (target: string) => [
+    see('explain_firewall_path', `${target} source=any port=22 shows whether that source can reach that port`),
+  ];
+  if (level.scope === 'node') return hint(`node=${level.node}`);
+  return level.scope === 'guest' && nics.length > 0 ? hint(`vmid=${level.vmid}`) : [];
+}
+
+function isInvalid({ enabled, errors }: FirewallRule): boolean {
+  return enabled && errors !== undefined;
+}
+
+function ruleCount(rules: readonly FirewallRule[] | undefined): string {
+  if (rules === undefined) return "rules can't be read";
+  const off = rules.filter(({ enabled }) => !enabled).length;
+  const invalid = rules.filter(isInvalid).length;
+  const ofInvalid = invalid === 0 ? '' : `, ${invalid} of them invalid and not applied`;
+  return `${counted(rules.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}${ofInvalid}`;
+}
+
+/** The API's error message for a VNet that is not in the running configuration. */
+const UNKNOWN_VNET = /invalid vnet/i;
+
+/** Builds the error for a VNet whose options and rules are both unreadable. */
+function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
+  if (problem !== undefined && !UNKNOWN_VNET.test(problem.reason ?? '')) return errorOf(problem);
+  return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
+    hint: VNETS_HINT,
+  });
+}
+
+const VNETS_HINT = see('get_sdn', '(in the sdn toolset) lists the VNets.');
+
+const DATACENTER = 'datacenter';
+
+interface Located {
+  readonly level: FirewallLevel;
+  readonly label: string;
+  readonly notes: readonly string[];
+  readonly guest?: Guest;
+}
+
+interface FirewallQuery {
+  readonly scope?: 'cluster' | 'node' | 'guest' | 'vnet' | undefined;
+  readonly node?: string | undefined;
+  readonly vmid?: number | undefined;
+  readonly name?: string | undefined;
+  readonly guest_type?: 'qemu' | 'lxc' | undefined;
+  readonly vnet?: string | undefined;
+}
+
+async function locate(args: FirewallQuery, call: Call): Promise<Located> {
+  const scope =
+    args.scope ??
+    (args.vmid !== undefined || args.name !== undefined
+      ? 'guest'
+      : args.vnet !== undefined
+        ? 'vnet'
+        : args.node !== undefined
+          ? 'node'
+          : 'cluster');
+  if (scope === 'cluster')
+    return { level: { scope }, label: DATACENTER, notes: unused(scope, args, ['node', 'vmid', 'name', 'vnet']) };
+  if (scope === 'vnet') {
+    if (args.vnet === undefined) throw new ApiError('bad-argument', 'Which VNet? Give vnet=.', { hint: VNETS_HINT });
+    return {
+      level: { scope, vnet: args.vnet },
+      label: `VNet ${args.vnet}`,
+      notes: [
+        'VNet rules only apply on nodes that have the nftables firewall option enabled.',
+        ...unused(scope, args, ['node', 'vmid', 'name']),
+      ],
+    };
+  }
+  if (scope === 'node') {
+    if (args.node === undefined)
+      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: see('list_nodes', 'shows the node names.') });
+    const target = requireOnlineNode(await readInventory(call), args.node);
+    return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
+  }
+  const { guest: found, inventory, notes } = await resolveGuest(call, args);
+  requireOnlineNode(inventory, found.node);
+  return {
+    level: { scope, node: found.node, vmid: found.vmid, type: found.type },
+    label: `guest ${labelInSentence(found)}`,
+    notes,
+    guest: found,
+  };
+}
+
+/** Returns a note listing the arguments that this scope ignores, so that the reader doesn't assume they were applied. */
+function unused(scope: string, args: FirewallQuery, names: readonly (keyof FirewallQuery)[]): readonly string[] {
+  const given = names.filter((name) => args[name] !== undefined);
+  return given.length === 0 ? [] : [`scope=${scope}: ${given.join(' and ')} ${given.length === 1 ? 'was' : 'were'} not used.`];
+}
+
+function stateOf(
+  level: FirewallLevel,
+  options: FirewallOptions | undefined,
+  datacenter: FirewallOptions | undefined,
+  nics: readonly GuestNic[] | undefined,
+) {
+  const policy = options === undefined || level.scope === 'node' ? undefined : policies(level.scope, options);
+  const guestOrCluster = level.scope === 'cluster' || level.scope === 'guest';
+  return {
+    firewall: enabledText(level, options, datacenter, nics),
+    policy_in: guestOrCluster ? policy?.in : undefined,
+    policy_out: guestOrCluster ? policy?.out : undefined,
+    policy_forward: level.scope === 'guest' ? undefined : policy?.forward,
+    besides_rules:
+      level.scope === 'guest' && options && levelEnabled('guest', options) ? nonEmpty(guestFilters(options)) : undefined,
+  };
+}
+
+/** The effect of disabling the firewall at each level. */
+const DISABLED_TEXT: Readonly<Record<FirewallLevel['scope'], string>> = {
+  cluster: 'off, so no firewall rule applies anywhere',
+  node: 'off, so neither node nor datacenter rules apply',
+  guest: 'off, so its rules do not apply',
+  vnet: 'off, so its rules do not apply',
+};
+
+function enabledText(
+  level: FirewallLevel,
+  options: FirewallOptions | undefined,
+  datacenter: FirewallOptions | undefined,
+  nics: readonly GuestNic[] | undefined,
+): string {
+  if (options === undefined) return "unknown, because its options can't be read";
+  if (!levelEnabled(level.scope, options)) return DISABLED_TEXT[level.scope];
+  if (level.scope === 'cluster') return 'on';
+  if (nics?.every((nic) => !nic.firewall)) return 'on, but filters nothing because no interface has firewall=1';
+  if (datacenter === undefined) return "on, but the datacenter firewall's state is unknown";
+  if (!levelEnabled('cluster', datacenter)) return 'on, but has no effect because the datacenter firewall is off';
+  if (level.scope === 'vnet') return 'on, but only for nodes that use nftables';
+  if (level.scope === 'node') return 'on';
+  const unfiltered = nics?.filter((nic) => !nic.firewall).map(({ key }) => key) ?? [];
+  return `on for interfaces with firewall=1${unfiltered.length === 0 ? '' : `, so not for ${unfiltered.join(', ')}`}`;
+}
+
+/** Returns a macro's protocols and ports, such as `["tcp/80,443"]`, or undefined for an unknown macro. */
+function macroPorts(macro: string): readonly string[] | undefined {
+  return macroPatterns(macro, 4)?.map(({ proto, dport, icmpType }) =>
+    [proto, dport ?? icmpType].filter((p) => p !== undefined).join('/'),
+  );
+}
+
+function ruleRow(rule: FirewallRule) {
+  return {
+    ...rule,
+    state: rule.enabled ? 'on' : 'off',
+    icmp: rule.icmpType,
+  };
+}
+
+function groupRows(
+  group: SecurityGroup,
+): readonly (RowOf<typeof ruleColumns> & { group: string; group_comment: string | undefined })[] {
+  const named = { group: group.name, group_comment: group.comment };
+  if (group.rules === undefined) return [{ ...named, errors: "its rules can't be read" }];
+  if (group.rules.length === 0) return [{ ...named, state: 'empty' }];
+  return group.rules.map((rule) => ({ ...ruleRow(rule), ...named }));
+}

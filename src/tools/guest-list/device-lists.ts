@@ -1,0 +1,197 @@
+/** The answers of `list_guests list=disks` and `list=nics`. */
+
+import type { Answer } from '../../answer/answer.ts';
+import type { Row } from '../../answer/sections.ts';
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import { list, type Paged, type SortKey, table, text } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, NO_GAPS, unreadGaps, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Guest, type Inventory, offlineGaps, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { nicColumns, nicRow } from '../guests/config-rows.ts';
+import {
+  CONFIGURED_SIZES_NOTE,
+  disksText,
+  diskTable,
+  moreOwnerColumns,
+  optionOf,
+  ownerCells,
+  ownerColumns,
+  readDiskRows,
+  totalsOf,
+  totalsTable,
+} from './disk-rows.ts';
+import { type FieldRules, resolveFields } from './fields.ts';
+import { addressesOf, NOT_SET, PENDING_NOTE, vlanOf } from './guest-cells.ts';
+import { factsReader, unreportedGaps } from './read-columns.ts';
+import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
+
+const { name: _name, ip: _ip, ip6: _ip6, gateway, gateway6, ...cardColumns } = nicColumns;
+
+export const nicTable = table({
+  ...ownerColumns,
+  ...cardColumns,
+  interface: text('its name inside a container'),
+  ip: list('as configured; if named in fields=, also as reported'),
+  gateway,
+  gateway6,
+  ...moreOwnerColumns,
+});
+
+const OWNER_ALIASES = { vmid: 'id', name: 'guest', type: 'guest_type' };
+const DISK_OPTIONS = 'aio discard iothread ssd replicate ro serial wwn acl quota mountoptions efitype'.split(' ');
+
+const DISK_FIELDS: FieldRules = {
+  table: diskTable,
+  aliases: {
+    ...OWNER_ALIASES,
+    key: 'disk bus slot device',
+    cache: 'cache_mode',
+    controller: 'scsihw',
+    size: 'disk_size',
+    volume: 'volid file',
+    mount: 'mp mountpoint',
+  },
+  settings: { names: DISK_OPTIONS, has: (name) => DISK_OPTIONS.includes(name) || /^(?:iops|m?bps)(?:_[a-z]+)*$/.test(name) },
+};
+
+const NIC_FIELDS: FieldRules = {
+  table: nicTable,
+  aliases: {
+    ...OWNER_ALIASES,
+    nic: 'key net iface',
+    model: 'nic_model',
+    mac: 'mac_address macaddr hwaddr',
+    vlan: 'tag vlan_id vlan_tag',
+    ip: 'ip6 ipv4 ipv6 address ip_address',
+    link: 'link_down',
+  },
+};
+
+/** The guests that the filters select, by vmid. */
+export interface Selection {
+  readonly guests: readonly Guest[];
+  readonly inventory: Inventory;
+  /** Whether the token sees all guests. */
+  readonly coverage: Gaps;
+}
+
+interface DiskQuery {
+  readonly storage: string | undefined;
+  readonly isLargestFirst: boolean;
+}
+
+const CONFIGURED_ADDRESSES_NOTE = 'Addresses are as configured. With ip in fields=, running guests are asked for theirs.';
+
+const DEFAULT_OPTIONS_NOTE = 'An option that is not set has its default: replicate is then on, and the other switches are off.';
+const FLAG_NOTE = "firewall is the card's flag only. Without list=, fields=firewall shows whether each guest's firewall is on.";
+
+/** Sorts after the position of any device within its guest. */
+const LAST = Number.MAX_SAFE_INTEGER;
+
+export async function listDisks(call: Call, selection: Selection, query: DiskQuery, page: PageRequest): Promise<Answer> {
+  const { inventory } = selection;
+  const { storage, isLargestFirst } = query;
+  const fields = resolveFields(DISK_FIELDS, page.fields);
+  // The totals on the first page take all guests, and so does an order by size.
+  const isWhole = page.after === undefined || isLargestFirst;
+  const guests = isWhole ? selection.guests : guestsAfter(selection, page);
+  const quiet = withoutProgress(call);
+  const scan = await scanGuests(call, inventory, guests, isWhole ? guests.length : MAX_GUESTS, (one) => readDiskRows(quiet, one));
+  const all = [...scan.data.values()].flatMap((own = []) => own.map((row, position) => ({ position, ...row })));
+  const disks = all.filter((row) => storage === undefined || row.storage === storage);
+  if (storage !== undefined && disks.length === 0 && page.after === undefined) await requireStorage(call, storage, inventory);
+  const settings = fields.names.filter((name) => !Object.hasOwn(diskTable.columns, name));
+  const sharing = new Map(inventory.storages.map(({ storage, shared }) => [storage, shared]));
+  const rows = disks.map((row) => ({
+    shared: optionOf(row.options ?? [], 'shared') === '1' || (row.storage !== undefined && sharing.get(row.storage)),
+    ...Object.fromEntries(settings.map((name) => [name, optionOf(row.options ?? [], name) ?? NOT_SET])),
+    ...row,
+  }));
+  const unread = guests.length - readCount(scan);
+  const others = disks.filter((row) => !row.holdsData).length;
+  const besides = others === 0 ? '' : `, and ${counted(others, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
+  const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...keyOf(row)];
+  return {
+    keepsFields: true,
+    output: { disks: fields.table, storages: totalsTable },
+    headline: headlineOf(`${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`, scan, selection, page),
+    sections: {
+      disks: isLargestFirst ? { rows, key: bySize } : byGuest(rows, scan),
+      storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
+    },
+    gaps: mergeGaps(
+      gapsOf(scan, selection),
+      unreadGaps(isWhole && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
+      unreadGaps(isWhole && unread > 0, `the totals lack the disks of ${counted(unread, 'guest')}`),
+    ),
+    notes: [CONFIGURED_SIZES_NOTE, PENDING_NOTE, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
+  };
+}
+
+/** A disk can name a storage that no longer exists, so only a name that nothing has is refused. */
+async function requireStorage(call: Call, storage: string, { storages }: Inventory): Promise<void> {
+  const known = storages.map((row) => row.storage);
+  if (!known.includes(storage)) throw noSuch('storage', storage, known, await storageCoverage(call));
+}
+
+export async function listNics(call: Call, selection: Selection, page: PageRequest): Promise<Answer> {
+  const { inventory } = selection;
+  const fields = resolveFields(NIC_FIELDS, page.fields);
+  const asksGuests = fields.names.includes('ip');
+  const read = factsReader(
+    withoutProgress(call),
+    inventory,
+    asksGuests ? ['config', 'vnets', 'interfaces'] : ['config', 'vnets'],
+  );
+  const scan = await scanGuests(call, inventory, guestsAfter(selection, page), asksGuests ? MAX_ENTERED : MAX_GUESTS, read);
+  const facts = [...scan.data.values()].filter((known) => known !== undefined);
+  const rows = facts.flatMap((known) =>
+    (known.config?.nics ?? []).map((nic, position) => ({
+      ...nicRow(nic),
+      ...ownerCells(known.guest),
+      position,
+      interface: nic.name,
+      link: nic.linkDown ? 'disconnected' : 'connected',
+      vlan: vlanOf(nic, known),
+      ip: asksGuests || (nic.ip ?? nic.ip6) !== undefined ? addressesOf(known, nic) : undefined,
+    })),
+  );
+  const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
+  const configured = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
+  return {
+    keepsFields: true,
+    output: { nics: fields.table },
+    headline: headlineOf(counted(rows.length, 'network card'), configured, selection, page),
+    sections: { nics: byGuest(rows, scan) },
+    gaps: mergeGaps(gapsOf(scan, selection), asksGuests ? unreportedGaps(facts) : NO_GAPS),
+    notes: [...(asksGuests ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), PENDING_NOTE],
+  };
+}
+
+function keyOf(row: Row): SortKey {
+  return [Number(row['vmid']), Number(row['position'])];
+}
+
+/** A page can end within a guest, which is then read again. */
+function guestsAfter({ guests }: Selection, { after }: PageRequest): readonly Guest[] {
+  return guests.filter(({ vmid }) => after === undefined || compareSortKeys([vmid, LAST], after) > 0);
+}
+
+function byGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Paged<Row> {
+  return { rows, key: keyOf, unfinished: why === undefined ? undefined : { after: [reached.at(-1)?.vmid ?? 0, LAST], why } };
+}
+
+/** @param found what the guests that were read have */
+function headlineOf(found: string, scan: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
+  const read = readCount(scan);
+  const all = counted(guests.length, `${visiblePrefix(coverage)}guest`);
+  if (after !== undefined) return `On this page: ${found}; ${read} of ${all} read`;
+  return read === 0 && guests.length > 0 ? `None of ${all} could be read` : `${found}; ${read} of ${all} read`;
+}
+
+function gapsOf({ gaps }: ListScan<unknown>, { guests, inventory, coverage }: Selection): Gaps {
+  return mergeGaps(coverage, gaps, offlineGaps(inventory, new Set(guests.map(({ node }) => node))));
+}

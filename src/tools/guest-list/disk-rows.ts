@@ -1,0 +1,128 @@
+/** A row for each disk in the guests' configurations, and their totals by storage. */
+
+import { bool, bytes, detail, extra, int, list, type RowOf, table, text } from '../../answer/spec.ts';
+import { counted, formatBytes } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import { defaultController } from '../../pve/guests/config-defaults.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { statusOf } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { diskRow } from '../guests/config-rows.ts';
+import { holdsData } from './guest-cells.ts';
+
+/** What a row about a disk or a network card can say about its guest. */
+export const ownerColumns = { vmid: int(), name: text(), node: text() };
+export const moreOwnerColumns = { type: extra(text()), status: extra(text()), pool: extra(text()), tags: extra(list()) };
+
+export function ownerCells(guest: Guest) {
+  const { vmid, name, node, type, pool, tags } = guest;
+  return { vmid, name, node, type, pool, tags, status: statusOf(guest) };
+}
+
+export const diskTable = table({
+  ...ownerColumns,
+  key: text(),
+  kind: text(),
+  storage: text(),
+  volume: text(),
+  size: bytes('as configured'),
+  mount: text(),
+  backup: bool('included in backups of the guest'),
+  clone_of: int("the template of a linked clone; LVM-thin and btrfs don't show it"),
+  format: text(),
+  cache: text("of a VM's disks"),
+  controller: text('of SCSI disks'),
+  shared: bool('on shared storage, or marked as shared'),
+  options: detail(list()),
+  ...moreOwnerColumns,
+});
+
+export const totalsTable = table(
+  {
+    storage: text(),
+    node: text('local storages only'),
+    guests: int(),
+    disks: int(),
+    size: bytes('sum of the configured sizes'),
+    unsized: int('disks without a configured size, such as unused ones'),
+    storage_used: bytes('by everything on it'),
+    storage_total: bytes(),
+  },
+  'the disks above, by storage',
+);
+
+export const CONFIGURED_SIZES_NOTE =
+  "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.";
+
+export type DiskRow = ReturnType<typeof toRow>;
+
+/** Empty drives have no row. */
+export async function readDiskRows(call: Call, guest: Guest): Promise<Reading<readonly DiskRow[]>> {
+  const { data: config, ...gaps } = await readSkippedVolumes(call, await readGuestConfig(call, guest), guest);
+  const rows = config.disks.filter(({ volume }) => volume !== 'none').map((disk) => toRow(guest, disk, config));
+  return withGaps(rows, gaps);
+}
+
+function toRow(guest: Guest, disk: GuestDisk, config: GuestConfig) {
+  const isVmDisk = disk.kind === 'disk';
+  return {
+    snapshot: config.values.get('parent'),
+    holdsData: holdsData(disk),
+    format: formatOf(disk),
+    cache: isVmDisk ? (optionOf(disk.options, 'cache') ?? 'default') : undefined,
+    controller: isVmDisk && disk.key.startsWith('scsi') ? (config.values.get('scsihw') ?? defaultController(config)) : undefined,
+    // Join the objects last: in Node 20, adding properties after a spread is 20 times slower.
+    ...ownerCells(guest),
+    ...diskRow(disk),
+  };
+}
+
+/** Only files and subvolumes have the format in their name. */
+function formatOf({ volume, storage, options }: GuestDisk): string | undefined {
+  if (storage === undefined) return undefined;
+  const named = /\.(qcow2|raw|vmdk|iso)$/.exec(volume)?.[1] ?? optionOf(options, 'format');
+  return named ?? (/subvol|basevol/.test(volume) ? 'subvol' : 'raw');
+}
+
+export function optionOf(options: readonly string[], name: string): string | undefined {
+  return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
+}
+
+function sumOf(rows: readonly DiskRow[]): number {
+  return rows.reduce((sum, { size = 0 }) => sum + size, 0);
+}
+
+/** A local storage has a row for each node. Largest first. */
+export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
+  const shared = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
+  const homeOf = ({ storage = '', node }: DiskRow): string | undefined => (shared.has(storage) ? undefined : node);
+  const onStorages = rows.filter((row) => row.holdsData && row.storage !== undefined);
+  return [...groupBy(onStorages, (row) => `${row.storage} ${homeOf(row)}`).values()]
+    .map((disks) => {
+      const [first] = disks;
+      const space = storages.find(({ storage, node }) => storage === first.storage && node === first.node);
+      return {
+        storage: first.storage,
+        node: homeOf(first),
+        guests: new Set(disks.map(({ vmid }) => vmid)).size,
+        disks: disks.length,
+        size: sumOf(disks),
+        unsized: disks.filter(({ size }) => !size).length || undefined,
+        storage_used: space?.used,
+        storage_total: space?.total,
+      };
+    })
+    .sort((a, b) => b.size - a.size);
+}
+
+/** For example, `3 disks of 2 guests, 500 GiB configured`. */
+export function disksText(rows: readonly DiskRow[]): string {
+  const disks = rows.filter((row) => row.holdsData);
+  const guests = new Set(disks.map(({ vmid }) => vmid)).size;
+  if (disks.length === 0) return 'no disks';
+  return `${counted(disks.length, 'disk')} of ${counted(guests, 'guest')}, ${formatBytes(sumOf(disks))} configured`;
+}

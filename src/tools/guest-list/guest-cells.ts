@@ -1,0 +1,283 @@
+/** The columns of list_guests that take more than the inventory: what each needs, and what its cell says. */
+
+import { bytes, type Cell, type Column, extra, list, text } from '../../answer/spec.ts';
+import { formatBytes, isoTime } from '../../answer/units.ts';
+import { propertiesOf, timeOf } from '../../api/lenient.ts';
+import { SOURCE_ABOUT } from '../../models/backups/copy.ts';
+import type { GuestCoverage } from '../../models/backups/coverage.ts';
+import { isSetting } from '../../models/placement/obstacles/known-settings.ts';
+import { defaultCpuType, defaultValues } from '../../pve/guests/config-defaults.ts';
+import { type GuestDisk, isIsoImage } from '../../pve/guests/guest-disks.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { guestOs } from '../../pve/guests/guest-os.ts';
+import { agentEnabled, type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { assembleNetwork, isIsolated } from '../../pve/guests/read-guest-network.ts';
+import type { Inside, InsidePart } from '../../pve/guests/read-inside.ts';
+import type { Snapshot } from '../../pve/guests/read-snapshots.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
+import type { LastChange } from '../../pve/tasks/last-change.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { shortNotes } from '../guests/short-notes.ts';
+
+export const NOT_SET = 'not set';
+const UNKNOWN = 'unknown';
+/** For a setting that this type of guest doesn't have. */
+const NOT_APPLICABLE = 'n/a';
+
+export const PENDING_NOTE = "Settings include changes that wait for a guest's next start.";
+
+/** What was read about a guest. A part is undefined if it wasn't needed, or couldn't be read. */
+export interface GuestFacts {
+  readonly guest: Guest;
+  readonly inventory: Inventory;
+  readonly config?: GuestConfig | undefined;
+  readonly inside?: Inside | undefined;
+  readonly snapshots?: readonly Snapshot[] | undefined;
+  readonly backups?: GuestCoverage | undefined;
+  readonly vnets?: readonly VlanOfVnet[] | undefined;
+  /** The state of its firewall, as get_guest words it. */
+  readonly firewall?: string | undefined;
+  readonly lastChange?: LastChange | undefined;
+}
+
+export type Need = 'config' | 'snapshots' | 'backups' | 'vnets' | 'firewall' | 'lastChange' | InsidePart;
+
+export interface ReadColumn {
+  readonly column: Column;
+  readonly needs: readonly Need[];
+  cell(facts: GuestFacts): Cell;
+}
+
+/** A column of words or lists from the configuration. `cell` returns nothing for what isn't set. */
+function configured(column: Column, cell: (config: GuestConfig, facts: GuestFacts) => Cell, part?: Need): ReadColumn {
+  const word = (one: string): Cell => (column.kind === 'list' ? [one] : one);
+  return {
+    column,
+    needs: part === undefined ? ['config'] : ['config', part],
+    cell(facts) {
+      if (facts.config === undefined) return word(UNKNOWN);
+      const value = cell(facts.config, facts) ?? [];
+      return Array.isArray(value) && value.length === 0 ? word(NOT_SET) : value;
+    },
+  };
+}
+
+function perNic(about: string, cell: (nic: GuestNic) => string | number | undefined): ReadColumn {
+  return configured(list(`${about} of each network card`), ({ nics }) => nics.map((nic) => String(cell(nic) ?? NOT_SET)));
+}
+
+const READ_COLUMNS: Readonly<Record<string, ReadColumn>> = {
+  storages: configured(list('of its disks'), ({ disks }) =>
+    unique(disks.flatMap(({ kind, storage }) => (kind === 'cdrom' ? [] : (storage ?? [])))),
+  ),
+  ip: { column: list('each marked as reported or configured'), needs: ['config', 'interfaces'], cell: addressesOf },
+  mac: perNic('address', ({ mac }) => mac),
+  bridge: perNic('bridge or VNet', ({ bridge }) => bridge),
+  vlan: configured(
+    list('tag of each network card, or of its VNet'),
+    ({ nics }, facts) => nics.map((nic) => `${vlanOf(nic, facts) ?? NOT_SET}${nic.trunks ? ` (trunks ${nic.trunks})` : ''}`),
+    'vnets',
+  ),
+  gateway: perNic('configured gateway', ({ gateway, gateway6 }) => gateway ?? gateway6),
+  nic_model: perNic('model', ({ model }) => model),
+  firewall: configured(text('whether it filters, as in get_guest'), (_, { firewall }) => firewall ?? UNKNOWN, 'firewall'),
+  os: configured(text('marked as reported or configured'), osOf, 'os'),
+  kernel: configured(
+    text("as a VM's agent reports it"),
+    (config, { inside }) => reported(config, inside, inside?.os?.kernel),
+    'os',
+  ),
+  hostname: configured(text("a container's, or as a VM's agent reports it"), hostNameOf, 'hostName'),
+  agent: configured(text('responding, not responding, enabled (if not asked), disabled or not set'), agentOf, 'ping'),
+  cpu_type: configured(text(), cpuTypeOf),
+  vcpus: configured(text(), (config) => config.values.get('vcpus') ?? `${summarizeConfig(config).cpus ?? 'all'} (default)`),
+  disks: configured(list(), ({ disks }) => disks.filter(holdsData).map(diskText)),
+  disk_size: {
+    column: bytes('configured size of all its disks; blank if unknown'),
+    needs: ['config'],
+    cell: ({ config }) => config && totalSize(config.disks),
+  },
+  iso: configured(list('images in its drives'), ({ disks }) => disks.filter(isIsoImage).map(({ volume }) => volume)),
+  clone_of: configured(text('the template of a linked clone'), templateOf),
+  created: configured(text(), ({ values }) => isoTime(timeOf(propertiesOf(values.get('meta')).get('ctime')) ?? 0) ?? UNKNOWN),
+  notes: configured(text(), ({ notes }) => notes && shortNotes(notes)),
+  snapshots: {
+    column: list(),
+    needs: ['snapshots'],
+    cell: ({ snapshots }) => (snapshots?.length === 0 ? ['none'] : (snapshots?.map(({ name }) => name) ?? [UNKNOWN])),
+  },
+  stopped_since: { column: text('time of the task that stopped it'), needs: ['lastChange'], cell: stopTimeOf },
+  last_backup: { column: text('time of the newest usable one, none found or unknown'), needs: ['backups'], cell: lastBackupOf },
+  backup_state: {
+    column: text('as in check_backup_coverage'),
+    needs: ['backups'],
+    cell: ({ backups }) => backups?.state ?? UNKNOWN,
+  },
+  backup_source: { column: text(SOURCE_ABOUT), needs: ['backups'], cell: ({ backups }) => backups?.source ?? UNKNOWN },
+};
+
+export const readColumns = Object.fromEntries(Object.entries(READ_COLUMNS).map(([name, { column }]) => [name, extra(column)]));
+
+export const GUEST_ALIASES = {
+  vmid: 'id vm_id',
+  type: 'guest_type kind',
+  name: 'guest vm_name',
+  node: 'host',
+  status: 'state power',
+  cpu: 'cpu_usage',
+  cpus: 'maxcpu cpu_count vcpu',
+  mem: 'mem_usage memory_usage ram_usage',
+  memory: 'ram maxmem',
+  boot_disk: 'maxdisk',
+  tags: 'tag',
+  ha: 'hastate ha_state',
+  storages: 'storage datastore',
+  ip: 'ip_address ipaddress ip_addr address ipv4 ipv6 ip6',
+  mac: 'mac_address macaddr hwaddr',
+  bridge: 'network vnet',
+  vlan: 'vlan_id vlan_tag',
+  gateway: 'gw',
+  nic_model: 'nic model',
+  firewall: 'firewall_enabled firewall_state',
+  stopped_since: 'stopped_at off_since last_stop last_shutdown powered_off',
+  os: 'operating_system os_name os_version guest_os distro',
+  agent: 'guest_agent qemu_agent qemu_guest_agent agent_status agent_enabled qga',
+  cpu_type: 'cputype cpu_model',
+  disk_size: 'size disks_size disk_total total_disk total_size total_disk_size provisioned',
+  iso: 'cdrom cd',
+  clone_of: 'linked_clone clone base_template parent_template',
+  created: 'ctime creation_date created_at',
+  notes: 'description comment note',
+  snapshots: 'snapshot',
+  last_backup: 'backup latest_backup backup_time',
+  backup_state: 'backup_status coverage',
+  onboot: 'on_boot start_on_boot start_at_boot autostart',
+  startup: 'start_order startup_order order',
+  boot: 'boot_order',
+  ostype: 'os_type',
+  machine: 'machine_type',
+  bios: 'firmware',
+  scsihw: 'scsi_controller controller',
+  protection: 'protected',
+  cpulimit: 'cpu_limit',
+  balloon: 'ballooning',
+  nameserver: 'dns',
+  sshkeys: 'ssh_keys',
+};
+
+/** Also true for `hostpci`, which stands for all of `hostpci0`, `hostpci1` and so on. */
+export function isSettingOf(type: Guest['type'], name: string): boolean {
+  return isSetting(type, name) || isSetting(type, `${name}0`) || (type === 'lxc' && /^lxc(?:\.[\w-]+)+$/.test(name));
+}
+
+/** @param name a column's, or a setting's */
+export function readColumnOf(name: string): ReadColumn {
+  return READ_COLUMNS[name] ?? configured(text(), (config) => settingOf(config, name));
+}
+
+function settingOf(config: GuestConfig, name: string): string | undefined {
+  const { type, values, rawLines, sshKeys } = config;
+  if (!isSettingOf(type, name)) return NOT_APPLICABLE;
+  if (name === 'sshkeys') return sshKeys.map((key) => key.comment ?? key.fingerprint ?? key.type).join('; ') || undefined;
+  const byDefault = defaultValues(config).get(name);
+  if (byDefault !== undefined) return `${NOT_SET} (default: ${byDefault})`;
+  const numbered = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => key.replace(/\d+$/, '') === name);
+  const raw = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
+  const all = [...numbered, ...raw].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
+  return values.get(name) ?? (all.sort().join('; ') || undefined);
+}
+
+/** A VNet tags the traffic of its network cards, which then have no tag of their own. */
+export function vlanOf({ vlan, bridge }: GuestNic, { vnets }: GuestFacts): number | undefined {
+  return vlan ?? vnets?.find(({ vnet }) => vnet === bridge)?.vlan;
+}
+
+function stopTimeOf({ guest, lastChange }: GuestFacts): string {
+  if (guest.status === 'unknown') return UNKNOWN;
+  if (guest.status !== 'stopped' || guest.template) return NOT_APPLICABLE;
+  const started = isoTime(lastChange?.earlierStart?.start ?? 0);
+  return isoTime(lastChange?.time ?? 0) ?? (started === undefined ? UNKNOWN : `${UNKNOWN} (last started ${started})`);
+}
+
+function unknownText(inside: Inside | undefined): string {
+  return inside?.why === undefined ? UNKNOWN : `${UNKNOWN} (${inside.why})`;
+}
+
+/** @param nic only the addresses of this network card */
+export function addressesOf({ config, inside }: GuestFacts, nic?: GuestNic): readonly string[] {
+  const { addresses, nics, nicsKnown } = assembleNetwork(config?.nics, inside?.live);
+  const known = addresses
+    .filter((address) => nic === undefined || address.nic === nic.key)
+    .map(({ address, source, nic: key, interface: name }) => {
+      if (source === 'config') return `${address} (configured)`;
+      return key === undefined && nicsKnown ? `${address} (reported on ${name})` : `${address} (reported)`;
+    });
+  if (inside?.live !== undefined) return known.length > 0 ? known : ['none (reported)'];
+  const usesDhcp = (nic === undefined ? nics : [nic]).some(({ ip }) => ip === 'dhcp');
+  if (usesDhcp) return [...known, 'dhcp (configured)'];
+  if (known.length > 0) return known;
+  return [config !== undefined && isIsolated(config) ? NOT_SET : unknownText(inside)];
+}
+
+function osOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
+  const os = guestOs(config, inside?.os);
+  return os && `${os.name} (${os.source})`;
+}
+
+function reported({ type }: GuestConfig, inside: Inside | undefined, value: string | undefined): string {
+  return type === 'lxc' ? NOT_APPLICABLE : (value ?? unknownText(inside));
+}
+
+function hostNameOf(config: GuestConfig, { inside }: GuestFacts): string | undefined {
+  return config.type === 'lxc' ? config.values.get('hostname') : reported(config, inside, inside?.hostName);
+}
+
+function agentOf({ type, values }: GuestConfig, { inside }: GuestFacts): string | undefined {
+  if (type === 'lxc') return NOT_APPLICABLE;
+  if (!values.has('agent')) return undefined;
+  if (!agentEnabled(values.get('agent'))) return 'disabled';
+  if (inside?.responds === undefined) return `enabled (${inside?.why ?? 'state unknown'})`;
+  return inside.responds ? 'responding' : 'not responding';
+}
+
+function cpuTypeOf(config: GuestConfig): string {
+  const byDefault = defaultCpuType(config);
+  if (byDefault !== undefined) return `${byDefault} (default)`;
+  return config.values.get('cpu')?.replace(/^cputype=/, '') ?? NOT_APPLICABLE;
+}
+
+/** Whether a volume is the guest's own, and takes up space. */
+export function holdsData(disk: GuestDisk): boolean {
+  return !['cdrom', 'cloud-init', 'bind'].includes(disk.kind) && !isIsoImage(disk);
+}
+
+function diskText({ key, storage, volume, size }: GuestDisk): string {
+  return `${key}: ${storage ?? volume}${size === undefined ? '' : ` ${formatBytes(size)}`}`;
+}
+
+/** Undefined if a disk in use has no size, as a sum without it would pass for the whole. Unused disks never have one. */
+function totalSize(disks: readonly GuestDisk[]): number | undefined {
+  const inUse = disks.filter((disk) => holdsData(disk) && disk.kind !== 'unused' && disk.kind !== 'state');
+  const isUnknown = inUse.some(({ size, kind }) => !size && kind !== 'efi' && kind !== 'tpm');
+  return isUnknown ? undefined : inUse.reduce((sum, { size = 0 }) => sum + size, 0);
+}
+
+/** The storage types that name the base in a linked clone's volume, or have no linked clones. LVM-thin and btrfs do neither. */
+const SHOWS_CLONES = /^(?:dir|nfs|cifs|glusterfs|cephfs|zfspool|zfs|rbd|lvm|iscsi|iscsidirect|nvmeof)$/;
+
+function templateOf({ disks }: GuestConfig, { inventory }: GuestFacts): string | undefined {
+  const templates = unique(disks.flatMap(({ cloneOf }) => cloneOf ?? []));
+  if (templates.length > 0) return templates.join(', ');
+  const plugins = disks
+    .filter(holdsData)
+    .flatMap(({ storage }) => storage ?? [])
+    .map((id) => inventory.storages.find(({ storage }) => storage === id)?.plugin ?? `storage ${id}`);
+  const silent = plugins.find((plugin) => !SHOWS_CLONES.test(plugin));
+  return silent === undefined ? undefined : `${UNKNOWN} (${silent} doesn't show it)`;
+}
+
+function lastBackupOf({ backups }: GuestFacts): string {
+  const newest = backups?.good[0] ?? backups?.best;
+  return isoTime(newest?.time ?? 0) ?? (newest === undefined && backups?.restorable === 'none' ? 'none found' : UNKNOWN);
+}

@@ -1,0 +1,135 @@
+/** Reads what the chosen columns of list_guests need, and nothing else, for one page of guests. */
+
+import type { Row } from '../../answer/sections.ts';
+import { shortList } from '../../answer/units.ts';
+import { attempt, type Gaps, mergeGaps, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
+import { readClusterBackups } from '../../models/backups/read-coverage.ts';
+import { guestsPerCall } from '../../models/backups/scan-servers.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readFirewallOptions } from '../../pve/firewall/read-rules.ts';
+import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { insideReader, isInsidePart } from '../../pve/guests/read-inside.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readVlansOfVnets } from '../../pve/sdn/read-address-sources.ts';
+import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
+import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { readCoveragePage } from '../backups/read-coverage-page.ts';
+import { firewallRow } from '../guests/guest-rows.ts';
+import { readLastChange } from '../guests/read-guest-last-change.ts';
+import { type GuestFacts, type Need, readColumnOf } from './guest-cells.ts';
+import { MAX_ENTERED, MAX_GUESTS, scanGuests, whyStopped, withoutProgress } from './scan-guests.ts';
+
+export interface ColumnsPage {
+  /** The cells of the first guests, in their order. */
+  readonly cells: readonly Row[];
+  readonly gaps: Gaps;
+  /** True if a cell about backups rests on the tasks' logs. */
+  readonly isByLogs: boolean;
+  /** Set if the page ends early for another reason than `limit`. */
+  readonly why: string | undefined;
+}
+
+/** @param names the columns and settings that the inventory doesn't have */
+export async function readColumnsPage(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  names: readonly string[],
+  { limit, asked }: PageRequest,
+): Promise<ColumnsPage> {
+  const columns = names.map((name) => ({ name, ...readColumnOf(name) }));
+  const needs = unique(columns.flatMap(({ needs }) => needs));
+  const quiet = withoutProgress(call);
+  const mayJudge = call.missing?.names.has('check_backup_coverage') !== true;
+  const judges = needs.includes('backups') && mayJudge;
+  const most = Math.min(
+    limit ?? MAX_GUESTS,
+    needs.some(isInsidePart) ? MAX_ENTERED : MAX_GUESTS,
+    judges ? guestsPerCall((await readClusterBackups(quiet, inventory)).data) : MAX_GUESTS,
+  );
+  const [scan, backups] = await Promise.all([
+    scanGuests(call, inventory, guests, most, factsReader(quiet, inventory, needs)),
+    judges ? readBackups(quiet, inventory, guests.slice(0, most), asked) : NOT_ASKED,
+  ]);
+  // Every page has at least one guest, so that paging ends.
+  const unjudged = scan.reached.findIndex(({ vmid }, index) => index > 0 && backups.data?.has(vmid) === false);
+  const facts = (unjudged < 0 ? scan.reached : scan.reached.slice(0, unjudged)).map(
+    (guest): GuestFacts => ({ guest, inventory, backups: backups.data?.get(guest.vmid), ...scan.data.get(guest.vmid) }),
+  );
+  return {
+    cells: facts.map((known) => Object.fromEntries(columns.map(({ name, cell }) => [name, cell(known)]))),
+    gaps: mergeGaps(
+      scan.gaps,
+      backups,
+      unreadGaps(needs.includes('backups') && !mayJudge, 'backups were not read, because this caller lacks the backups tools'),
+      unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
+    ),
+    isByLogs: facts.some((known) => known.backups !== undefined && restsOnLogs(known.backups)),
+    why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, most),
+  };
+}
+
+/** Returns a function that reads these things about a guest. One that fails doesn't affect the others. */
+export function factsReader(call: Call, inventory: Inventory, needs: readonly Need[]) {
+  const readInside = insideReader(call, needs.filter(isInsidePart));
+  return async (guest: Guest): Promise<Reading<GuestFacts>> => {
+    const where = { node: guest.node, vmid: guest.vmid };
+    const config = needs.includes('config') ? await attempt(where, () => readGuestConfig(call, guest)) : NOT_ASKED;
+    const tree = needs.includes('snapshots') ? await attempt(where, () => readSnapshots(call, guest)) : NOT_ASKED;
+    const inside = await readInside(guest, config.data);
+    const mayUseVnet = config.data?.nics.some(({ bridge = '' }) => !/^(?:vmbr\d+)?$/.test(bridge)) === true;
+    const vnets = needs.includes('vnets') && mayUseVnet ? await readVlansOfVnets(call) : NOT_ASKED;
+    const firewall = needs.includes('firewall') && config.data ? await readFirewallState(call, guest, config.data) : NOT_ASKED;
+    const isOff = guest.status === 'stopped' && !guest.template;
+    const tasks = needs.includes('lastChange') && isOff ? await readGuestTasks(call, guest, inventory) : NOT_ASKED;
+    const change = await readLastChange(call, guest, inventory, tasks.data);
+    const facts = {
+      guest,
+      inventory,
+      config: config.data,
+      inside: inside.data,
+      snapshots: tree.data?.snapshots,
+      vnets: vnets.data,
+      firewall: firewall.data,
+      lastChange: change.data,
+    };
+    return withGaps(facts, config, tree, inside, vnets, firewall, tasks, change);
+  };
+}
+
+async function readFirewallState(call: Call, guest: Guest, config: GuestConfig): Promise<Reading<string | undefined>> {
+  const where = { node: guest.node, vmid: guest.vmid };
+  const isFlagged = config.nics.some(({ firewall }) => firewall);
+  const level = { scope: 'guest', type: guest.type, ...where } as const;
+  const own = isFlagged ? await attempt(where, () => readFirewallOptions(call, level)) : NOT_ASKED;
+  const datacenter = isFlagged ? await attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED;
+  return withGaps(firewallRow({ firewall: own.data, config }, datacenter.data)?.state, own, datacenter);
+}
+
+/** Names the running guests that report nothing, since a configured address or OS may not be the real one. */
+export function unreportedGaps(facts: readonly GuestFacts[]): Gaps {
+  const silent = facts.filter(({ guest, inside }) => guest.status === 'running' && inside?.why !== undefined);
+  const clauses = [...groupBy(silent, ({ inside }) => inside?.why)].map(([why, those]) => {
+    const vmids = those.map(({ guest }) => guest.vmid);
+    return `only the configuration is known of ${shortList(vmids, 5)} (${why})`;
+  });
+  return mergeGaps(...clauses.map((clause) => unreadGaps(true, clause)));
+}
+
+/** Lacks the guests that a backup server wasn't asked about in time. */
+async function readBackups(
+  call: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  asked: number,
+): Promise<Reading<ReadonlyMap<number, GuestCoverage>>> {
+  const page = { after: undefined, limit: undefined, fields: undefined, asked };
+  const { data, ...gaps } = await readCoveragePage(call, inventory, { guests, maxAge: undefined, byDay: false }, page);
+  const unverified = `verification was read for ${data.part?.guests.length} of ${guests.length} guests' backups`;
+  const byVmid = new Map(data.covered.map((coverage) => [coverage.guest.vmid, coverage]));
+  return withGaps(byVmid, gaps, unreadGaps(data.part !== undefined, unverified));
+}

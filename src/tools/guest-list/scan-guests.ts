@@ -1,0 +1,65 @@
+/** Reads something for each guest of a list, in the list's order, for as long as the call has time. */
+
+import { counted } from '../../answer/units.ts';
+import { isOutOfTime } from '../../api/call.ts';
+import { lateError } from '../../api/errors.ts';
+import { type Gaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+
+/** More guests than a page has room for. */
+export const MAX_GUESTS = 1_000;
+/** A page with addresses has fewer rows, and guests shouldn't be entered for rows that it doesn't show. */
+export const MAX_ENTERED = 300;
+/** Each batch ends with idle connections, so batches are large. */
+const BATCH = 250;
+
+export interface ListScan<T> {
+  /** The guests up to where the scan stopped, including those that couldn't be read. */
+  readonly reached: readonly Guest[];
+  readonly data: ReadonlyMap<number, T | undefined>;
+  readonly gaps: Gaps;
+  /** Set if the scan stopped before the end of the list. */
+  readonly why: string | undefined;
+}
+
+/** For the reads within a scan, whose progress is counted in guests. */
+export function withoutProgress(call: Call): Call {
+  return { ...call, progress: () => undefined };
+}
+
+/** Guests on offline nodes aren't read; the caller reports those nodes. */
+export async function scanGuests<T>(
+  call: Call,
+  { nodes }: Inventory,
+  guests: readonly Guest[],
+  most: number,
+  read: (guest: Guest) => Promise<Reading<T>>,
+): Promise<ListScan<T>> {
+  async function readOne(guest: Guest): Promise<Reading<T | undefined>> {
+    if (!isOnline(nodes, guest.node)) return withGaps(undefined);
+    const reading = await read(guest);
+    // A guest whose requests were cut short by the deadline belongs on the next page.
+    if (reading.problems.length > 0 && isOutOfTime(call)) throw lateError(`Guest ${guest.vmid}`);
+    return reading;
+  }
+  const counting: Call = { ...call, progress: (done) => call.progress(done, guests.length) };
+  const { results, gaps, stoppedAfter } = await readByGuest(counting, guests, readOne, { most, chunk: BATCH, keepsOrder: true });
+  const count = stoppedAfter === undefined ? guests.length : guests.findIndex(({ vmid }) => vmid === stoppedAfter) + 1;
+  return {
+    reached: guests.slice(0, count),
+    data: new Map(results.map(({ guest, data }) => [guest.vmid, data.data])),
+    gaps: mergeGaps(gaps, ...results.map(({ data }) => data)),
+    why: whyStopped(count, guests.length, most),
+  };
+}
+
+export function readCount({ data }: ListScan<unknown>): number {
+  return [...data.values()].filter((own) => own !== undefined).length;
+}
+
+export function whyStopped(count: number, of: number, most: number): string | undefined {
+  if (count === of) return undefined;
+  return `${count} of ${counted(of, 'guest')} read${count < most ? ' before time ran out' : ', the most for one call'}`;
+}

@@ -1,0 +1,122 @@
+/** Divides a guest's options between the summary and the remaining entries of get_guest_config. */
+
+import type { Cell } from '../../answer/spec.ts';
+import { bool, int, number, text } from '../../answer/spec.ts';
+import { propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
+import { defaultController, defaultCpuType, defaultsOf } from '../../pve/guests/config-defaults.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import { type GuestConfig, isDiskOrNicKey, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+/** Keys that are already in the `config` record. */
+const SUMMARIZED: ReadonlySet<string> = new Set(
+  'name hostname ostype memory balloon swap cores sockets vcpus cpulimit agent onboot protection template unprivileged lock machine bios cpu boot startup tags snaptime'.split(
+    ' ',
+  ),
+);
+
+/** Identifiers, and what only sets up a login: they explain no trouble, and aren't worth comparing. */
+const UNTELLING: ReadonlySet<string> = new Set(['smbios1', 'vmgenid', 'meta', 'parent', 'ciuser', 'cipassword']);
+
+export function isTelling(key: string): boolean {
+  return !UNTELLING.has(key);
+}
+
+/** @param known the guest's tags in the inventory */
+export function summaryRow(config: GuestConfig, node: string, known: readonly string[]) {
+  const summary = summarizeConfig(config);
+  const own = tagsOf(config.values.get('tags'));
+  const tags = own.length === 0 ? known : own;
+  const { values } = config;
+  return {
+    ...summary,
+    name: values.get('name') ?? values.get('hostname'),
+    taken: timeOf(values.get('snaptime')),
+    os: values.get('ostype'),
+    cpu_limit: summary.cpuLimit,
+    cpu_type: values.get('cpu') ?? defaultCpuType(config),
+    balloon_min: summary.balloonMin,
+    machine: values.get('machine'),
+    bios: values.get('bios'),
+    boot: values.get('boot'),
+    start_on_boot: summary.onBoot,
+    startup: values.get('startup'),
+    protection: summary.protection ? true : undefined,
+    template: summary.template ? true : undefined,
+    lock: values.get('lock'),
+    tags: nonEmpty(tags),
+    created: timeOf(propertiesOf(values.get('meta')).get('ctime')),
+    not_set: nonEmpty(summary.defaults),
+    defaults: nonEmpty(defaultsOf(config, node)),
+  };
+}
+
+export function otherEntries(config: GuestConfig): readonly (readonly [string, Cell])[] {
+  const controller = defaultController(config);
+  const rest: Record<string, Cell> = controller === undefined ? {} : { scsihw: `${controller} (default)` };
+  for (const [key, value] of config.values) {
+    if (SUMMARIZED.has(key) || isDiskOrNicKey(key, config.type)) continue;
+    // Addresses from `ipconfigN` already appear in the interface's row.
+    if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
+    // The summary already shows the creation time.
+    const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;
+    if (shown !== '') rest[key] = shown;
+  }
+  for (const { key, value } of config.rawLines) {
+    const before = rest[key];
+    rest[key] = before === undefined ? value : [...(Array.isArray(before) ? before : [String(before)]), value];
+  }
+  return Object.entries(rest);
+}
+
+/** Columns of the interface table; `nicRow` builds the rows. */
+export const nicColumns = {
+  nic: text(),
+  model: text(),
+  name: text(),
+  mac: text(),
+  bridge: text(),
+  vlan: int(),
+  trunks: text(),
+  firewall: bool(),
+  rate: number('MB/s'),
+  mtu: int(),
+  link: text(),
+  ip: text(),
+  gateway: text(),
+  ip6: text(),
+  gateway6: text(),
+};
+
+export function diskRow(disk: GuestDisk) {
+  return {
+    ...disk,
+    volume: disk.storage === undefined ? disk.volume : disk.volume.slice(disk.storage.length + 1),
+    clone_of: disk.cloneOf,
+    options: nonEmpty(disk.isSkipped ? [...disk.options, "skipped by its jobs' exclude-path"] : disk.options),
+  };
+}
+
+export function nicRow(nic: GuestNic) {
+  return {
+    ...nic,
+    nic: nic.key,
+    link: nic.linkDown ? 'down' : undefined,
+  };
+}
+
+export function pendingRow(change: PendingChange, applies: string) {
+  return {
+    key: change.key,
+    now: withUnit(change.key, change.now) ?? '(not set)',
+    after: change.deleted ? '(removed)' : withUnit(change.key, change.after),
+    applies,
+  };
+}
+
+/** Adds the unit to memory sizes, which the configuration gives as a bare number of MiB. */
+function withUnit(key: string, value: string | undefined): string | undefined {
+  return value !== undefined && /^(?:memory|balloon|swap)$/.test(key) && /^\d+$/.test(value) ? `${value} MiB` : value;
+}

@@ -1,0 +1,261 @@
+import { z } from 'zod';
+import { bool, bytes, entries, int, list, number, prose, record, table, text, time } from '../../answer/spec.ts';
+import { counted, formatBytes } from '../../answer/units.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import { attempt, type Gaps, mergeGaps, problemFrom } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
+import {
+  type ConfigQuery,
+  ENVIRONMENT_HINT,
+  type GuestConfig,
+  isEnvironmentBug,
+  readGuestConfig,
+  summarizeConfig,
+} from '../../pve/guests/read-guest-config.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { type PendingChange, readCloudInitChanges, readPending } from '../../pve/guests/read-pending.ts';
+import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
+import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
+import { isRunningVm } from '../../pve/inventory/guest-state.ts';
+import { readAhead } from '../../pve/inventory/read-ahead.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, textFor } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { guestTitle } from '../common/guest-text.ts';
+import { guest } from '../common/params.ts';
+import { diskRow, isTelling, nicColumns, nicRow, otherEntries, pendingRow, summaryRow } from './config-rows.ts';
+import { MAX_NOTES_CHARS, shortNotes } from './short-notes.ts';
+
+/** Volume kinds that appear in the disk list but don't count as disks. */
+const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
+
+export const getGuestConfig = defineTool({
+  name: 'get_guest_config',
+  title: 'Guest config',
+  toolset: 'guests',
+  description:
+    'Configuration of a VM or container: cores, CPU type, memory, disks, NICs, boot order, cloud-init settings, notes, and changes pending until its next reboot. snapshot= shows the settings in a snapshot.',
+  searchHint:
+    'vm configuration configured settings hardware cores cpu ram disk disks nic nics cloud-init boot order pending changes notes description options',
+  params: {
+    ...guest,
+    snapshot: z.string().min(1).max(60).describe('Read from this snapshot').optional(),
+    current: z.boolean().describe('Exclude pending changes').optional(),
+    notes: z.boolean().describe('Include the notes').optional(),
+  },
+  severalGuests: true,
+  resumable: true,
+  output: {
+    config: record({
+      name: text(),
+      taken: time('when the snapshot was taken'),
+      os: text('ostype'),
+      cpus: number(),
+      topology: text(),
+      cpu_limit: number(),
+      cpu_type: text(),
+      memory: bytes(),
+      balloon_min: bytes(),
+      swap: bytes(),
+      agent: bool(),
+      machine: text(),
+      bios: text(),
+      boot: text(),
+      start_on_boot: bool(),
+      startup: text(),
+      protection: bool(),
+      template: bool(),
+      unprivileged: bool(),
+      lock: text(),
+      tags: list(),
+      created: time(),
+      boot_disk: bytes("size of the boot disk or root file system; only if the configuration can't be read"),
+      not_set: list("options left at their default, or set to a value that Proxmox VE can't parse"),
+      defaults: list('what applies because it is not set'),
+    }),
+    disks: table({
+      key: text(),
+      kind: text(),
+      storage: text(),
+      volume: text(),
+      size: bytes(),
+      mount: text(),
+      backup: bool('included in backups of the guest'),
+      clone_of: int(),
+      options: list(),
+    }),
+    nics: table(nicColumns),
+    ssh_keys: table({ type: text(), fingerprint: text(), comment: text() }),
+    other: entries(),
+    pending: table({ key: text(), now: text(), after: text('value after the next start'), applies: text() }),
+    notes: prose(),
+  },
+  async run(args, call, { isMultiGuest }) {
+    if (args.snapshot !== undefined) checkSnapshotName(args.snapshot);
+    const readParts = readAhead(call, args, (guest) => readWithChanges(call, guest, args));
+    const resolved = await resolveGuest(call, args);
+    const { guest: target } = resolved;
+    requireOnlineNode(resolved.inventory, target.node);
+    const [read, pending, cloudInit] = await readParts(target);
+    if (!('config' in read)) return withoutConfig(call, target, read.error, resolved.notes);
+
+    const { data: config, ...jobs } = await readSkippedVolumes(call, read.config, target);
+    const image = hasCloudInit(target, config) ? cloudInit : undefined;
+    const changes = pending?.data?.changes ?? [];
+    const waiting = pendingRows(changes, image?.data ?? []);
+    const memoryNotes = args.snapshot === undefined && !isMultiGuest ? await readLostMemoryNotes(call, target, config) : [];
+    const other = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
+    return {
+      headline: headline(guestTitle(target), config, waiting.length, args),
+      sections: {
+        // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
+        config: summaryRow(config, target.node, args.snapshot === undefined ? target.tags : []),
+        disks: config.disks.length === 0 ? undefined : config.disks.map(diskRow),
+        nics: config.nics.length === 0 ? undefined : config.nics.map(nicRow),
+        ssh_keys: isMultiGuest || config.sshKeys.length === 0 ? undefined : config.sshKeys,
+        other: other.length === 0 ? undefined : Object.fromEntries(other),
+        pending: nonEmpty(waiting),
+        notes: args.notes !== true ? undefined : isMultiGuest ? config.notes && shortNotes(config.notes) : (config.notes ?? ''),
+      },
+      gaps: mergeGaps(jobs, ...[pending, image].filter((gap) => gap !== undefined)),
+      notes: [
+        ...resolved.notes,
+        ...memoryNotes,
+        ...(isMultiGuest ? [leftOutOfSeveral(args.notes === true)] : []),
+        ...(hasExpiredSecureBootKeys(config)
+          ? ['The Secure Boot certificates of 2011 have expired, and efidisk0 lacks ms-cert=2023k.']
+          : []),
+        ...(config.notes !== undefined && args.notes !== true
+          ? [`The ${args.snapshot === undefined ? 'guest' : 'snapshot'} has notes; notes=true shows them.`]
+          : []),
+      ],
+      next:
+        isMultiGuest || inheritedDnsKeys(config).length === 0
+          ? []
+          : [see('get_guest', `vmid=${target.vmid} shows the values that it takes from ${target.node}`)],
+    };
+  },
+});
+
+/** The API drops a line that it can't parse without saying so. Only the running VM shows that there was one. */
+async function readLostMemoryNotes(call: Call, guest: Guest, config: GuestConfig): Promise<readonly string[]> {
+  if (!isRunningVm(guest) || config.values.has('memory')) return [];
+  const { data } = await attempt({}, () => readGuestStatus(call, guest));
+  const size = data?.maxMem ?? guest.maxMem;
+  if (size === undefined || size === summarizeConfig(config).memory) return [];
+  return [
+    `It runs with ${formatBytes(size)}, but would start with the default memory. The line was removed, or has a value that Proxmox VE can't parse and ignores: see /etc/pve/qemu-server/${guest.vmid}.conf on ${guest.node}.`,
+  ];
+}
+
+function leftOutOfSeveral(hasNotes: boolean): string {
+  const notes = hasNotes ? `, and notes lose their HTML and end after ${MAX_NOTES_CHARS} characters` : '';
+  return `With several guests, identifiers, SSH keys and cloud-init logins are left out${notes}. Ask for one guest to see all.`;
+}
+
+function checkSnapshotName(name: string): void {
+  if (name === 'current') {
+    throw new ApiError('bad-argument', 'snapshot: "current" is the live state, not a snapshot.', {
+      hint: 'Omit snapshot=, or use current=true for the running values.',
+    });
+  }
+  if (!/^[A-Za-z][\w-]{1,39}$/.test(name))
+    throw new ApiError('bad-argument', `snapshot: ${JSON.stringify(name)} is not a snapshot name.`, {
+      hint: see('list_snapshots', 'shows them.'),
+    });
+}
+
+type Read = { readonly config: GuestConfig } | { readonly error: ApiError };
+
+/** Reads the configuration and, unless it is a snapshot's, the changes that are waiting. */
+function readWithChanges(call: Call, guest: Guest, query: ConfigQuery) {
+  const where = { node: guest.node, vmid: guest.vmid };
+  const isNow = query.snapshot === undefined;
+  return Promise.all([
+    readOrExplain(call, guest, query),
+    isNow ? attempt(where, () => readPending(call, guest)) : undefined,
+    // Request the cloud-init changes even though the VM may not use cloud-init. This is faster than checking its configuration first.
+    isNow && guest.type === 'qemu' ? attempt(where, () => readCloudInitChanges(call, guest)) : undefined,
+  ]);
+}
+
+/** Returns the configuration, or the error if the API fails because of a container's environment variables. */
+async function readOrExplain(call: Call, target: Guest, query: ConfigQuery): Promise<Read> {
+  try {
+    return { config: await readGuestConfig(call, target, query) };
+  } catch (thrown) {
+    const error = toApiError(thrown);
+    // If the current configuration can't be read, the guest's status provides some of the same data. There is no such fallback for
+    // a snapshot.
+    if (isEnvironmentBug(error, target) && query.snapshot === undefined) return { error };
+    if (query.snapshot !== undefined && (error.kind === 'not-found' || error.kind === 'upstream'))
+      throw await noSuchSnapshot(call, target, query.snapshot, error);
+    throw error;
+  }
+}
+
+async function noSuchSnapshot(call: Call, target: Guest, name: string, original: ApiError): Promise<ApiError> {
+  const tree = await attempt({ node: target.node, vmid: target.vmid }, () => readSnapshots(call, target));
+  if (tree.data === undefined) return original;
+  const names = tree.data.snapshots.map((s) => s.name);
+  // If the snapshot exists, the request failed for some other reason.
+  return names.includes(name) ? original : noSuch(`snapshot of guest ${target.vmid} named`, name, names);
+}
+
+/** Fallback answer for when the API can't return a container's configuration because of its environment variables. */
+async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: readonly string[]) {
+  const where = { node: target.node, vmid: target.vmid };
+  const status = await attempt(where, () => readGuestStatus(call, target));
+  const refused: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
+  return {
+    headline: `${guestTitle(target)}: its configuration can't be read, so only its status is shown`,
+    sections: {
+      config: {
+        name: status.data?.name ?? target.name,
+        cpus: status.data?.cpus ?? target.maxCpu,
+        memory: status.data?.maxMem ?? target.maxMem,
+        swap: status.data?.maxSwap,
+        boot_disk: status.data?.maxDisk ?? target.maxDisk,
+        template: target.template ? true : undefined,
+        lock: status.data?.lock ?? target.lock,
+        tags: nonEmpty(target.tags),
+      },
+    },
+    gaps: mergeGaps(refused, status),
+    notes: [...notes, textFor(call.missing, ENVIRONMENT_HINT)],
+  };
+}
+
+/** If a change appears in both the general and the cloud-init list of pending changes, show it only once. */
+function pendingRows(changes: readonly PendingChange[], outdated: readonly PendingChange[]) {
+  const inImage = outdated.map((change) => pendingRow(change, 'when the cloud-init image is regenerated'));
+  const rows = changes.map((change) => {
+    const row = pendingRow(change, 'at next start');
+    const same = inImage.findIndex(({ key, after }) => key === row.key && after === row.after);
+    return same < 0 ? row : { ...row, applies: `at next start, ${inImage.splice(same, 1)[0]?.applies}` };
+  });
+  return [...rows, ...inImage];
+}
+
+function headline(
+  title: string,
+  { disks, nics }: GuestConfig,
+  pending: number,
+  asked: { readonly snapshot?: string | undefined; readonly current?: boolean | undefined },
+): string {
+  const isCurrent = asked.current === true;
+  const values = isCurrent ? ', current values' : '';
+  const version = asked.snapshot === undefined ? values : `, as of snapshot "${asked.snapshot}"`;
+  const diskCount = disks.filter(({ kind }) => !NO_DISKS.has(kind)).length;
+  const devices = `${counted(diskCount, 'disk')}, ${counted(nics.length, 'network interface')}`;
+  const applied = isCurrent ? '' : ' (shown as if applied)';
+  const changes = pending === 0 ? '' : `; ${counted(pending, 'pending change')}${applied}`;
+  return `${title}${version}: ${devices}${changes}`;
+}

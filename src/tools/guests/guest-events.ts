@@ -1,0 +1,106 @@
+/** What happened to a guest lately, and who did it: quoted from its tasks and the journal, not explained. */
+
+import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
+import { startsByItself } from '../../health/guests/guest-intent.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../pve/tasks/last-change.ts';
+import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
+import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
+import { timesText } from '../../pve/tasks/repeats.ts';
+import { actionName, does } from '../../pve/tasks/task-types.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { isNotable } from '../common/show-findings.ts';
+import { loadText } from '../nodes/node-load.ts';
+import { lockHolderText } from '../tasks/read-lock-holder.ts';
+import { littleDiskTraffic } from './guest-figures.ts';
+import { moveEvents } from './guest-moves-text.ts';
+import type { GuestReview } from './read-guest-review.ts';
+import { describeLogged, type LoggedTrouble } from './read-logged-trouble.ts';
+
+const MAX_TASKS = 3;
+
+/** One clause for each event that no section shows. */
+export function guestEvents(review: GuestReview): readonly string[] {
+  const { guest, details, logged, loads = [], nowMs } = review;
+  const traffic = littleDiskTraffic(details);
+  return [
+    loopText(review),
+    lastChangeText(review),
+    ...moveEvents(review),
+    traffic === undefined ? undefined : 'since its start or migration, it has used its disks less than a boot takes',
+    ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
+    lockText(review),
+    changesText(review),
+    ...logged.filter((trouble) => !isFinding(trouble, review)).map((trouble) => describeLogged(trouble, nowMs)),
+    interruptionText(review),
+  ].filter((clause) => clause !== undefined);
+}
+
+function interruptionText({ interruption }: GuestReview): string | undefined {
+  if (interruption === undefined) return undefined;
+  const { mode, downtime } = interruption;
+  const facts = [mode && `ran in ${mode} mode`, downtime && `took it offline for ${formatDuration(downtime)}`];
+  return `its last backup ${facts.filter(Boolean).join(' and ')}`;
+}
+
+/** A check of its tasks reports the errors that its last backup survived. */
+function isFinding({ task, error }: LoggedTrouble, { examination }: GuestReview): boolean {
+  const isReported = examination?.findings.some((found) => isNotable(found) && found.check.area === 'tasks') === true;
+  return isReported && error !== undefined && does(task, 'backup');
+}
+
+/** The journal's line about the end of the guest's last run. One from before its last start says nothing about why it is down. */
+export function endOfLastRun({ guest, journal, lastChange }: GuestReview): LineGroup | undefined {
+  const end = journal?.end;
+  if (end === undefined || guest.status !== 'stopped') return end;
+  const since = lastChange?.earlierStart?.start ?? lastChange?.task?.start ?? 0;
+  return end.last >= since ? end : undefined;
+}
+
+/** Undefined for a start that is old, or by nobody known: the uptime says as much. */
+export function lastChangeText(review: GuestReview): string | undefined {
+  const { lastChange, guest, inventory } = review;
+  const isRecent = lastChange?.by !== undefined && inventory.readAt - (lastChange.time ?? 0) < DAY;
+  const isWorthSaying = isRecent || guest.status !== 'running' || wentDownUnasked(lastChange) || lastChange?.event !== 'started';
+  return isWorthSaying ? lastChangeSummary(review) : undefined;
+}
+
+export function lastChangeSummary(review: GuestReview): string | undefined {
+  const { lastChange, guest, inventory, details, journal, recovered, nowMs } = review;
+  if (lastChange === undefined) return undefined;
+  const { earlierStart } = lastChange;
+  const ranSinceTime = wentDownUnasked(lastChange) && earlierStart?.node === guest.node ? earlierStart.start : undefined;
+  const crash = ranSinceTime !== undefined && (journal?.crash?.time ?? 0) > ranSinceTime ? journal?.crash : undefined;
+  const wentWithFenced = recovered !== undefined && recovered.fencing.time > (earlierStart?.start ?? Number.POSITIVE_INFINITY);
+  const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wentWithFenced;
+  const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
+  return [
+    crash && `${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
+    describeLastChange(lastChange, guest, inventory.readAt, isExplained),
+    staysOff && ", and it isn't set to start at boot",
+  ]
+    .filter(Boolean)
+    .join('');
+}
+
+export function loopText({ loop, nowMs }: GuestReview): string | undefined {
+  if (loop === undefined) return undefined;
+  const span = formatDuration(Math.max(0, nowMs / 1000 - loop.since));
+  const stops = loop.stoppedBy === undefined ? '' : `, and ${loop.stoppedBy} stopped it in between`;
+  return `within ${span}, it has ${loop.hasFailed ? 'failed to start' : 'been started'} ${timesText(loop.starts)}${stops}`;
+}
+
+function lockText({ lockHolder, open }: GuestReview): string | undefined {
+  if (lockHolder === undefined || lockHolder.task.upid === open.find(isAtWork)?.upid) return undefined;
+  return `when its ${actionName(lockHolder.failed)} began, ${lockHolderText(lockHolder.task, lockHolder.failed)}`;
+}
+
+/** The last day's tasks that reached into it, if something is wrong. */
+function changesText({ details: { tasks = [] }, examination, lastChange, nowMs }: GuestReview): string | undefined {
+  if (examination?.isWrong !== true) return undefined;
+  const changes = tasks
+    .filter((task) => hasSucceeded(task) && ranSince(task, nowMs / 1000 - DAY) && task.upid !== lastChange?.task?.upid)
+    .filter((task) => does(task, 'snapshot', 'delete-snapshot', 'rollback', 'resume', 'move-disk', 'resize', 'configure'))
+    .map((task) => `${actionName(task)} by ${task.user ?? 'an unknown user'} ${formatAge(task.start ?? 0, nowMs)}`);
+  return changes.length === 0 ? undefined : `in the last day: ${inSentence(changes, 'and', MAX_TASKS)}`;
+}

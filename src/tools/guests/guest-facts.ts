@@ -1,0 +1,45 @@
+/** Hands the health checks what get_guest has read in its own way, so that they needn't ask again. */
+
+import type { HealthFacts } from '../../health/all-facts.ts';
+import type { Fact } from '../../health/engine/define-fact.ts';
+import { NOT_READ } from '../../health/subject/examine-subject.ts';
+import type { StartFacts } from '../../models/placement/start-obstacles.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
+import { longestPause } from '../../util/time/schedule.ts';
+import type { GuestDetails } from './read-guest-details.ts';
+
+const AGENT_STATES = { responding: 'answers', 'not responding': 'silent', enabled: undefined, disabled: undefined } as const;
+
+/** @param start only for a stopped guest */
+export function factsOfGuest(
+  guest: Guest,
+  inventory: Inventory,
+  { config, agent, replication, tasks }: GuestDetails,
+  start: StartFacts | undefined,
+): Partial<HealthFacts> {
+  const inside = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
+  const ofAgent = fact(config && new Map([[guest.vmid, inside]]));
+  const running = tasks?.filter(({ state }) => state === 'running');
+  const jobs = replication?.map(({ job, state }) => ({
+    job: { ...job, source: guest.node },
+    state,
+    interval: longestPause(job.schedule),
+  }));
+  const isLost = (volid: string): boolean => start?.lost?.some(({ volume }) => volume === volid) === true;
+  return {
+    agents: ofAgent,
+    fileSystems: ofAgent,
+    // The task that holds a lock can run on another node.
+    ...(!hasLeftOverLock(guest, running ?? []) && { running: fact(running) }),
+    takenDevices: fact(new Map([[guest.vmid, start?.taken ?? []]])),
+    ...(start && { volumes: fact({ all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) }) }),
+    replication: fact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }),
+    // The jobs' errors have the reasons from their logs already.
+    replicationLogs: fact(new Map()),
+  };
+}
+
+function fact<T>(data: T | undefined): Fact<T> {
+  return data === undefined ? NOT_READ : { data, omissions: [] };
+}

@@ -1,0 +1,69 @@
+/** A guest's live figures that stand out. They are quoted, and whether they are a fault is left to the reader. */
+
+import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
+import type { Symptom } from '../../health/subject/subject.ts';
+import { describeBalloon } from '../../pve/guests/guest-memory.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { mayRunWithoutDisks } from '../../pve/guests/signs-of-life.ts';
+import { isClockOff } from '../../util/time/clock-tolerance.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { highPressure } from './get-guest-status.ts';
+import type { GuestDetails } from './read-guest-details.ts';
+
+/** A kernel keeps some memory for itself: a large share of a small VM's, or a small share of a large one's. */
+const KERNEL_KEEPS = { bytes: 2 ** 30, share: 0.25 };
+/** A firmware and a boot loader read and write less than this, and any system that boots does more. */
+const BOOT_BYTES = 8 * 2 ** 20;
+const BOOT_TAKES = 2 * MINUTE;
+const HEAVY_PRESSURE = 0.25;
+/** Kerberos refuses a clock that is further off. */
+const FAR_OFF = 5 * MINUTE;
+
+/** The memory that a VM sees, if that is far less than it was given. */
+export function memorySeen(live: GuestStatus | undefined): number | undefined {
+  const { memSeen, balloon: given = 0, maxMem = given } = live ?? {};
+  // What it keeps doesn't shrink with the balloon.
+  const kept = Math.max(KERNEL_KEEPS.bytes, maxMem * KERNEL_KEEPS.share);
+  return memSeen !== undefined && given - memSeen > kept ? memSeen : undefined;
+}
+
+/** What a VM has read and written since its start or its last migration, if that is less than a boot takes. */
+export function littleDiskTraffic({
+  live,
+  agent,
+  config,
+}: Pick<GuestDetails, 'live' | 'agent'> & Partial<GuestDetails>): number | undefined {
+  if (config !== undefined && mayRunWithoutDisks(config)) return undefined;
+  const { diskRead, diskWrite, uptime = 0 } = live ?? {};
+  if (agent === undefined || agent.state === 'responding' || diskRead === undefined || diskWrite === undefined) return undefined;
+  return uptime >= BOOT_TAKES && diskRead + diskWrite < BOOT_BYTES ? diskRead + diskWrite : undefined;
+}
+
+export interface Figure {
+  readonly text: string;
+  readonly symptom: Symptom;
+  /** True if guests that work well have it too, so that it leads only if nothing else does. */
+  readonly isSlight?: boolean;
+}
+
+/** For the first line. The guest's record has each of them too. */
+export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'agent'>): readonly Figure[] {
+  const balloon = live && describeBalloon(live);
+  const seen = memorySeen(live);
+  const waits = live && highPressure(live);
+  const ahead = agent?.clockAhead ?? 0;
+  const waitsFor = (what: string, share: number | undefined, symptom: Symptom) =>
+    share && { text: `it waits for ${what} ${formatPercent(share)} of the time`, symptom, isSlight: share < HEAVY_PRESSURE };
+  const clock = `its clock is ${formatDuration(Math.abs(ahead))} ${ahead > 0 ? 'ahead of' : 'behind'} the cluster's`;
+  const isSlight = Math.abs(ahead) < FAR_OFF;
+  const ofMemory = (text: string): Figure => ({ text, symptom: 'self-evident' });
+  const figures: readonly (Figure | false | 0 | undefined)[] = [
+    isClockOff(ahead) && { text: clock, isSlight, symptom: isSlight ? 'clock' : 'infrastructure' },
+    seen && ofMemory(`it sees only ${formatBytes(seen)} of its ${formatBytes(live?.balloon ?? 0)} of memory`),
+    balloon !== undefined && ofMemory(balloon),
+    waitsFor('memory', waits?.pressure_memory, 'self-evident'),
+    waitsFor('IO', waits?.pressure_io, 'infrastructure'),
+    waitsFor('CPU', waits?.pressure_cpu, 'self-evident'),
+  ];
+  return figures.filter((figure) => typeof figure === 'object');
+}

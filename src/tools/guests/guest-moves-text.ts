@@ -1,0 +1,111 @@
+/** Why a guest is on the node that it is on, and what it left behind. */
+
+import { formatAge, inSentence } from '../../answer/units.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
+import { FENCING_SPAN, fencingText } from '../../pve/ha/fencings.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { MISSING_DISK } from '../../pve/tasks/explanations.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import type { Clauses } from '../common/first-line.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+const REASON_CHARS = 120;
+
+export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
+  if (recovered === undefined) return [];
+  const { fencing, recovery, start } = recovered;
+  const when = formatAge(fencing.time, nowMs);
+  const outcome =
+    start !== undefined && hasSucceeded(start) ? `HA restarted it on ${recovery.to}` : `HA moved it to ${recovery.to}`;
+  return [`${fencingText(fencing, when)}; ${outcome}`, `it went down with ${fencing.node} ${when}; ${outcome}`];
+}
+
+/** Only a migration takes local disks along. HA's recovery, like a move by hand, takes just the configuration. */
+function formerNodeOf({ guest, recovered, details: { tasks = [] } }: GuestReview): string | undefined {
+  if (guest.status !== 'stopped') return undefined;
+  const last = tasks.find(
+    (task) => does(task, 'start', 'migrate', 'restore') && hasSucceeded(task) && migrationBehind(task, tasks)?.state !== 'failed',
+  );
+  const isRecoveryNewer = recovered !== undefined && (last?.start ?? 0) < recovered.recovery.time;
+  const node = isRecoveryNewer ? recovered.recovery.from : does(last, 'start') ? last?.node : undefined;
+  return node === guest.node ? undefined : node;
+}
+
+function strandedOf(review: GuestReview): { readonly node: string; readonly volumes: string } | undefined {
+  const { guest, details, inventory, failed, recovered } = review;
+  const node = formerNodeOf(review);
+  const disks = localDisksOf(details.config, inventory);
+  const isGone = failed.some(({ status = '' }) => MISSING_DISK.test(status));
+  // Replication puts a copy here, and so may somebody who moves a configuration by hand.
+  const hasNoCopy = details.replication?.length === 0 && (recovered !== undefined || guest.haState === 'error');
+  if (node === undefined) return undefined;
+  if (details.config === undefined) return isGone ? { node, volumes: 'they' } : undefined;
+  if (disks.length === 0 || !(isGone || hasNoCopy)) return undefined;
+  const volumes = disks.map(({ volume }) => volume);
+  return { node, volumes: inSentence(volumes, 'and', 2) };
+}
+
+export function strandedClauses(review: GuestReview): Clauses {
+  const { node, volumes } = strandedOf(review) ?? {};
+  if (node === undefined) return [];
+  const moved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
+  return [volumes, 'they'].map((what) => `CAN'T START: ${moved} without its local disks; ${what} should still be on ${node}`);
+}
+
+/** One clause for each. */
+export function moveEvents(review: GuestReview): readonly (string | undefined)[] {
+  return [recoveryClauses(review)[0], leftBehindText(review), replicaText(review), relocationText(review), restingText(review)];
+}
+
+function leftBehindText(review: GuestReview): string | undefined {
+  const { guest, inventory, recovered } = review;
+  const node = formerNodeOf(review);
+  if (node === undefined) return undefined;
+  if (strandedOf(review) === undefined)
+    return recovered === undefined ? `it last started on ${node}, and no migration has finished since` : undefined;
+  const warning = `look on ${node} before you restore a backup, which lacks all that was written since`;
+  if (!inventory.nodes.some((one) => one.node === node))
+    return `${warning}. It is no longer a member, so copy the disks off it, and don't boot it on the cluster's network`;
+  const folder = guest.type === 'qemu' ? 'qemu-server' : 'lxc';
+  const steps = [
+    ...(isOnline(inventory.nodes, node) ? [] : [`bring ${node} back`]),
+    ...(isManaged(guest.haState) ? ['set the guest to disabled in HA'] : []),
+    `move its configuration back while it is stopped (from /etc/pve/nodes/${guest.node}/${folder}/ to /etc/pve/nodes/${node}/${folder}/)`,
+    'start it there',
+  ];
+  return `${warning}. To use the disks there, ${inSentence(steps)}`;
+}
+
+function replicaText({ recovered, details: { config, replication = [] }, inventory }: GuestReview): string | undefined {
+  if (recovered?.start === undefined || !hasSucceeded(recovered.start)) return undefined;
+  if (replication.length === 0 || localDisksOf(config, inventory).length === 0) return undefined;
+  return `it started from its replica, which lacks what it wrote on ${recovered.recovery.from} after the last sync; the next sync to that node overwrites that`;
+}
+
+/** A start that succeeds on the next node takes the failed ones off the list of its open tasks. */
+function relocationText({ guest, details: { tasks = [] }, nowMs }: GuestReview): string | undefined {
+  const move = tasks.find((task) => does(task, 'migrate') && hasSucceeded(task));
+  if (move === undefined || !isManaged(guest.haState) || !canBeOfHa(move) || !ranSince(move, nowMs / 1000 - RECENT))
+    return undefined;
+  const { start: movedAt = 0 } = move;
+  const before = tasks.slice(tasks.indexOf(move) + 1).find((task) => does(task, 'start') && task.node === move.node);
+  if (before?.state !== 'failed' || !ranSince(before, movedAt - FENCING_SPAN)) return undefined;
+  const reason = shortenError(before.status ?? 'no reason given', REASON_CHARS);
+  return `it was moved off ${move.node} ${formatAge(movedAt, nowMs)}, after its start had failed there: ${reason}`;
+}
+
+/** Only the guest's own node, and those that it has left, explain where it is. */
+function restingText({ guest, inventory, details: { tasks = [] } }: GuestReview): string | undefined {
+  if (!isManaged(guest.haState) || guest.haState === 'error') return undefined;
+  const resting = inMaintenance(inventory.nodes);
+  if (resting.includes(guest.node)) return `its node ${maintenanceText([guest.node])}, so HA tries to move it away`;
+  const left = resting.filter((node) => tasks.some((task) => task.node === node));
+  return left.length === 0 ? undefined : `HA keeps it away from where it ran before: ${maintenanceText(left)}`;
+}

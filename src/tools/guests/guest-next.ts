@@ -1,0 +1,110 @@
+/** The next steps of get_guest's answer. */
+
+import { historyNext } from '../../models/metrics/read-recent-history.ts';
+import { sdnSteps } from '../../pve/inventory/steps.ts';
+import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/node-lines.ts';
+import { wentDownUnasked } from '../../pve/tasks/last-change.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { widened } from '../../util/time/period.ts';
+import { asClause, see, toolOf, type Words } from '../../util/words/phrase.ts';
+import { optionalSteps } from '../common/facts-step.ts';
+import { findingSteps, isNotable, stepToAdvice, stepToFacts } from '../common/show-findings.ts';
+import { unquotedStep } from '../common/unquoted-step.ts';
+import { timeArguments } from '../metrics/metrics-period.ts';
+import { isOffline, offlineNodeHint } from './get-guest-status.ts';
+import { worstFault } from './guest-headline.ts';
+import { tasksHere } from './read-guest-details.ts';
+import type { GuestReview } from './read-guest-review.ts';
+import { isSerious } from './read-logged-trouble.ts';
+
+const MAX_STEPS = 3;
+
+/** The likeliest to show the cause comes first. */
+export function guestNext(review: GuestReview): readonly Words[] {
+  const { guest, inventory, examination, journal } = review;
+  if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
+  if (examination === undefined) return taskStep(review).map(asClause);
+  const shown = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
+  const fault = worstFault(review);
+  const ofFinding = findingSteps(fault ?? examination.findings.find(isNotable), 'get_guest').slice(0, 1);
+  const ofJournal = unquotedStep(guest.node, shown);
+  if (!examination.isWrong)
+    return [...fencingStep(review), ...ofFinding, ...ofJournal, ...backupStep(review), ...costlyChecksSteps(review)].map(
+      asClause,
+    );
+  const steps = [
+    ...(isOldFencing(review) ? [] : fencingStep(review)),
+    ...downStep(review),
+    ...oldBootStep(review),
+    ...taskStep(review),
+    ...stepToFacts(fault, 'get_guest'),
+    ...historyStep(review),
+    ...ofJournal,
+    ...stepToAdvice(fault),
+    see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
+    ...(examination.symptoms.includes('unexplained') ? [] : costlyChecksSteps(review).slice(0, 1)),
+  ];
+  const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
+  const optional = [
+    ...optionalSteps(examination.findings, examination.dependencies),
+    ...sdnSteps(inventory, guest.node, review.details.config?.nics ?? []),
+  ];
+  return [...steps.filter(isFirstForItsTool).slice(0, MAX_STEPS), ...optional.slice(0, 1)].map(asClause);
+}
+
+/** If its node made it wait, the node's history names the guests that were busy. */
+function historyStep({ guest, history, figures }: GuestReview): readonly Words[] {
+  const steps = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
+  return steps.length > 0 || figures.length === 0 ? steps : [see('get_metrics', `vmid=${guest.vmid} shows its history.`)];
+}
+
+function costlyChecksSteps({ guest: { vmid, node } }: GuestReview): readonly Words[] {
+  return [
+    see('check_health', `vmid=${vmid} compares it with other guests.`),
+    see('get_node_status', `node=${node} adds its services.`),
+  ];
+}
+
+function backupStep({ interruption }: GuestReview): readonly Words[] {
+  return interruption === undefined ? [] : [see('get_task', `upid=${interruption.upid} shows the log of that backup.`)];
+}
+
+/** For a task whose log wasn't read for the excerpt. */
+function taskStep({ logged, failed, excerpt }: GuestReview): readonly Words[] {
+  const tasks = [...logged.filter(isSerious).map(({ task }) => task), ...failed.slice(0, 1)];
+  const task = tasks.find(({ upid }) => upid !== excerpt?.of.upid);
+  return task === undefined ? [] : [see('get_task', `upid=${task.upid} shows its log.`)];
+}
+
+/** What is wrong today then has another cause, unless the guest has been down since. */
+function isOldFencing({ guest, recovered, inventory }: GuestReview): boolean {
+  return guest.haState !== 'error' && inventory.readAt - (recovered?.fencing.time ?? 0) > DAY;
+}
+
+function fencingStep({ guest, recovered, inventory }: GuestReview): readonly Words[] {
+  if (recovered === undefined) return [];
+  const days = Math.floor((inventory.readAt - recovered.fencing.from) / DAY) + 1;
+  return [see('get_incident_timeline', `vmid=${guest.vmid} since=${days}d shows the fencing on all its nodes.`)];
+}
+
+function downStep({ guest, journal, lastChange, history, inventory }: GuestReview): readonly Words[] {
+  if (!wentDownUnasked(lastChange) || journal?.end !== undefined) return [];
+  const ended = history.find(({ observation }) => observation.kind === 'end')?.observation.from;
+  const time = lastChange?.time ?? ended;
+  const days = time === undefined ? RECENT / DAY : Math.floor((inventory.readAt - time) / DAY) + 1;
+  // The node's timeline, because what took the guest down needn't name it.
+  const node = lastChange?.earlierStart?.node ?? guest.node;
+  return [see('get_incident_timeline', `node=${node} since=${days}d shows what happened when it went down.`)];
+}
+
+/** The answer itself quotes a boot of the last day. */
+function oldBootStep({ guest, inventory, details, journal }: GuestReview): readonly Words[] {
+  const uptime = inventory.nodes.find(({ node }) => node === guest.node)?.uptime ?? 0;
+  if (journal === undefined || guest.status !== 'stopped' || uptime < DAY) return [];
+  const boot = inventory.readAt - uptime;
+  const firstFailure = failedStartsSince(boot, tasksHere(guest, details))?.at(-1)?.start;
+  if (firstFailure === undefined || firstFailure - boot > HOUR) return [];
+  const period = timeArguments(widened({ from: boot, to: firstFailure }, BOOT_SECONDS));
+  return [see('get_incident_timeline', `node=${guest.node} ${period} shows the boot since which every start has failed.`)];
+}

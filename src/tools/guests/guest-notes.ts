@@ -1,0 +1,72 @@
+/** The notes of get_guest's answer. */
+
+import { inSentence } from '../../answer/units.ts';
+import type { HealthSettings } from '../../config/settings.ts';
+import { chronicText } from '../../logs/digest-lines.ts';
+import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
+import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
+import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
+import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
+import { snapshotBlockers } from '../../pve/guests/snapshot-blockers.ts';
+import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { backupNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
+import { asSentence } from '../common/first-line.ts';
+import { cpuNotes } from '../common/guest-text.ts';
+import { infoNotes, isNotable } from '../common/show-findings.ts';
+import { guestEvents } from './guest-events.ts';
+import { shutdownNotes } from './guest-shutdown.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
+
+/** @param said what the first line says */
+export function guestNotes(
+  review: GuestReview,
+  said: string | undefined,
+  thresholds: HealthSettings['thresholds'],
+): readonly string[] {
+  const { guest, details, sections, excerpt, open, journal, examination } = review;
+  const { config, network } = details;
+  const isNamed = (section: string): boolean => sections?.includes(section) ?? false;
+  const lacksDrive = isNamed('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
+  const hasBackupFinding = examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
+  const clauses = [
+    ...guestEvents(review),
+    hookStatusMeaning(excerpt?.text ?? '', config),
+    chronicText(journal?.chronic ?? []),
+    ...describeHostMemory(guest, thresholds),
+    ...(details.backups === undefined ? [] : ownershipClauses(details.backups)),
+    snapshotText(review),
+  ];
+  return [
+    ...clauses
+      .filter((clause) => clause !== undefined)
+      .filter((clause) => said?.includes(clause) !== true)
+      .map(asSentence),
+    ...shutdownNotes(open, config),
+    ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
+    ...addressNotes(review),
+    ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),
+    ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
+    ...(network === undefined ? [] : cloudInitNotes(guest, config)),
+    ...cpuNotes(guest, config),
+    ...(isNamed('tasks') ? [JOBS_NAME_NO_GUEST] : []),
+    ...(examination === undefined ? [] : infoNotes(examination)),
+  ];
+}
+
+/** The web interface doesn't offer a snapshot that would be refused, so no failed task need show the trouble. */
+function snapshotText({ guest, inventory, details: { config, snapshots, features } }: GuestReview): string | undefined {
+  if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;
+  const blockers = snapshotBlockers(config, inventory.storages);
+  return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', 3)}`;
+}
+
+function addressNotes({ guest, details: { network }, sections }: GuestReview): readonly string[] {
+  if (network === undefined) return [];
+  if (sections !== undefined) return networkNotes(network, guest);
+  // On a network without IPv6, the wait for DHCPv6 can slow a start, and does no harm afterwards.
+  const startedLately = (guest.uptime ?? DAY) < DAY;
+  return [...missingAddressNotes(network), ...(startedLately ? dhcp6Notes(network) : [])];
+}

@@ -1,0 +1,199 @@
+import { shareOf } from '../../answer/units.ts';
+import { type FirewallOptions, guestFilters, levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
+import { defaultsOf } from '../../pve/guests/config-defaults.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import { balloonOf, memoryShare } from '../../pve/guests/guest-memory.ts';
+import type { GuestNic } from '../../pve/guests/guest-nics.ts';
+import type { FileSystem } from '../../pve/guests/read-agent.ts';
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import type { PendingChange } from '../../pve/guests/read-pending.ts';
+import type { Snapshot } from '../../pve/guests/read-snapshots.ts';
+import { replicationStatus } from '../../pve/ha/replication-status.ts';
+import type { Guest, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import { isOpen } from '../../pve/tasks/read-guest-tasks.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { longestPause } from '../../util/time/schedule.ts';
+import { diskRow, isTelling, nicRow, otherEntries, pendingRow } from './config-rows.ts';
+import { highPressure } from './get-guest-status.ts';
+import { littleDiskTraffic, memorySeen } from './guest-figures.ts';
+import type { GuestDetails } from './read-guest-details.ts';
+import type { Inherited } from './read-guest-inherited.ts';
+
+const MAX_ADDRESSES = 3;
+
+/** Builds a row of values for comparing guests, omitting any that are already in the guest's headline. */
+export function shortRow(target: Guest, details: GuestDetails) {
+  const { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags } = guestRow(target, details, undefined);
+  const pending_changes = details.pending && nonEmpty(details.pending.changes.map(({ key }) => key));
+  const addresses = nonEmpty(details.network?.addresses.map(({ address }) => address).slice(0, MAX_ADDRESSES) ?? []);
+  return { cpu, cpus, mem, memory, root_disk, agent, os, start_on_boot, pool, tags, pending_changes, addresses };
+}
+
+/** Idle pages end up in swap anyway, so only swap that is nearly used up tells anything. */
+const FULL_SWAP = 0.9;
+
+export function guestRow(target: Guest, details: GuestDetails, inherited: Inherited | undefined) {
+  const { config, agent } = details;
+  const summary = config === undefined ? undefined : summarizeConfig(config);
+  const values = config?.values;
+  return {
+    ...target,
+    cpus: summary?.cpus ?? target.maxCpu,
+    cpu_limit: summary?.cpuLimit,
+    mem: memoryShare(target),
+    memory: target.maxMem ?? summary?.memory,
+    balloon: balloonOf(details.live),
+    memory_seen: memorySeen(details.live),
+    disk_traffic: littleDiskTraffic(details),
+    balloon_min: summary?.balloonMin,
+    swapped_in: details.live?.swappedIn,
+    swapped_out: details.live?.swappedOut,
+    swap: summary?.swap,
+    swap_used: (shareOf(details.live?.swap, details.live?.maxSwap) ?? 0) >= FULL_SWAP ? details.live?.swap : undefined,
+    ...(details.live && highPressure(details.live)),
+    root_disk: shareOf(target.disk, target.maxDisk),
+    agent: agent?.state,
+    os: agent?.os?.name ?? values?.get('ostype'),
+    kernel: agent?.os?.kernel,
+    host_name: agent?.hostName,
+    timezone: agent?.timezone,
+    clock_offset_from_api_node: agent?.clockAhead,
+    cpus_online: agent?.cpus === undefined ? undefined : `${agent.cpus.online} of ${agent.cpus.present}`,
+    dns: [values?.get('nameserver'), values?.get('searchdomain')].filter((part) => part !== undefined).join(', ') || undefined,
+    defaults: config && nonEmpty([...defaultsOf(config, target.node, inherited?.dns), ...(inherited?.ofDatacenter ?? [])]),
+    machine: values?.get('machine'),
+    bios: values?.get('bios'),
+    boot: values?.get('boot'),
+    start_on_boot: summary?.onBoot,
+    protection: summary?.protection === true ? true : undefined,
+    unprivileged: summary?.unprivileged,
+    template: target.template ? true : undefined,
+    ha: target.haState,
+    tags: nonEmpty(target.tags),
+  };
+}
+
+/** `guestRow` has these. */
+const IN_GUEST_ROW: ReadonlySet<string> = new Set(['nameserver', 'searchdomain']);
+
+/** The settings that no other section shows. Any of them can be why a guest is slow or doesn't boot, so none is judged. */
+export function optionEntries(config: GuestConfig) {
+  const { values, rawLines } = config;
+  // A long list loses its end, and a hook is the likeliest of these lines to stop a start.
+  const raw = rawLines.toSorted((a, b) => Number(b.key.startsWith('lxc.hook')) - Number(a.key.startsWith('lxc.hook')));
+  const all = {
+    cpu: values.get('cpu'),
+    startup: values.get('startup'),
+    hookscript: values.get('hookscript'),
+    lxc: nonEmpty(raw.map(({ key, value }) => `${key}=${value}`)),
+    ...Object.fromEntries(otherEntries({ ...config, rawLines: [] })),
+  };
+  return Object.entries(all).filter(([key, value]) => value !== undefined && isTelling(key) && !IN_GUEST_ROW.has(key));
+}
+
+/** @param storages those of the guest's node */
+export function diskCells(disk: GuestDisk, storages: readonly StorageRow[], inherited: Inherited | undefined) {
+  const on = storages.find(({ storage }) => storage === disk.storage);
+  const options = inherited?.definitions?.find(({ storage }) => storage === disk.storage)?.options;
+  return {
+    ...diskRow(disk),
+    storage_type: on?.plugin,
+    storage_used: shareOf(on?.used, on?.total),
+    storage_options: options && nonEmpty(options),
+  };
+}
+
+export const NO_PORTS = 'none';
+
+export function nicCells(nic: GuestNic, inherited: Inherited | undefined) {
+  const bridge = inherited?.network?.interfaces.find(({ name }) => name === nic.bridge);
+  return {
+    ...nicRow(nic),
+    bridge_ports: bridge?.ports.length === 0 ? [NO_PORTS] : bridge?.ports,
+    bridge_mtu: bridge?.mtu,
+    bridge_vlan_aware: nic.vlan === undefined && nic.trunks === undefined ? undefined : bridge?.vlanAware,
+  };
+}
+
+export function fileSystemRow(system: FileSystem) {
+  return { ...system, mount: oneLine(system.mount, 60), used: shareOf(system.used, system.total), size: system.total };
+}
+
+export function newestFirst(snapshots: readonly Snapshot[] | undefined): readonly Snapshot[] | undefined {
+  // Unfinished snapshots come first, because they need attention.
+  return snapshots?.toSorted(
+    (a, b) => Number(b.state !== undefined) - Number(a.state !== undefined) || (b.time ?? 0) - (a.time ?? 0),
+  );
+}
+
+export function snapshotCells(snapshot: Snapshot) {
+  return { ...snapshot, vmstate: snapshot.vmState, unfinished: snapshot.state };
+}
+
+export function featuresRow({ features }: GuestDetails) {
+  if (features === undefined) return undefined;
+  return { can_snapshot: features.snapshot, can_clone_linked: features.linkedClone, can_clone_full: features.fullClone };
+}
+
+export function replicationRows({ replication }: GuestDetails, now: number, intervals: number) {
+  // Failing jobs come first, so that a long list doesn't lose them.
+  return replication
+    ?.toSorted((a, b) => b.state.failCount - a.state.failCount)
+    .map(({ job, state }) => ({
+      ...job,
+      job: job.id,
+      last_sync: state.lastSync,
+      next: job.disabled ? undefined : state.nextSync,
+      state: replicationStatus({ job, state, interval: longestPause(job.schedule) }, now, intervals),
+      failures: state.failCount === 0 ? undefined : state.failCount,
+      error: state.error,
+    }));
+}
+
+/** @param datacenter the datacenter's firewall options, if they were read */
+export function firewallRow(
+  { firewall, config }: Pick<GuestDetails, 'firewall' | 'config'>,
+  datacenter: FirewallOptions | undefined,
+) {
+  if (config !== undefined && !config.nics.some((nic) => nic.firewall)) {
+    return { state: config.nics.length === 0 ? 'off (no network interface)' : 'off (not enabled on any interface)' };
+  }
+  if (firewall === undefined) return undefined;
+  const flagged = config?.nics.filter((nic) => nic.firewall).map((nic) => nic.key);
+  if (!levelEnabled('guest', firewall)) return { state: 'off (not enabled for this guest)' };
+  if (datacenter !== undefined && !levelEnabled('cluster', datacenter)) return { state: 'off (not enabled for the datacenter)' };
+  const policy = policies('guest', firewall);
+  const open = config?.nics.filter((nic) => !nic.firewall).map((nic) => nic.key) ?? [];
+  const state = [
+    datacenter === undefined ? 'on, provided the datacenter firewall is on' : 'on',
+    ...(flagged === undefined ? ['per-interface setting unknown'] : []),
+    ...(open.length === 0 ? [] : [`off for ${open.join(', ')}`]),
+    ...guestFilters(firewall),
+  ];
+  return {
+    state: state.join('; '),
+    filtered_nics: flagged,
+    policy_in: policy.in,
+    policy_out: policy.out,
+  };
+}
+
+export function pendingCells(change: PendingChange) {
+  const { key, now, after } = pendingRow(change, '');
+  return { key, now, after };
+}
+
+/** @param home the guest's node */
+export function taskRow(task: Task, causes: ReadonlyMap<string, string>, home: string) {
+  const open = isOpen(task);
+  return {
+    ...task,
+    node: task.node === home ? undefined : task.node,
+    status: open ? task.status : undefined,
+    why: causes.get(task.upid),
+    // Show the UPID only if the task didn't succeed, since that is when its log is worth reading.
+    upid: open ? task.upid : undefined,
+  };
+}

@@ -1,0 +1,163 @@
+/** The sections of get_guest's answer, and what their limits leave out. */
+
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { groupText } from '../../logs/digest-lines.ts';
+import { historyLine, historyText } from '../../models/metrics/observation-text.ts';
+import type { Migration } from '../../models/placement/migration.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { fullness } from '../../pve/guests/read-agent.ts';
+import { hasSecureBootKeys } from '../../pve/guests/secure-boot.ts';
+import { actorText } from '../../pve/tasks/last-change.ts';
+import { LATEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { backupRows, backupSafety } from '../backups/guest-backups-answer.ts';
+import { findingSections } from '../common/show-findings.ts';
+import { lastChangeSummary } from './guest-events.ts';
+import {
+  diskCells,
+  featuresRow,
+  fileSystemRow,
+  firewallRow,
+  guestRow,
+  newestFirst,
+  nicCells,
+  optionEntries,
+  pendingCells,
+  replicationRows,
+  shortRow,
+  snapshotCells,
+  taskRow,
+} from './guest-rows.ts';
+import { migrationSections } from './migration-answer.ts';
+import { wants } from './read-guest-details.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+/** Row limit for each section. A note says how many rows were omitted and which tool, if any, shows them. */
+const MAX_ROWS = {
+  journal: 4,
+  options: 20,
+  disks: 10,
+  nics: 6,
+  addresses: 10,
+  filesystems: 8,
+  users: 5,
+  snapshots: 4,
+  backups: 8,
+  replication: 4,
+  pending: 8,
+  tasks: 8,
+  targets: 12,
+};
+/** The limits for each of several guests. */
+const BRIEF_ROWS = { journal: 2, filesystems: 3 };
+
+export type Lists = Pick<More, 'cut'>;
+
+export const WHOLE_LISTS: Lists = { cut: (rows) => rows && nonEmpty(rows) };
+
+/** Truncates lists and records what was omitted. */
+export class More {
+  readonly #vmid: number;
+  readonly #cut: string[] = [];
+
+  constructor(vmid: number) {
+    this.#vmid = vmid;
+  }
+
+  /** Returns the first `most` rows, or undefined if the list was not read or is empty. */
+  cut<T>(rows: readonly T[] | undefined, most: number, what: string, tool?: string): readonly T[] | undefined {
+    if (rows === undefined || rows.length === 0) return undefined;
+    const rest = rows.length - most;
+    if (rest > 0) this.#cut.push(`${rest} more ${what}${tool === undefined ? '' : ` (${tool} vmid=${this.#vmid})`}`);
+    return rest > 0 ? rows.slice(0, most) : rows;
+  }
+
+  notes(): readonly string[] {
+    return this.#cut.length === 0 ? [] : [`Not shown: ${this.#cut.join('; ')}.`];
+  }
+}
+
+export function briefSections(review: GuestReview, lists: Lists) {
+  const { guest, details, examination } = review;
+  return {
+    findings: examination && findingSections(examination).inText.findings,
+    journal: journalRows(review, lists, BRIEF_ROWS.journal),
+    guest: shortRow(guest, details),
+    filesystems: fileSystemRows(review, lists, BRIEF_ROWS.filesystems),
+  };
+}
+
+export function guestSections(call: Call, review: GuestReview, migration: Migration | undefined, lists: Lists) {
+  const { guest, inventory, details, sections, inherited, causes } = review;
+  const { config, network, agent, pending } = details;
+  const isDefault = sections === undefined;
+  const options = lists.cut(config && isDefault ? optionEntries(config) : [], MAX_ROWS.options, 'options', 'get_guest_config');
+  const storages = inventory.storages.filter(({ node }) => node === guest.node);
+  const disks = wants(review, 'disks')
+    ? config?.disks.map((disk) => ({
+        ...diskCells(disk, storages, inherited),
+        secure_boot: disk.kind === 'efi' && hasSecureBootKeys(config) ? true : undefined,
+      }))
+    : undefined;
+  const nics = network?.nics.map((nic) => nicCells(nic, inherited));
+  const snapshots = newestFirst(details.snapshots?.snapshots)?.map(snapshotCells);
+  const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
+  const replication = replicationRows(details, inventory.readAt, intervals);
+  const changes = wants(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
+  const tasks = (isDefault ? review.open : details.tasks?.slice(0, LATEST_TASKS))?.map((task) =>
+    taskRow(task, causes, guest.node),
+  );
+  return {
+    ...(review.examination && findingSections(review.examination).sections),
+    journal: journalRows(review, lists, MAX_ROWS.journal),
+    history: nonEmpty(
+      review.history.map((one) => ({ time: one.observation.from, what: historyLine(one, call.now()), event: historyText(one) })),
+    ),
+    last_change: lastChangeRow(review),
+    // The agent's data is shown in this record, so asking for the agent brings it.
+    guest: wants(review, 'agent') ? guestRow(guest, details, inherited) : undefined,
+    options: options && Object.fromEntries(options),
+    disks: lists.cut(disks, MAX_ROWS.disks, 'disks', 'get_guest_config'),
+    filesystems: fileSystemRows(review, lists, MAX_ROWS.filesystems),
+    nics: lists.cut(nics, MAX_ROWS.nics, 'interfaces', 'get_guest_network'),
+    addresses: lists.cut(network?.addresses, MAX_ROWS.addresses, 'addresses', 'get_guest_network'),
+    users: lists.cut(agent?.users, MAX_ROWS.users, 'logged-in users'),
+    snapshots: lists.cut(snapshots, MAX_ROWS.snapshots, 'snapshots', 'list_snapshots'),
+    capabilities: featuresRow(details),
+    backups: lists.cut(backupRows(details.backups, call.now()), MAX_ROWS.backups, 'storages'),
+    backup_safety: backupSafety(details.backups),
+    replication: lists.cut(replication, MAX_ROWS.replication, 'replication jobs', 'list_replication'),
+    firewall: wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined,
+    pending: lists.cut(changes, MAX_ROWS.pending, 'pending changes', 'get_guest_config'),
+    notable_tasks: isDefault ? lists.cut(tasks, MAX_ROWS.tasks, 'tasks', 'list_recent_tasks') : undefined,
+    tasks: isDefault ? undefined : tasks && nonEmpty(tasks),
+    log_excerpt: review.excerpt?.text,
+    cloudinit: details.cloudInit,
+    ...(migration && migrationSections(migration, lists.cut(migration.targets, MAX_ROWS.targets, 'nodes'))),
+  };
+}
+
+function journalRows({ guest, journal }: GuestReview, lists: Lists, most: number) {
+  if (journal === undefined) return undefined;
+  const own = lists.cut([...journal.own, ...journal.below], most, 'kinds of journal lines', 'get_incident_timeline') ?? [];
+  const ofNode = lists.cut([...journal.ofBoot, ...journal.nearby], most - 1, "kinds of its node's lines") ?? [];
+  return nonEmpty([
+    ...own.map((group) => ({ time: group.first, line: groupText(group) })),
+    ...ofNode.map((group) => ({
+      time: group.first,
+      line: `node ${guest.node} logged ${journal.ofBoot.includes(group) ? 'at its boot' : 'meanwhile'}: ${groupText(group)}`,
+    })),
+  ]);
+}
+
+function fileSystemRows({ details }: GuestReview, lists: Lists, most: number) {
+  const measured = details.agent?.fileSystems?.filter((system) => fullness(system) !== undefined);
+  return lists.cut(measured?.map(fileSystemRow), most, 'file systems');
+}
+
+function lastChangeRow(review: GuestReview) {
+  if (review.lastChange === undefined) return undefined;
+  const { event, time, by, task } = review.lastChange;
+  const ended = review.history.find(({ observation }) => observation.kind === 'end')?.observation.from;
+  return { event, time: time ?? ended, by: by && actorText(by), summary: lastChangeSummary(review), upid: task?.upid };
+}

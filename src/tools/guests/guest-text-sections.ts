@@ -1,0 +1,73 @@
+/** Shortens get_guest's sections for the text, where each fact stands once. Programs get them whole. */
+
+import type { SectionsOf } from '../../answer/spec.ts';
+import type { Judged } from '../../findings/check.ts';
+import { notableOptions } from '../../pve/storage/read-storage.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { findingSections } from '../common/show-findings.ts';
+import { backupsText } from './guest-headline.ts';
+import type { guestOutput } from './guest-output.ts';
+import { NO_PORTS } from './guest-rows.ts';
+import type { guestSections } from './guest-sections.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+type Sections = ReturnType<typeof guestSections>;
+type TextSections = SectionsOf<typeof guestOutput>;
+
+const USUAL_OPTIONS: ReadonlySet<string> = new Set(['arch: amd64', 'numa: 0']);
+
+/** These lines only repeat the task's status. */
+const STATUS_LINE = /^\d+: TASK (?:ERROR|WARNINGS):/;
+
+/** @param said what the first line says */
+export function shortenedForText(shown: Sections, review: GuestReview, said: string | undefined): TextSections {
+  const { examination, excerpt } = review;
+  if (examination === undefined) return { last_change: undefined };
+  const addsToStatus = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
+  const isQuoted = (upid: string | undefined): boolean => addsToStatus && upid === excerpt?.of.upid;
+  const findings = examination.findings.map(withoutStartError);
+  return {
+    ...findingSections({ ...examination, findings }).inText,
+    last_change: undefined,
+    guest: shown.guest && { ...shown.guest, status: undefined },
+    disks: shown.disks?.map((disk) => ({ ...disk, storage_used: undefined })),
+    notable_tasks: shown.notable_tasks?.map((task) =>
+      isQuoted(task.upid) ? { ...task, status: 'see log_excerpt', why: undefined } : task,
+    ),
+    log_excerpt: addsToStatus ? shown.log_excerpt : undefined,
+    ...(!examination.isWrong && whileHealthy(shown, said !== undefined && said === backupsText(review))),
+  };
+}
+
+/** Leaves out what only helps to find a fault, and what the first line or another column says. */
+function whileHealthy(shown: Sections, isBackupSaid: boolean): TextSections {
+  const { guest, options = {}, disks, nics = [], addresses = [], backups = [], firewall } = shown;
+  const unusual = Object.entries(options).filter(([key, value]) => !USUAL_OPTIONS.has(`${key}: ${value}`));
+  const isFiltered = nics.length === 0 || nics.some((nic) => nic.firewall);
+  return {
+    guest: guest && { ...guest, status: undefined, kernel: undefined },
+    options: nonEmpty(unusual) && Object.fromEntries(unusual),
+    disks: disks?.map(({ storage_type, storage_used, ...disk }) => ({
+      ...disk,
+      storage_options: nonEmpty(notableOptions(disk.storage_options)),
+      secure_boot: guest?.disk_traffic === undefined ? undefined : disk.secure_boot,
+    })),
+    nics: nonEmpty(nics)?.map((nic) => ({
+      ...nic,
+      firewall: isFiltered ? nic.firewall : undefined,
+      bridge_ports: nic.bridge_ports?.includes(NO_PORTS) ? nic.bridge_ports : undefined,
+    })),
+    // One on an interface of its configuration is as expected, unless it is only configured.
+    addresses: nonEmpty(addresses)?.map((one) =>
+      one.nic === undefined || one.source === 'config' ? one : { address: one.address, nic: one.nic },
+    ),
+    backups: isBackupSaid && backups.length === 1 ? undefined : nonEmpty(backups)?.map(({ oldest, ...row }) => row),
+    firewall: isFiltered ? firewall : undefined,
+  };
+}
+
+/** The failed start's own row or log has its error. */
+function withoutStartError(found: Judged): Judged {
+  const { fault, evidence, figures = evidence } = found.finding;
+  return fault === 'start' ? { ...found, finding: { ...found.finding, evidence: figures } } : found;
+}

@@ -1,0 +1,145 @@
+import { bool, int, type RowOf, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readableGuests } from '../../pve/guests/config-scan.ts';
+import { readSnapshots, type Snapshot, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
+import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { readAhead } from '../../pve/inventory/read-ahead.ts';
+import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { guestTitle } from '../common/guest-text.ts';
+import { guest } from '../common/params.ts';
+
+const snapshotColumns = {
+  vmid: int(),
+  guest: text(),
+  name: text(),
+  parent: text(),
+  depth: int('depth in the snapshot tree'),
+  time: time(),
+  vmstate: bool('with saved memory'),
+  unfinished: text('prepare or delete: interrupted or still running'),
+  description: text(),
+  node: text('in a list of several guests'),
+};
+type SnapshotRow = RowOf<typeof snapshotColumns>;
+
+export const listSnapshots = defineTool({
+  name: 'list_snapshots',
+  title: 'Snapshots',
+  toolset: 'guests',
+  description:
+    "Snapshots of all VMs and containers, oldest first, so any you forgot to delete stand out. Stuck ones are flagged. A single guest's snapshots appear as a tree.",
+  searchHint: 'snapshot old forgotten rollback checkpoint vm',
+  params: guest,
+  severalGuests: true,
+  paged: true,
+  output: {
+    snapshots: table(snapshotColumns),
+  },
+  async run(args, call) {
+    if (args.vmid === undefined && args.name === undefined) return listAllSnapshots(call, args);
+    const readTree = readAhead(call, args, (guest) => readSnapshots(call, guest));
+    const { guest: target, inventory, notes } = await resolveGuest(call, args);
+    requireOnlineNode(inventory, target.node);
+    const tree = await readTree(target);
+    const unfinished = tree.snapshots.filter((s) => s.state !== undefined);
+    const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
+    return {
+      headline: `${guestTitle(target)}: ${describeSnapshots(tree, call.now())}`,
+      sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key: (row) => [position.get(row.name ?? '') ?? 0] } },
+      gaps: NO_GAPS,
+      notes: [
+        ...notes,
+        ...(tree.snapshots.length === 0
+          ? []
+          : [
+              tree.parentOfCurrent === undefined
+                ? 'The current state is not based on any snapshot.'
+                : `The current state is based on snapshot "${tree.parentOfCurrent}".`,
+            ]),
+        ...(unfinished.length > 0
+          ? [
+              `Creation or deletion of ${inSentence(unfinished.map((s) => `"${s.name}"`))} was interrupted or is still running${target.lock === undefined ? '' : `; the guest is locked (${target.lock})`}.`,
+            ]
+          : []),
+      ],
+      next: stepToTasks(unfinished.length > 0 ? target.vmid : undefined),
+    };
+  },
+});
+
+/** Maximum number of guests whose snapshots are read in one call, with one request each. */
+const MAX_GUESTS = 500;
+
+/** Lists the snapshots of all guests, oldest first. Snapshots without a timestamp never completed, and are listed at the top. */
+async function listAllSnapshots(
+  call: Call,
+  { node, guest_type: type }: { readonly node?: string | undefined; readonly guest_type?: GuestType | undefined },
+) {
+  const [inventory, visible] = await Promise.all([readInventory(call), guestCoverage(call)]);
+  const guests = readableGuests(inventory).filter(
+    (g) => !g.template && (node === undefined || g.node === node) && (type === undefined || g.type === type),
+  );
+  if (node !== undefined) requireOnlineNode(inventory, node);
+  const scan = await readByGuest(call, guests, (one) => readSnapshots(call, one), { most: MAX_GUESTS });
+  const all = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
+    data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
+  );
+  const unread = guests.length - scan.results.length;
+  const ofUnread = all.length === 0 && unread > 0 ? `; the snapshots of ${counted(unread, 'guest')} weren't read` : '';
+  return {
+    headline: `${counted(scan.results.length, `${visiblePrefix(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${describeSnapshots({ snapshots: all }, call.now())}`}${ofUnread}`,
+    sections: {
+      snapshots: {
+        // Parent and depth only make sense in the tree of a single guest.
+        rows: all.map(({ parent: _, depth: __, ...row }) => ({
+          ...row,
+          vmstate: row.vmState || undefined,
+          unfinished: row.state,
+        })),
+        key: ({ time: made, vmid, name }: SnapshotRow): SortKey => [made ?? 0, vmid ?? 0, name ?? ''],
+      },
+    },
+    gaps: mergeGaps(
+      visible,
+      scan.gaps,
+      unreadGuestGaps(scan.stoppedAfter, guests),
+      offlineGaps(inventory, node === undefined ? undefined : new Set([node])),
+    ),
+    next: stepToTasks(all.find(({ state }) => state !== undefined)?.vmid),
+  };
+}
+
+/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED ("half-done" in the prepare state)`. */
+export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
+  const { snapshots } = tree;
+  if (snapshots.length === 0) return 'no snapshots';
+  const times = snapshots.flatMap((s) => s.time ?? []);
+  const oldest =
+    times.length === 0
+      ? ''
+      : `, ${snapshots.length === 1 ? '' : 'the oldest '}${formatDuration(Math.max(0, nowMs / 1000 - Math.min(...times)))} old`;
+  const unfinished = snapshots.filter((s) => s.state !== undefined);
+  const unfinishedText =
+    unfinished.length === 0
+      ? ''
+      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `"${s.name}" in the ${s.state} state`).join(', ')})`;
+  return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedText}`;
+}
+
+function snapshotRow(snapshot: Snapshot) {
+  return {
+    ...snapshot,
+    vmstate: snapshot.vmState,
+    unfinished: snapshot.state,
+  };
+}
+
+/** @param vmid a guest with an unfinished snapshot, if there is one */
+function stepToTasks(vmid: number | undefined): readonly Words[] {
+  return vmid === undefined ? [] : [see('list_recent_tasks', `vmid=${vmid} shows whether a snapshot task is still running`)];
+}

@@ -1,0 +1,77 @@
+/** The section `migration` of get_guest. */
+
+import { bytes, record, table, text, whole } from '../../answer/spec.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { describeRecovery } from '../../models/placement/loss-text.ts';
+import { effectOf, isStopped, type Migration, migrationOf, type TargetNode } from '../../models/placement/migration.ts';
+import { memoryNote, modelOf } from '../../models/placement/model.ts';
+import { readPlacement } from '../../models/placement/read-placement.ts';
+import { readStoppedPools } from '../../models/placement/read-stopped-pools.ts';
+import { detailsOf } from '../../models/placement/verdict.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+
+export const migrationOutput = {
+  migration: record({
+    live_migration: text('best result across all targets: yes, risky, unknown, no; only while it runs'),
+    offline_migration: text('for containers: with a restart'),
+    ha_recovery: text("whether HA would recover it if its node failed or, if HA doesn't manage it, whether HA could"),
+    if_node_fails: text(),
+    data_to_copy: bytes('on local storages'),
+  }),
+  obstacles: table({ effect: text(), what: text(), detail: whole(text()) }, 'for any target node'),
+  targets: table({
+    node: text(),
+    live_migration: text(),
+    offline_migration: text(),
+    ha_recovery: text(),
+    free_memory: bytes(),
+    remarks: whole(text()),
+  }),
+};
+
+export async function readMigration(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<Migration>> {
+  // Only their own configurations tell which VMs are linked clones of a template.
+  const isBase = guest.template && guest.type === 'qemu';
+  const guests = isBase ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
+  const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
+  const { data: model, ...gaps } = await readPlacement(call, inventory, query);
+  const storages = model.facts.configs?.get(guest.vmid)?.disks.flatMap(({ storage }) => storage ?? []) ?? [];
+  const open = migrationOf(model, guest).targets.filter(({ live, offline }) => live !== 'no' || offline !== 'no');
+  const pools = await Promise.all(
+    open.map(async ({ host: { node } }) => ({ node, ...(await readStoppedPools(call, inventory, node, storages)) })),
+  );
+  const withPools = modelOf({ ...model.facts, stoppedPools: new Map(pools.map(({ node, data }) => [node, data])) });
+  return withGaps(migrationOf(withPools, guest), gaps, ...pools, offlineGaps(inventory, new Set([guest.node])));
+}
+
+/** @param targets the targets to show */
+export function migrationSections(
+  { live, offline, recovery, copies, obstacles, ifNodeFails }: Migration,
+  targets: readonly TargetNode[] | undefined,
+) {
+  const isOff = isStopped(ifNodeFails.guest);
+  return {
+    migration: {
+      live_migration: isOff ? undefined : live,
+      offline_migration: offline,
+      ha_recovery: recovery,
+      if_node_fails: describeRecovery(ifNodeFails),
+      data_to_copy: copies === 0 ? undefined : copies,
+    },
+    obstacles: obstacles.length === 0 ? undefined : obstacles.map((obstacle) => ({ ...obstacle, effect: effectOf(obstacle) })),
+    targets: targets?.map((target) => ({
+      node: target.host.node,
+      live_migration: isOff ? undefined : target.live,
+      offline_migration: target.offline,
+      ha_recovery: target.recovery,
+      free_memory: target.host.freeMemory,
+      remarks: detailsOf(target.obstacles) || undefined,
+    })),
+  };
+}
+
+export function migrationNotes({ obstacles, model }: Migration): readonly string[] {
+  if (model.hosts.size === 1 || obstacles.some(({ what }) => what === 'configuration')) return [];
+  return [`Based on the configuration, not on a test migration. ${memoryNote(model)}`];
+}

@@ -1,0 +1,56 @@
+/** The answer of `list_guests passthrough=true`: what each guest uses of its node's devices and folders. */
+
+import { int, list, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
+import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+
+export const passthroughTable = table({
+  vmid: int(),
+  name: text(),
+  node: text(),
+  devices: list('PCI, USB and other devices and disks of the node'),
+  folders: list('bind mounts and virtiofs'),
+});
+
+/** The scan has only one stage. */
+const STAGE = 0;
+
+/** Reads one configuration per guest, and continues behind a cursor if time runs out. */
+export async function passthroughAnswer(
+  call: Call,
+  guests: readonly Guest[],
+  { inventory, coverage, after }: { readonly inventory: Inventory; readonly coverage: Gaps; readonly after: SortKey | undefined },
+) {
+  const readable = guests.filter(({ node }) => isOnline(inventory.nodes, node));
+  const scan = await scanGuestConfigs(call, remainingGuests(readable, after, STAGE) ?? []);
+  const rows = scan.configs.flatMap(({ guest: { vmid, name, node }, config }) => {
+    const all = [...claimedDevices(config), ...hostPaths(config)];
+    const devices = all.filter((used) => !isFolder(used)).map(labelOf);
+    return all.length === 0 ? [] : [{ vmid, name, node, devices, folders: all.filter(isFolder).map(labelOf) }];
+  });
+  const read = `${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)} read`;
+  return {
+    headline: `${counted(rows.length, 'guest')} with passthrough or host folders; ${read}`,
+    sections: {
+      passthrough: {
+        rows,
+        key: ({ vmid }: RowOf<typeof passthroughTable.columns>): SortKey => [STAGE, vmid ?? 0],
+        unfinished: resumePoint(STAGE, scan.stoppedAfter, 'time ran out'),
+      },
+    },
+    gaps: mergeGaps(coverage, scan.gaps, offlineGaps(inventory, new Set(guests.map(({ node }) => node)))),
+  };
+}
+
+function isFolder({ key, device }: ClaimedDevice): boolean {
+  return key.startsWith('virtiofs') || (device.startsWith('/') && !device.startsWith('/dev/'));
+}
+
+function labelOf({ key, device, mapping }: ClaimedDevice): string {
+  return `${key}: ${mapping === undefined ? device.split(',')[0] : `mapping ${mapping}`}`;
+}

@@ -1,0 +1,115 @@
+import { attempt, complete, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isAgentSilent } from '../../pve/api/http-error.ts';
+import {
+  canQueryAgent,
+  type FileSystem,
+  type GuestCpus,
+  type GuestUser,
+  type OsInfo,
+  readAgentClock,
+  readAgentCpus,
+  readAgentHostName,
+  readAgentTimezone,
+  readAgentUsers,
+  readFileSystems,
+  readOsInfo,
+} from '../../pve/guests/read-agent.ts';
+import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { readVmAddresses } from '../../pve/guests/read-guest-network.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { isClockOff } from '../../util/time/clock-tolerance.ts';
+
+/** Data from the guest agent. Any value may be missing. */
+export interface AgentReport {
+  /**
+   * `enabled` means that the agent is enabled but couldn't be queried, for example because the guest is stopped or the token lacks
+   * the privilege.
+   */
+  readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
+  readonly os: OsInfo | undefined;
+  readonly fileSystems: readonly FileSystem[] | undefined;
+  readonly hostName: string | undefined;
+  readonly users: readonly GuestUser[] | undefined;
+  readonly timezone: string | undefined;
+  /** How far the guest's clock is ahead of the entry node's, in seconds. */
+  readonly clockAhead: number | undefined;
+  readonly cpus: GuestCpus | undefined;
+}
+
+interface AgentOptions {
+  readonly network: boolean;
+  readonly agent: boolean;
+  readonly everything: boolean;
+}
+
+/**
+ * Probes the agent with one command first, so that an unresponsive agent costs one timeout rather than one per command. Addresses
+ * from the configuration are still shown.
+ */
+export async function queryAgent(call: Call, guest: Guest, config: GuestConfig | undefined, query: AgentOptions) {
+  const where = { node: guest.node, vmid: guest.vmid };
+  const enabled = agentEnabled(config?.values.get('agent'));
+  if (!canQueryAgent(guest, enabled)) {
+    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
+    // Without the configuration, it is unknown whether there is an agent.
+    const agent = query.agent && config !== undefined ? report(enabled ? 'enabled' : 'disabled') : undefined;
+    return { agent, live: undefined, gaps: live ?? NO_GAPS };
+  }
+  if (!query.agent) {
+    const live = query.network ? await readVmAddresses(call, guest, config) : undefined;
+    return { agent: undefined, live: live?.data, gaps: live ?? NO_GAPS };
+  }
+  const osRead = readOsInfo(call, guest);
+  const os = await attempt(where, () => osRead);
+  // An old agent that doesn't support one command may still support the others.
+  if (os.problems.some((p) => p.kind !== 'upstream')) {
+    const silent = await osRead.then(() => false, isAgentSilent);
+    return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
+  }
+  const [live, fileSystems, hostName, users, timezone, clock, cpus] = await Promise.all([
+    query.network ? readVmAddresses(call, guest, config) : undefined,
+    attempt(where, () => readFileSystems(call, guest)),
+    query.everything ? attempt(where, () => readAgentHostName(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentUsers(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : undefined,
+    query.everything ? attempt(where, () => readAgentClock(call, guest)) : readClockUnasked(call, guest),
+    query.everything ? attempt(where, () => readAgentCpus(call, guest)) : undefined,
+  ]);
+  const gaps: readonly (Gaps | undefined)[] = [os, live, fileSystems, hostName, users, timezone, clock, cpus];
+  return {
+    agent: report('responding', {
+      os: os.data,
+      fileSystems: fileSystems.data,
+      hostName: hostName?.data,
+      users: users?.data,
+      timezone: timezone?.data,
+      clockAhead: query.everything || isClockOff(clock.data) ? clock.data : undefined,
+      cpus: cpus?.data,
+    }),
+    live: live?.data,
+    gaps: mergeGaps(...gaps.filter((gap) => gap !== undefined)),
+  };
+}
+
+/** An agent can be set to refuse single commands. That is no problem for an answer that wasn't asked for the clock. */
+async function readClockUnasked(call: Call, guest: Guest): Promise<Reading<number | undefined>> {
+  const clock = await attempt({ node: guest.node, vmid: guest.vmid }, () => readAgentClock(call, guest));
+  return clock.problems.every((problem) => problem.kind === 'upstream' || isNotApplicable(problem))
+    ? complete(clock.data)
+    : clock;
+}
+
+function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 'state'>> = {}): AgentReport {
+  return {
+    state,
+    os: undefined,
+    fileSystems: undefined,
+    hostName: undefined,
+    users: undefined,
+    timezone: undefined,
+    clockAhead: undefined,
+    cpus: undefined,
+    ...facts,
+  };
+}

@@ -1,0 +1,234 @@
+import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
+import { type FirewallOptions, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
+import { withLiveGuests } from '../../pve/guests/live-guests.ts';
+import { hasCloudInit, readCloudInitNetwork } from '../../pve/guests/read-cloud-init.ts';
+import { type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { assembleNetwork, type GuestNetwork, readContainerAddresses } from '../../pve/guests/read-guest-network.ts';
+import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { type PendingConfig, readPending } from '../../pve/guests/read-pending.ts';
+import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
+import { type GuestReplication, readGuestReplication } from '../../pve/ha/read-guest-replication.ts';
+import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { type AgentReport, queryAgent } from './read-guest-agent.ts';
+import { withTasksElsewhere } from './read-guest-tasks-elsewhere.ts';
+
+/** In display order. */
+export const GUEST_SECTIONS = [
+  'disks',
+  'network',
+  'agent',
+  'snapshots',
+  'backups',
+  'replication',
+  'firewall',
+  'pending',
+  'tasks',
+  'cloudinit',
+] as const;
+export type GuestSection = (typeof GUEST_SECTIONS)[number];
+
+/** All the data collected for a guest. A field is undefined if it wasn't requested or couldn't be read. */
+export interface GuestDetails {
+  readonly config: GuestConfig | undefined;
+  readonly pending: PendingConfig | undefined;
+  readonly network: GuestNetwork | undefined;
+  readonly agent: AgentReport | undefined;
+  readonly snapshots: SnapshotTree | undefined;
+  /** Set only if the snapshots section was explicitly requested. */
+  readonly features: GuestFeatures | undefined;
+  /** The cloud-init network configuration, as text. Only set if explicitly requested. */
+  readonly cloudInit: string | undefined;
+  readonly backups: GuestBackups | undefined;
+  readonly replication: readonly GuestReplication[] | undefined;
+  readonly firewall: FirewallOptions | undefined;
+  /** Newest first, with the recent ones on other nodes. */
+  readonly tasks: readonly Task[] | undefined;
+  readonly live: GuestStatus | undefined;
+}
+
+export interface GuestQuestion {
+  /** Both as its live status shows them. */
+  readonly guest: Guest;
+  readonly inventory: Inventory;
+  readonly details: GuestDetails;
+  /** Undefined for the default answer. */
+  readonly sections: readonly string[] | undefined;
+  /** True for the default answer about one of several guests. */
+  readonly isBrief: boolean;
+}
+
+type LiveGuest = Pick<GuestQuestion, 'guest' | 'inventory'> & Pick<GuestDetails, 'live'>;
+
+/** Maximum number of storages that are searched for backups. */
+const MAX_STORAGES = 20;
+
+/** Sections that need the guest's configuration, for example to check whether the agent is enabled. */
+const NEED_CONFIG: readonly GuestSection[] = [
+  'disks',
+  'network',
+  'agent',
+  'snapshots',
+  'firewall',
+  'pending',
+  'cloudinit',
+  'backups',
+];
+
+export function wants({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
+  return sections?.includes(section) ?? true;
+}
+
+/** The inventory is only pvestatd's copy, so the guest's live status decides its state in every part of the answer. */
+export async function readLiveGuest(call: Call, listed: Guest, copy: Inventory): Promise<Reading<LiveGuest>> {
+  const { node, vmid } = listed;
+  const live = isOnline(copy.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
+  const current = live.data === undefined ? copy : withLiveGuests(copy, new Map([[vmid, live.data]]));
+  const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
+  const stale = reportGaps(current, new Set([node]));
+  // With the live status, a stale copy is worth a line, but is no outage for this answer.
+  const problems = stale.problems.map((problem) => (live.data === undefined ? problem : { ...problem, broken: undefined }));
+  return withGaps({ guest, inventory: { ...copy, guests: current.guests }, live: live.data }, live, { ...stale, problems });
+}
+
+/**
+ * Reads a guest's details, in parallel where possible. If one section fails, the others are still read.
+ *
+ * By default, other nodes' local storages aren't searched for backups, and the agent isn't queried for users, time zone or CPUs.
+ * Explicitly requested sections are read in full.
+ */
+export async function readGuestDetails(
+  call: Call,
+  question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief'>,
+): Promise<Reading<GuestDetails>> {
+  const { guest, inventory, live, sections, isBrief } = question;
+  const isWanted = (section: GuestSection): boolean => wants(question, section);
+  const named = (section: GuestSection): boolean => sections?.includes(section) ?? false;
+  if (!isOnline(inventory.nodes, guest.node))
+    return readOfflineDetails(call, guest, inventory, isWanted('backups'), named('backups'));
+
+  const where = { node: guest.node, vmid: guest.vmid };
+  const readIf = <T>(wanted: boolean, read: () => Promise<T>) => (wanted ? attempt(where, read) : NOT_ASKED);
+  const isContainer = guest.type === 'lxc';
+  const isClustered = inventory.nodes.length > 1;
+
+  const snapshotsRead = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
+  const featuresRead = named('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
+  const replicationRead = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
+    readGuestReplication(call, guest),
+  );
+  // They tell whether HA has moved it away from its disks, which bears on every section.
+  const tasksRead = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
+  const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
+  const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
+  const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);
+  const { data: config, ...jobs } = parsed === undefined ? NOT_ASKED : await readSkippedVolumes(call, parsed, guest);
+  // The pending configuration lacks a container's raw lxc.* lines.
+  const hasRawLines = isContainer && config !== undefined && sections === undefined && !isBrief;
+  const rawRead = readIf(hasRawLines, () => readGuestConfig(call, guest, { current: true }));
+
+  const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
+  const firewallRead = readIf(isWanted('firewall') && filtered, () =>
+    readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
+  );
+  const cloudInitRead = readIf(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
+    readCloudInitNetwork(call, guest),
+  );
+  const backupsRead = isWanted('backups')
+    ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: named('backups'), config })
+    : NOT_ASKED;
+  const fromGuest = isContainer
+    ? containerRead.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
+    : queryAgent(call, guest, config, { network: isWanted('network'), agent: isWanted('agent'), everything: named('agent') });
+
+  const [snapshots, possible, cloudInit, replication, tasks, firewall, backups, inside, raw] = await Promise.all([
+    snapshotsRead,
+    featuresRead,
+    cloudInitRead,
+    replicationRead,
+    tasksRead,
+    firewallRead,
+    backupsRead,
+    fromGuest,
+    rawRead,
+  ]);
+  // That a guest can't be asked for its addresses matters only to someone who asked for them.
+  const insideGaps = inside.gaps.isByDesign === true && !named('network') ? NO_GAPS : inside.gaps;
+  return {
+    data: {
+      config: config && { ...config, rawLines: raw.data?.rawLines ?? [] },
+      pending: pending.data,
+      network: isWanted('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
+      agent: inside.agent,
+      snapshots: snapshots.data,
+      features: possible.data,
+      cloudInit: cloudInit.data,
+      backups: backups.data,
+      replication: replication.data,
+      firewall: firewall.data,
+      tasks: tasks.data,
+      live,
+    },
+    ...mergeGaps(
+      pending,
+      jobs,
+      snapshots,
+      possible,
+      cloudInit,
+      replication,
+      tasks,
+      firewall,
+      backups,
+      deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports'),
+      raw,
+    ),
+  };
+}
+
+/** Whether a start failed on another node says little about the next one on this node. */
+export function tasksHere({ node }: Guest, { tasks = [] }: Pick<GuestDetails, 'tasks'>): readonly Task[] {
+  return tasks.filter((task) => task.node === node);
+}
+
+async function readAllTasks(call: Call, guest: Guest, inventory: Inventory, isBrief: boolean) {
+  const own = await readGuestTasks(call, guest, inventory);
+  if (own.data === undefined) return own;
+  const all = await withTasksElsewhere(call, { guest, inventory, own: own.data }, isBrief);
+  return { data: all.data, ...mergeGaps(own, all) };
+}
+
+const NOTHING: GuestDetails = {
+  config: undefined,
+  pending: undefined,
+  network: undefined,
+  agent: undefined,
+  snapshots: undefined,
+  features: undefined,
+  cloudInit: undefined,
+  backups: undefined,
+  replication: undefined,
+  firewall: undefined,
+  tasks: undefined,
+  live: undefined,
+};
+
+/** If the node is down, only backups on shared storages can be read; those are also the ones needed for a restore. */
+async function readOfflineDetails(
+  call: Call,
+  guest: Guest,
+  inventory: Inventory,
+  backups: boolean,
+  thorough: boolean,
+): Promise<Reading<GuestDetails>> {
+  const offline = offlineGaps(inventory, new Set([guest.node]));
+  if (!backups) return { data: NOTHING, ...offline };
+  const read = await readGuestBackups(call, guest, inventory, {
+    limit: MAX_STORAGES,
+    thorough,
+  });
+  return { data: { ...NOTHING, backups: read.data }, ...mergeGaps(offline, read) };
+}

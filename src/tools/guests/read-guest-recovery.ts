@@ -1,0 +1,44 @@
+/** Whether HA has lately recovered a guest from a fenced node. */
+
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Recovery } from '../../logs/cluster-log.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { FENCING_SPAN, type Fencing } from '../../pve/ha/fencings.ts';
+import { readFencings } from '../../pve/ha/read-fencings.ts';
+import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { GuestQuestion } from './read-guest-details.ts';
+
+export interface Recovered {
+  readonly fencing: Fencing;
+  readonly recovery: Recovery;
+  /** The start that followed on that node: the one that succeeded, or else the last. */
+  readonly start: Task | undefined;
+}
+
+/** Its last recovery of the last week. */
+export async function readRecovery(call: Call, question: GuestQuestion): Promise<Reading<Recovered | undefined>> {
+  const { guest, inventory, details } = question;
+  const { tasks = [] } = details;
+  if (inventory.nodes.length === 1) return NOT_ASKED;
+  const { data, ...gaps } = await readFencings(call, inventory, tasks, nodesLostBefore(tasks.at(-1), question));
+  const all = data.flatMap((fencing) => fencing.recoveries.map((recovery) => ({ fencing, recovery })));
+  const last = all.findLast(({ recovery }) => recovery.vmid === guest.vmid);
+  if (last === undefined) return withGaps(undefined, gaps);
+  const { to, time } = last.recovery;
+  const isAfter = ({ start = 0 }: Task): boolean => Math.floor(time) <= start && start - time < FENCING_SPAN;
+  const starts = tasks.filter((task) => does(task, 'start') && task.node === to && isAfter(task));
+  return withGaps({ ...last, start: starts.find(hasSucceeded) ?? starts[0] }, gaps);
+}
+
+/** If its known past begins with a start by root, only the journal can tell where it came from. */
+function nodesLostBefore(oldest: Task | undefined, { guest, inventory: { nodes, readAt } }: GuestQuestion): readonly string[] {
+  if (oldest?.start === undefined || guest.haState === undefined || !does(oldest, 'start') || !canBeOfHa(oldest)) return [];
+  const age = readAt - oldest.start;
+  const lost = nodes.filter(
+    ({ node, status, uptime = DAY }) => node !== oldest.node && (status === 'offline' || uptime < age + FENCING_SPAN),
+  );
+  return age < DAY ? lost.map(({ node }) => node) : [];
+}

@@ -1,0 +1,161 @@
+/** What get_guest adds to a guest's details: what happened to it lately, and what the health checks find. */
+
+import { within } from '../../api/call.ts';
+import { attemptPart, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { startsByItself } from '../../health/guests/guest-intent.ts';
+import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
+import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import type { Digest } from '../../logs/digest.ts';
+import type { Explained } from '../../models/metrics/explain.ts';
+import { ceilingsOf } from '../../models/metrics/guest-limits.ts';
+import { readGuestHistory } from '../../models/metrics/read-recent-history.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { assumingFullView } from '../../pve/api/full-view.ts';
+import { HALTED } from '../../pve/inventory/guest-state.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { needsOfGuest } from '../../pve/needs/needs.ts';
+import { readDependencies } from '../../pve/needs/read-dependencies.ts';
+import { type GuestJournal, isSymptom } from '../../pve/related-lines/guest-journal.ts';
+import { readGuestLines } from '../../pve/related-lines/read-guest-lines.ts';
+import { type LastChange, wentDownUnasked, wentDownWithNode, withStopTime } from '../../pve/tasks/last-change.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { type StartLoop, startLoopIn } from '../../pve/tasks/repeats.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import type { Period } from '../../util/time/period.ts';
+import type { Load } from '../nodes/node-load.ts';
+import { readLoadsAround } from '../nodes/read-loads.ts';
+import { factsOfGuest } from './guest-facts.ts';
+import { type Figure, notableFigures } from './guest-figures.ts';
+import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
+import { type Inherited, readInherited } from './read-guest-inherited.ts';
+import { readLastChange } from './read-guest-last-change.ts';
+import { type Recovered, readRecovery } from './read-guest-recovery.ts';
+import { type GuestTaskTrouble, readTaskTrouble } from './read-guest-task-trouble.ts';
+import { idFreedAt } from './read-guest-tasks-elsewhere.ts';
+import { isSerious } from './read-logged-trouble.ts';
+
+/** What is known of a guest besides the health checks' findings. */
+interface GuestEvidence extends GuestQuestion, GuestTaskTrouble {
+  readonly nowMs: number;
+  readonly inherited: Inherited;
+  /** Its live figures that stand out. */
+  readonly figures: readonly Figure[];
+  readonly lastChange: LastChange | undefined;
+  readonly recovered: Recovered | undefined;
+  readonly loop: StartLoop | undefined;
+  readonly history: readonly Explained[];
+}
+
+export interface GuestReview extends GuestEvidence {
+  /** Undefined if the journal wasn't read. */
+  readonly journal: GuestJournal | undefined;
+  /** Only in the default answer. */
+  readonly examination: SubjectExamination | undefined;
+  readonly loads?: readonly Load[] | undefined;
+}
+
+/** A guest can seem healthy while its pool is broken, so the default answer always looks below it and back in time. */
+export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>): Promise<Reading<GuestReview>> {
+  const { data: question } = asked;
+  const { guest, inventory, details, sections, isBrief } = question;
+  const isDefault = sections === undefined && !guest.template;
+  const isLongUp = guest.status === 'running' && (guest.uptime ?? 0) >= RECENT;
+  const figures = notableFigures(details);
+  const present = {
+    ceilings: details.config && ceilingsOf(details.config, guest.maxCpu),
+    isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
+  };
+  const soon = within(call, LIMIT_MS.optionalPart);
+  const [trouble, inherited, change, history, digests, recovered] = await Promise.all([
+    readTaskTrouble(call, question),
+    readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
+    isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
+    isDefault && !isBrief ? attemptPart(soon, 'Its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
+    isDefault && isOnline(inventory.nodes, guest.node)
+      ? attemptPart(soon, `The journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+      : NOT_ASKED,
+    isBrief ? NOT_ASKED : attemptPart(soon, 'Whether HA has recovered it', readRecovery(call, question)),
+  ]);
+  const digest = digests.data?.[0];
+  const since = idFreedAt(details.tasks ?? []);
+  const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
+  const evidence = {
+    ...question,
+    ...trouble.data,
+    nowMs: call.now(),
+    inherited: inherited.data,
+    figures,
+    recovered: recovered.data,
+    loop: startLoopIn(details.tasks ?? [], loggedStarts, inventory.readAt, guest),
+    lastChange: withStopTime(change.data, digest?.guestStops.get(guest.vmid)),
+    history: (history.data ?? []).filter(({ observation }) => observation.from > since),
+  };
+  const journal = digest === undefined ? NOT_ASKED : await readJournalOf(call, digest, evidence, since);
+  const examined = isDefault ? await examine(call, evidence, journal.data) : NOT_ASKED;
+  const { data: examination } = examined;
+  const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
+  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, recovered, journal, examined, around);
+  const review = { ...evidence, loads: around.data, journal: journal.data, examination };
+  return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps));
+}
+
+function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
+  const soon = within(call, LIMIT_MS.optionalPart);
+  return attemptPart(soon, "Its node's load", readLoadsAround(call, evidence, examination));
+}
+
+function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | undefined): Promise<Reading<SubjectExamination>> {
+  const { guest, inventory, details, start, failed, logged, figures, loop, lastChange, history } = evidence;
+  const isUnexplained =
+    failed.length > 0 ||
+    start?.failure !== undefined ||
+    logged.some(isSerious) ||
+    loop !== undefined ||
+    wentDownUnasked(lastChange) ||
+    history.some(({ observation }) => observation.isSevere) ||
+    [...(journal?.own ?? []), ...(journal?.below ?? [])].some(isSymptom);
+  const symptoms = figures.map(({ symptom }) => symptom);
+  if (isUnexplained) symptoms.push('unexplained');
+  // A journal that didn't come in time isn't waited for again.
+  const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
+  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), symptoms, known });
+}
+
+async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence, since: number): Promise<Reading<GuestJournal>> {
+  const { guest, inventory, details, lastChange } = evidence;
+  // The examination reads the same, and reports what is missing.
+  const { data: dependencies } = await readDependencies(assumingFullView(call), inventory, needsOfGuest(guest, details.config));
+  const past = {
+    guest,
+    since,
+    tasks: tasksHere(guest, details),
+    troubles: timesOfTrouble(evidence),
+    isUnasked: wentDownUnasked(lastChange),
+    isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
+  };
+  return readGuestLines(assumingFullView(call), digest, { ...details, guest, inventory, needs: dependencies.list }, past);
+}
+
+/** The times to hold its node's journal against. */
+function timesOfTrouble(evidence: GuestEvidence): readonly Period[] {
+  const { guest, failed, logged, history, lastChange, nowMs } = evidence;
+  const isUndated = hasUndatedTrouble(evidence);
+  const lastStart = isUndated && guest.status !== 'stopped' ? (lastChange?.task ?? []) : [];
+  const tasks = [...failed, ...logged.map(({ task }) => task), lastStart].flat();
+  return [
+    ...tasks.filter(({ node }) => node === guest.node).map(timeOfTask),
+    ...history.flatMap(({ observation, target }) => (observation.isSevere && target.node === guest.node ? observation : [])),
+    ...(isUndated ? [{ from: nowMs / 1000 - DAY, to: nowMs / 1000 }] : []),
+  ];
+}
+
+function hasUndatedTrouble({ guest, details, figures, lastChange }: GuestEvidence): boolean {
+  // If it went down on another node, this node's journal can't tell why.
+  const ranHere = (lastChange?.earlierStart?.node ?? guest.node) === guest.node;
+  if (wentDownUnasked(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';
+  const isHalted = HALTED.has(guest.status) && lastChange?.event !== 'paused';
+  return isHalted || details.agent?.state === 'not responding' || figures.length > 0;
+}

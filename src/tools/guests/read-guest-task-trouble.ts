@@ -1,0 +1,72 @@
+/** What a guest's tasks and their logs say went wrong. */
+
+import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { readStartFacts } from '../../models/placement/read-start-facts.ts';
+import type { StartFacts } from '../../models/placement/start-obstacles.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
+import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
+import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { readBeforeTask } from '../tasks/read-before-task.ts';
+import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
+import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
+import { type Logged, NOTHING_LOGGED, readLoggedTrouble } from './read-logged-trouble.ts';
+
+/** Maximum number of logs that are read to explain its tasks. */
+const MAX_LOGS = 2;
+
+export interface GuestTaskTrouble extends Logged {
+  /** Its latest tasks that are running, or had problems and haven't succeeded since. */
+  readonly open: readonly Task[];
+  /** Those of them that failed in the last week. */
+  readonly failed: readonly Task[];
+  /** What the logs of its tasks add to their status, by UPID. */
+  readonly causes: ReadonlyMap<string, string>;
+  /** It has no text if the log says no more than the task's status. */
+  readonly excerpt: { readonly of: Task; readonly text: string | undefined } | undefined;
+  /** What its next start depends on. Only for a stopped guest. */
+  readonly start: StartFacts | undefined;
+  /** The task that was at work when its newest failed task met a lock. */
+  readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
+}
+
+export async function readTaskTrouble(call: Call, question: GuestQuestion): Promise<Reading<GuestTaskTrouble>> {
+  const { guest, inventory, details, sections, isBrief } = question;
+  const { config } = details;
+  const now = call.now() / 1000;
+  const tasks = recentTasks(details.tasks ?? [], now);
+  const open = openTasks(tasks);
+  // A start that fails on a migration's target is that migration's failure.
+  const isOwn = (task: Task): boolean => migrationBehind(task, tasks) === undefined;
+  const failed = withoutRefusedRequests(guest, open.filter(isOwn)).filter(
+    (task) => FAILURES.includes(task.state) && !does(task, 'console') && ranSince(task, now - RECENT),
+  );
+  const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
+  const mayStart = sections === undefined && config !== undefined && guest.status === 'stopped';
+  const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
+  const [start, evidence, logged, lockHolder] = await Promise.all([
+    mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
+    readEvidence(call, inventory.guests, { explain: open.filter(isTroubled), max: MAX_LOGS, quote }),
+    searchesLogs ? readLoggedTrouble(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
+    isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
+  ]);
+  const { causes, excerpt: text } = evidence.data;
+  const excerpt = quote && call.logExcerpts ? { of: quote, text } : undefined;
+  const trouble = { ...logged.data, open, failed, causes, excerpt, start: start.data, lockHolder: lockHolder.data };
+  return withGaps(trouble, start, evidence, logged, lockHolder);
+}
+
+async function readLockHolderOf(
+  call: Call,
+  inventory: Inventory,
+  open: readonly Task[],
+): Promise<Reading<GuestTaskTrouble['lockHolder']>> {
+  const newest = open.find(({ state }) => state === 'failed');
+  if (newest?.start === undefined || !metLock(newest.status)) return NOT_ASKED;
+  const failed = { ...newest, start: newest.start };
+  const { data, ...gaps } = await readBeforeTask(call, inventory, failed);
+  return withGaps(data.lockHolder && { task: data.lockHolder, failed }, gaps);
+}

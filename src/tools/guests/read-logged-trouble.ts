@@ -1,0 +1,87 @@
+/** What went wrong for a guest that its own list of tasks doesn't show: in a backup of several guests, or under an OK. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { attempt, attemptReading, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
+import { readLastRunOf } from '../../pve/backups/read-last-runs.ts';
+import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
+import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { describeError, isHarmful, type SurvivedError, survivedErrors } from '../../pve/tasks/survived-errors.ts';
+import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
+import { actionName, does, movesData } from '../../pve/tasks/task-types.ts';
+import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import type { GuestDetails } from './read-guest-details.ts';
+
+/** Maximum number of logs that are read to find the guest's last backup among its node's. */
+const MAX_RUNS = 3;
+const QUOTED_CHARS = 140;
+
+export interface LoggedTrouble {
+  readonly task: Task;
+  /** The most severe error under an OK. Undefined if the task failed on this guest. */
+  readonly error: SurvivedError | undefined;
+  readonly why: string;
+}
+
+export interface Logged {
+  readonly logged: readonly LoggedTrouble[];
+  /** Its last backup, if that suspended or stopped it. */
+  readonly interruption: (GuestOutcome & Pick<Task, 'upid'>) | undefined;
+}
+
+export const NOTHING_LOGGED: Logged = { logged: [], interruption: undefined };
+
+/** Reads the logs of the guest's last backup on its node, and of its last other copy among its tasks, if they are recent. */
+export async function readLoggedTrouble(
+  call: Call,
+  guest: Guest,
+  inventory: Inventory,
+  { tasks = [], backups }: Pick<GuestDetails, 'tasks' | 'backups'>,
+): Promise<Reading<Logged>> {
+  if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
+  const now = call.now() / 1000;
+  const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedTrouble[] =>
+    errorsThatStand({ task, errors }, guest, now)
+      .slice(0, 1)
+      .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
+  const copy = tasks.find(
+    (task) => movesData(task) && !does(task, 'backup') && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
+  );
+  const [runs, log] = await Promise.all([
+    attemptReading(() => readLastRunOf(call, inventory, guest, MAX_RUNS, backups?.best?.time), { node: guest.node }),
+    attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
+  ]);
+  const [run] = runs.data?.byGuest.get(guest.vmid) ?? [];
+  // A backup of this guest alone is among its own tasks.
+  const isMissed = run?.ok === false && run.task.id === undefined;
+  const found = [
+    ...(isMissed ? [{ task: run.task, error: undefined, why: shortenError(run.why ?? 'not finished', QUOTED_CHARS) }] : []),
+    ...(run === undefined ? [] : survived(run.task, run.errors)),
+    ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
+  ];
+  const isCut = run === undefined && runs.data?.logs.some(({ isWhole }) => !isWhole) === true;
+  const cut = truncationGaps(isCut, `the log of the last backup on ${guest.node} is long, and only part of it was read`);
+  const isUnsearched = (runs.data?.unsearched.length ?? 0) > 0;
+  const unsearched = truncationGaps(
+    isUnsearched,
+    `only ${MAX_RUNS} of the latest backup logs on ${guest.node} were searched for it`,
+  );
+  const ofRun = runs.data?.logs.find(({ task }) => task.upid === run?.task.upid);
+  const own = ofRun?.guests.find(({ vmid, mode, downtime }) => vmid === guest.vmid && (mode ?? downtime) !== undefined);
+  const interruption = ofRun && own && { ...own, upid: ofRun.task.upid };
+  // Its own list of tasks says whether other users' are hidden.
+  return withGaps({ logged: found, interruption }, { ...runs, hidden: [] }, log, cut, unsearched);
+}
+
+/** Whether it belongs in a headline. */
+export function isSerious({ error }: LoggedTrouble): boolean {
+  return error === undefined || isHarmful(error);
+}
+
+export function describeLogged({ task, error, why }: LoggedTrouble, nowMs: number): string {
+  const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
+  return error === undefined ? `its backup failed${ago}: ${why}` : `its ${actionName(task)} logged an error${ago}: ${why}`;
+}

@@ -1,0 +1,135 @@
+/** The state of what HA needs: the services of each node, and the storages and bridges of the guests that it fails to run. */
+
+import { formatAge, inSentence } from '../../answer/units.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { examineOperations } from '../../health/subject/examine-operations.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import { groupText, isHaReport } from '../../logs/digest-lines.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
+import type { Model } from '../../models/placement/model.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
+import { readFencings } from '../../pve/ha/read-fencings.ts';
+import type { HaManager } from '../../pve/ha/read-ha.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { downCoreServices, HA_SERVICES, readServices, serviceVerdict } from '../../pve/inventory/read-services.ts';
+import { type PickedLine, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { readCrashes } from '../../pve/tasks/read-crashes.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { readTasks } from '../../pve/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+const REASON_CHARS = 160;
+
+const UNDER_HA: ReadonlySet<string> = new Set([...HA_SERVICES, 'corosync', 'pve-cluster']);
+
+const HA_PROGRAMS = [...HA_SERVICES, 'watchdog-mux', 'corosync', 'pmxcfs'];
+
+/** @param nodes the most important first */
+export function readHaLines(call: Call, inventory: Inventory, nodes: readonly string[]): Promise<Reading<readonly PickedLine[]>> {
+  const online = onlineNodes(inventory);
+  const asked = [...nodes, ...online].filter((node) => online.includes(node));
+  return readLinesAbout(call, asked, { programs: HA_PROGRAMS, names: HA_PROGRAMS.map((program) => `${program}.service`) });
+}
+
+/**
+ * For the headline: the first new error that says more than what became of a guest.
+ *
+ * @param lines in the order of time
+ * @param ailing the tasks of other guests explain nothing
+ */
+export function reasonClause(lines: readonly PickedLine[], ailing: readonly Guest[], nowMs: number): readonly string[] {
+  const isOfGuest = (group: LineGroup): boolean =>
+    isHaReport(group) || (group.isOfTask && !ailing.some(({ vmid }) => group.vmids.includes(vmid)));
+  const reason = lines.find(({ group }) => group.level === 'error' && group.category !== 'chronic' && !isOfGuest(group));
+  if (reason === undefined) return [];
+  const { node, group } = reason;
+  return [`${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
+}
+
+/** About as many as a node keeps. */
+const MAX_TASKS = 1_000;
+
+/** The last week's, oldest first. Beyond the tasks of nodes that have booted in that time, it reads nothing unless one was lost. */
+export async function readRecentFencings(
+  call: Call,
+  inventory: Inventory,
+  managers: readonly HaManager[],
+): Promise<Reading<readonly Fencing[]>> {
+  const isLongGone = (node: string): boolean =>
+    managers.some(
+      (one) => one.role === 'lrm' && one.node === node && inventory.readAt - (one.heartbeat ?? inventory.readAt) > RECENT,
+    );
+  const crashes = await readCrashes(call, inventory, onlineNodes(inventory));
+  const lost = inventory.nodes.filter(
+    ({ node, status }) => (status === 'offline' && !isLongGone(node)) || (crashes.data.get(node) ?? []).length > 0,
+  );
+  if (lost.length === 0) return withGaps([], crashes);
+  const tasks = await attemptReading(() => readTasks(call, inventory, { perNode: MAX_TASKS }));
+  const fencings = await readFencings(
+    call,
+    inventory,
+    tasks.data?.tasks ?? [],
+    lost.map(({ node }) => node),
+  );
+  return withGaps(fencings.data, crashes, tasks, fencings);
+}
+
+/** @param ailing the guests with a problem in HA */
+export function fencingClauses(
+  fencing: Fencing,
+  ailing: readonly Guest[],
+  model: Model | undefined,
+  nowMs: number,
+): readonly string[] {
+  const stranded = ailing.filter(
+    ({ vmid, node, status }) =>
+      status === 'stopped' &&
+      node !== fencing.node &&
+      fencing.recoveries.some((one) => one.vmid === vmid) &&
+      model !== undefined &&
+      localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0,
+  );
+  const left = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
+  return [wholeFencingText(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [left])];
+}
+
+/** A service under HA that isn't running. */
+interface DownService {
+  readonly service: string;
+  readonly node: string;
+  /** For example, `failed on pve1 and pve2`. */
+  readonly state: string;
+}
+
+interface HaTrouble {
+  readonly services: readonly DownService[];
+  /** What the guests with a problem rest on. */
+  readonly examined: Examined;
+}
+
+export async function readHaTrouble(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<HaTrouble>> {
+  const operations = guests.map((guest) => ({ node: guest.node, guest, usesNetwork: true }));
+  const [listed, examined] = await Promise.all([
+    eachNode(call, onlineNodes(inventory), readServices),
+    examineOperations(call, inventory, operations),
+  ]);
+  const use = { isClustered: inventory.nodes.length > 1, usesHa: true };
+  const down = listed.results.flatMap(({ item: node, data }) =>
+    downCoreServices(data, use)
+      .filter(({ service }) => UNDER_HA.has(service))
+      .map((one) => ({ node, service: one.service, verdict: serviceVerdict(one) })),
+  );
+  const services = [...groupBy(down, ({ service, verdict }) => `${service} ${verdict}`).values()].map((same) => {
+    const [{ service, verdict, node }] = same;
+    return { service, node, state: `${verdict} on ${inSentence(same.map((one) => one.node))}` };
+  });
+  // A node's own row would repeat its services.
+  const dependencies = examined.data.dependencies.filter(
+    ({ kind, name }) => kind !== 'node' || down.every(({ node }) => node !== name),
+  );
+  return withGaps({ services, examined: { ...examined.data, dependencies } }, deniedAsHidden(listed.gaps, 'services'), examined);
+}

@@ -1,0 +1,204 @@
+import { z } from 'zod';
+import type { SortKey } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { createCallerMemory } from '../../api/caller-memory.ts';
+import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import type { Area } from '../../findings/check.ts';
+import { AREAS } from '../../findings/check.ts';
+import { SEVERITIES, type Severity } from '../../findings/severity.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { isPerGroupCheck, MORE_GROUPS } from '../../health/backups/server-checks.ts';
+import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
+import { requestsPerGuest } from '../../health/engine/budget.ts';
+import type { Check } from '../../health/engine/define-check.ts';
+import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { guestsToScan } from '../../health/engine/read-guests.ts';
+import { type Examination, examine } from '../../health/run/examine.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
+import { readOngoingErrors } from '../../health/run/read-ongoing-errors.ts';
+import {
+  type CheckSelection,
+  comparingIds,
+  howToCompare,
+  isPerGuestCheck,
+  namesChecks,
+  selectChecks,
+} from '../../health/run/select-checks.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { readGuestExcerpt } from '../../pve/tasks/read-guest-tasks.ts';
+import type { Tool } from '../../toolkit/define-tool.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { OPTIONAL_STEPS } from '../common/facts-step.ts';
+import { node, vmid } from '../common/params.ts';
+import { checkServers } from './check-servers.ts';
+import { rowContext } from './finding-rows.ts';
+import { ageNote } from './headline.ts';
+import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
+import { journalNotes, unseenJournal } from './journal-note.ts';
+import { datastoreSection } from './server-tables.ts';
+import { unseenRows } from './view-tables.ts';
+
+/** The last answer, so that later pages can be served from it. A deep check can take thousands of requests. */
+const lastAnswers = createCallerMemory<{ readonly id: string; readonly answer: HealthAnswer }>();
+/** How long later pages are served from it, in seconds. */
+const PAGES_KEPT_S = 600;
+
+const checkCluster = defineTool({
+  name: 'check_health',
+  title: 'Health check',
+  toolset: 'cluster',
+  description:
+    'Anything wrong or worth worrying about? Full diagnostics and best-practice checks: problems and misconfigurations, most severe first. area= limits the scope, check= adds advice; above 60 guests, deep=true checks them all in detail.',
+  searchHint:
+    'health problems issues errors warnings diagnose diagnostics audit best practice misconfigured broken worry alerts recommendations',
+  params: {
+    area: z.array(z.enum(AREAS)).max(AREAS.length).optional(),
+    check: z.array(z.string().min(1).max(12)).max(healthChecks.length).describe('Checks to run, such as G20').optional(),
+    severity: z.enum(SEVERITIES).describe('Minimum severity').optional(),
+    node: node.optional(),
+    vmid: vmid.optional(),
+    deep: z.boolean().optional(),
+    ignored: z.boolean().describe('Also show accepted findings').optional(),
+  },
+  paged: true,
+  output: healthOutput,
+  async run(args, call, page) {
+    const segment = segmentAt(page.after);
+    const id = JSON.stringify([args, segment.from, page.asked]);
+    const last = segment.end === undefined ? undefined : lastAnswers.get(call);
+    if (last?.id === id && call.now() / 1000 - page.asked < PAGES_KEPT_S) return continued(last.answer);
+    const answer = await answerFor(args, call, segment, page.fields !== undefined);
+    lastAnswers.set(call, { id, answer });
+    return segment.end === undefined ? answer : continued(answer);
+  },
+});
+
+export const checkHealth: Tool = { ...checkCluster, withoutCluster: checkServers };
+
+/** Leaves out what only the first page shows. */
+function continued({ sections, inText, ...answer }: HealthAnswer): HealthAnswer {
+  const dropped = { incomplete_checks: undefined, log_excerpt: undefined, ongoing_errors: undefined, corosync: undefined };
+  return { ...answer, sections: { ...sections, ...dropped }, inText: { ...inText, ...dropped }, notes: [], next: [] };
+}
+
+/** Sentinel for `Segment.end`: the vmid range has no upper limit. */
+const OPEN_END = 0;
+
+/** A range of guests by vmid, from `from` (exclusive) to `end` (inclusive). The findings for one range may span several pages. */
+interface Segment {
+  readonly from: number;
+  /** The last vmid in the range, or `OPEN_END`. Undefined on the range's first page, where the end isn't known yet. */
+  readonly end: number | undefined;
+}
+
+/** A cursor with an `end` continues the previous page's range of guests; any other starts a new range. */
+function segmentAt(after: SortKey | undefined): Segment {
+  const [from, end] = after ?? [];
+  return { from: typeof from === 'number' ? from : 0, end: typeof end === 'number' ? end : undefined };
+}
+
+interface Args extends CheckSelection {
+  readonly severity?: Severity | undefined;
+  readonly deep?: boolean | undefined;
+  readonly ignored?: boolean | undefined;
+}
+
+async function answerFor(args: Args, call: Call, { from, end }: Segment, picksColumns: boolean): Promise<HealthAnswer> {
+  const asked = selectChecks(args);
+  if (args.node !== undefined) await readInventoryAbout(call, args.node);
+  const base = await readHealthBase(call);
+  if (args.node !== undefined) requireNode(base.inventory, args.node);
+  const target = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
+  const host = args.node ?? target?.node;
+  const guests = guestsToScan({ base, node: host, vmid: args.vmid });
+  // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
+  const upTo = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
+  const examination = await examine(call, base, {
+    checks: checksFrom(from, asked),
+    node: args.node,
+    vmid: args.vmid,
+    host,
+    after: from,
+    upTo,
+    deep: args.deep === true || args.vmid !== undefined || namesChecks(args),
+    isAboutAll: [args.area, args.check, host].every((limit) => limit === undefined) && from === 0,
+  });
+  const { verdict, scan } = examination;
+  const lastGuest = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
+  const stoppedAfter = lastGuest ?? examination.facts.nextGroupPage.data;
+  const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
+  const isCutShort = verdict.unchecked.some(({ skipped }) => skipped === 'budget');
+  const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
+  const journal = journalNotes(examination, args, { isNamed: namesChecks(args), hasErrors: ongoingErrors !== undefined });
+  const answer = healthAnswer(examination, {
+    ...args,
+    context: rowContext(base.inventory.guests, call.missing, call.session.name),
+    picksColumns,
+    ongoingErrors,
+    isPart: stoppedAfter !== undefined || from > 0,
+    keyPrefix: [from, end ?? stoppedAfter ?? OPEN_END],
+    unfinished:
+      stoppedAfter === undefined ? undefined : { after: [stoppedAfter], why: lastGuest === undefined ? MORE_GROUPS : moreGuests },
+    inView: {
+      ...datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
+      unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
+    },
+    notes: [
+      ...scopeNotes(args, asked, from),
+      ...journal.notes,
+      ...ageNote(examination.remembered),
+      ...unknownCheckNotes(verdict),
+    ],
+    next: [...(isCutShort ? [deepAdvice(asked, guests.length)] : []), ...journal.next, ...areaSteps(args, examination)],
+    now: call.now(),
+  });
+  const hasExcerpt = target !== undefined && !namesChecks(args) && args.area === undefined;
+  const [excerpt, corosync] = await Promise.all([
+    hasExcerpt ? readGuestExcerpt(call, target, base.inventory) : NOT_ASKED,
+    verdict.findings.some(({ check }) => check.id === 'PVE-Q01') ? readCorosyncAddresses(call, base.inventory) : NOT_ASKED,
+  ]);
+  const sections = { ...answer.sections, log_excerpt: excerpt.data, corosync: corosync.data };
+  return { ...answer, sections, gaps: mergeGaps(answer.gaps, excerpt, corosync) };
+}
+
+function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
+  const isAbsent = (name: Area): boolean =>
+    (name === 'ceph' && facts.ceph.data === 'absent') || (name === 'cluster' && inventory.nodes.length === 1);
+  const present = area.filter((name) => !isAbsent(name));
+  return present.flatMap((name) => OPTIONAL_STEPS[name] ?? []);
+}
+
+function checksFrom(from: number, asked: readonly Check[]): readonly Check[] {
+  if (from === 0) return asked;
+  return asked.filter(from >= GROUP_PAGES ? isPerGroupCheck : isPerGuestCheck);
+}
+
+function deepAdvice(asked: readonly Check[], guests: number): Words {
+  const cost = counted(requestsPerGuest(asked), 'request');
+  return see('check_health', `deep=true runs every check on all ${guests} guests (up to ${cost} each)`);
+}
+
+function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number): readonly string[] {
+  const only = vmid === undefined ? node : `guest ${vmid}`;
+  const comparing = comparingIds(asked);
+  const left =
+    comparing === '' || from >= GROUP_PAGES
+      ? ''
+      : ` ${comparing} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(asked)}.`;
+  return [
+    ...(only === undefined
+      ? []
+      : [`Showing only findings for ${only}. Omit node= and vmid= to include the checks of the whole cluster.`]),
+    ...(from > 0 ? [`The first page covers the cluster and its nodes.${left}`] : []),
+  ];
+}
+
+function unknownCheckNotes({ entries }: HealthVerdict): readonly string[] {
+  const ids = new Set(entries.inForce.map(({ entry }) => entry.id));
+  const unknown = [...ids].filter((id) => !healthChecks.some((check) => check.id === id));
+  return unknown.length === 0 ? [] : [`Findings of ${unknown.join(', ')} are accepted, but there is no such check.`];
+}

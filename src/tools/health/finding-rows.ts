@@ -1,0 +1,241 @@
+/** Turns findings into table rows. Data has a row for every check that found something; text has one for every trouble. */
+
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { deprecated, extra, int, list, long, text, whole } from '../../answer/spec.ts';
+import { shortList } from '../../answer/units.ts';
+import { acceptLine } from '../../findings/accept-text.ts';
+import { adviceFor, changeText } from '../../findings/advice.ts';
+import { linkedChecks, relationsOf, type Trouble } from '../../findings/causes.ts';
+import { type Judged, shortId } from '../../findings/check.ts';
+import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
+import { type Advice, type FindingTarget, titleOf } from '../../findings/finding.ts';
+import type { FindingGroup } from '../../findings/groups.ts';
+import { SEVERITIES } from '../../findings/severity.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { type MissingTools, stepFor, textFor } from '../../util/words/phrase.ts';
+
+export const findingColumns = {
+  severity: text(SEVERITIES.join(', ')),
+  priority: extra(int('fix the lowest numbers first')),
+  id: text(),
+  what: text(),
+  names: extra(list('affected objects')),
+  faults: extra(list('the parts at fault, where an object can have several')),
+  objects: extra(int('number of affected objects')),
+  count: deprecated(int('number of affected objects, if there are several')),
+  on: long(list('affected objects, with their evidence where it differs')),
+  evidence: long(text()),
+  caused_by: long(list('the findings that explain this one; in data, their ids')),
+  leads_to: long(list('text only: the findings that follow from it, which have no row of their own')),
+  related: long(list('other findings of the same problem, neither cause nor effect; in data, their ids')),
+  why: extra(text('why it matters')),
+  command: extra(whole(text('for a person to run; it only looks'))),
+  next: extra(text('a tool call that shows more')),
+  remark: extra(long(text('what to do'))),
+};
+
+export type FindingRow = ReturnType<typeof rowOf> & {
+  readonly caused_by?: readonly string[] | undefined;
+  readonly leads_to?: readonly string[] | undefined;
+  readonly related?: readonly string[] | undefined;
+  readonly change?: string | undefined;
+  readonly accept?: string | undefined;
+};
+
+/** What a row's words depend on, besides its findings. */
+export interface RowContext {
+  readonly names: ReadonlyMap<number | undefined, string | undefined>;
+  readonly missing: MissingTools | undefined;
+  /** The cluster's configured name. */
+  readonly cluster: string | undefined;
+}
+
+export function rowContext(guests: readonly Guest[], missing?: MissingTools, cluster?: string): RowContext {
+  return { names: new Map(guests.map(({ vmid, name }) => [vmid, name])), missing, cluster };
+}
+
+/** People get a job's title. Programs get its id, which stays the same. */
+type NameOf = (on: FindingTarget) => string;
+const idOf: NameOf = ({ name }) => name;
+
+export function labelOf(on: FindingTarget, { names }: RowContext, nameOf: NameOf = titleOf): string {
+  return [nameOf(on), names.get(on.vmid)].filter(Boolean).join(' ');
+}
+
+/** How long a cell that lists several things may be, longest first. Things are left out whole, and one is always shown. */
+export const CELL_LIMITS = [550, 300, MAX_CELL_CHARS, 150, 110, 80] as const;
+
+export function dataRows(groups: readonly FindingGroup[], context: RowContext): readonly FindingRow[] {
+  return groups.map((group) => dataRow(group, context, idOf));
+}
+
+function dataRow(group: FindingGroup, context: RowContext, nameOf: NameOf): FindingRow {
+  const { causes, related } = linkedChecks(group.members);
+  return { ...rowOf(group, context, Number.POSITIVE_INFINITY, nameOf), caused_by: nonEmpty(causes), related: nonEmpty(related) };
+}
+
+export function textRows(
+  troubles: readonly FindingGroup<Trouble>[],
+  context: RowContext,
+  cellChars: number,
+): readonly FindingRow[] {
+  return troubles.map((group) => {
+    const relations = group.members.map(relationsOf);
+    const causes = relations.flatMap(({ causes }) => causes);
+    const effects = relations.flatMap(({ effects }) => effects);
+    const related = relations.flatMap(({ related }) => related);
+    return {
+      ...rowOf(group, context, cellChars, titleOf),
+      caused_by: nonEmpty(withinCell(causeTexts(causes, context), cellChars)),
+      leads_to: nonEmpty(foldedTexts(group.members, effects, cellChars)),
+      related: nonEmpty(foldedTexts(group.members, related, cellChars)),
+    };
+  });
+}
+
+/** Up to this many objects get a row each in a detailed answer. */
+const MAX_SPLIT = 20;
+
+/** Gives objects a group each if their advice differs, or their evidence is long. */
+export function rowEach(groups: readonly FindingGroup[]): readonly FindingGroup[] {
+  return groups.flatMap((group) => (needsRowEach(group) ? group.members.map((one) => ({ ...group, members: [one] })) : [group]));
+}
+
+/** The rows for someone who asked for these findings. A row's command and change are those of its first object. */
+export function explainedRows(
+  groups: readonly FindingGroup[],
+  context: RowContext,
+  nameOf: NameOf = idOf,
+): readonly FindingRow[] {
+  return groups.map((group) => {
+    const { check, members } = group;
+    const change = members[0] && adviceFor(check, members[0].finding).change;
+    // Without names, `accept` shows all the check's findings and asks.
+    const named = members.length > MAX_SPLIT ? [] : members;
+    const targets = named.map(({ finding }) => ({ name: finding.on.name, fault: finding.fault }));
+    return {
+      ...dataRow(group, context, nameOf),
+      change: change && changeText(change),
+      accept: acceptLine(check.id, targets, context.cluster),
+    };
+  });
+}
+
+function needsRowEach({ check, members }: FindingGroup): boolean {
+  if (members.length > MAX_SPLIT) return false;
+  const advice = members.map(({ finding }) => adviceFor(check, finding));
+  if (unique(advice.map(({ why, change, remark }) => `${why} ${change && changeText(change)} ${remark}`)).length > 1) return true;
+  const findings = members.map(({ finding }) => finding);
+  if (unique(findings.map(({ evidence }) => evidence)).join().length <= MAX_CELL_CHARS) return false;
+  // One object's faults often share most of their words, and then all fit in one row.
+  const [only, another] = evidenceByObject(findings);
+  const isOneRow = another === undefined && only?.unnamed === 0 && only.evidence.length <= MAX_CELL_CHARS;
+  return !isOneRow || variantsOf(advice) > 1;
+}
+
+/** How many different commands and calls the findings of a row have. */
+function variantsOf(advice: readonly Pick<Advice, 'command' | 'next'>[]): number {
+  return unique(advice.map(({ command, next }) => `${command} ${next}`)).length;
+}
+
+const MAX_CEPH_NAMES = 2;
+
+function rowOf({ check, severity, priority, members }: FindingGroup, context: RowContext, cellChars: number, nameOf: NameOf) {
+  const { missing } = context;
+  const findings = members.map(({ finding }) => finding);
+  const names = unique(findings.map(({ on }) => on.name));
+  const advice = findings.map((finding) => adviceFor(check, finding));
+  const { why = '', command, next = '', remark = '' } = advice[0] ?? {};
+  const variants = variantsOf(advice);
+  const shown = command === undefined ? 'call' : 'command';
+  const remarks = [textFor(missing, remark), variants > 1 && `the ${shown} is for the first of ${variants}`];
+  const labelled = evidenceByObject(findings).map(({ on, evidence }) => ({
+    name: nameOf(on),
+    label: labelOf(on, context, nameOf),
+    evidence,
+  }));
+  return {
+    severity,
+    priority,
+    id: check.id,
+    what: check.what,
+    names,
+    faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
+    objects: names.length,
+    count: names.length > 1 ? names.length : undefined,
+    // OSDs come by the dozen, and their names would leave no room for the evidence.
+    ...cellsOf(labelled, cellChars, check.area === 'ceph' && Number.isFinite(cellChars) ? MAX_CEPH_NAMES : labelled.length),
+    why: textFor(missing, why),
+    command,
+    next: stepFor(missing, next) || undefined,
+    remark: remarks.filter(Boolean).join('; ') || undefined,
+  };
+}
+
+/** Puts each object's evidence beside its name. If that doesn't fit in a cell, it gets its own, so that no name is cut off. */
+function cellsOf(
+  all: readonly { readonly name: string; readonly label: string; readonly evidence: string }[],
+  cellChars: number,
+  maxNames: number,
+) {
+  const on = withinCell(
+    all.map(({ label }) => label),
+    cellChars,
+  );
+  const byEvidence = [...groupBy(all, ({ evidence }) => evidence)];
+  if (byEvidence.length === 1) return { on, evidence: all[0]?.evidence };
+  const detailed = all.map(({ label, evidence }) => `${label} (${evidence})`);
+  if (detailed.join(', ').length <= Math.min(cellChars, MAX_CELL_CHARS)) return { on: detailed, evidence: undefined };
+  const evidence = byEvidence.map(
+    ([evidence, same]) =>
+      `${shortList(
+        same.map(({ name }) => name),
+        maxNames,
+      )}: ${evidence}`,
+  );
+  return { on, evidence: withinCell(evidence, cellChars).join('; ') };
+}
+
+function causeTexts(causes: readonly Judged[], context: RowContext): readonly string[] {
+  return [...groupBy(causes, ({ check }) => check)].flatMap(([check, same]) =>
+    evidenceByObject(same.map(({ finding }) => finding)).map(
+      ({ on, evidence }) => `${shortId(check)} ${check.what}: ${labelOf(on, context)} (${evidence})`,
+    ),
+  );
+}
+
+/** Evidence up to this length stands beside a finding that has no row of its own. */
+const BRIEF_EVIDENCE = 80;
+
+/** Describes the findings that have no row of their own, in as much detail as fits in a cell. */
+function foldedTexts(heads: readonly Judged[], folded: readonly Judged[], cellChars: number): readonly string[] {
+  const objectOf = ({ finding: { on } }: Judged): string => on.vmid?.toString() ?? titleOf(on);
+  const own = new Set(heads.map(objectOf));
+  const described = [...groupBy(folded, ({ check }) => check)].map(([check, same]) => {
+    const [only, another] = evidenceByObject(same.map(({ finding }) => finding));
+    const isBrief = only !== undefined && another === undefined && only.evidence.length <= BRIEF_EVIDENCE;
+    const others = unique(same.map(objectOf)).filter((name) => !own.has(name));
+    return {
+      id: `${shortId(check)} `,
+      title: check.what,
+      where: others.length === 0 ? '' : `: ${shortList(others, 3)}`,
+      evidence: isBrief ? ` (${only.evidence})` : '',
+    };
+  });
+  const forms = [
+    described.map(({ id, title, where, evidence }) => id + title + where + evidence),
+    described.map(({ id, title, where }) => id + title + where),
+    described.map(({ title, where }) => title + where),
+  ];
+  const titles = described.map(({ title }) => title);
+  return forms.find((form) => form.join(', ').length <= cellChars) ?? withinCell(titles, Math.max(cellChars, MAX_CELL_CHARS));
+}
+
+/** Keeps whole items, at least one, and counts the rest. */
+function withinCell(items: readonly string[], chars: number): readonly string[] {
+  const named = firstThatFit(items, chars, 1);
+  return named.length === items.length ? items : [...named, `${items.length - named.length} more`];
+}

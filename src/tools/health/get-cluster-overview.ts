@@ -1,0 +1,235 @@
+import type { Answer } from '../../answer/answer.ts';
+import { shortenedTo } from '../../answer/render.ts';
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { acceptedNotes } from '../../findings/accept-text.ts';
+import type { Trouble } from '../../findings/causes.ts';
+import { type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import type { Unchecked } from '../../health/engine/missing-data.ts';
+import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { hiddenData } from '../../health/run/data-names.ts';
+import { type Examination, examine } from '../../health/run/examine.ts';
+import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
+import { explainedBy, gapsOf, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
+import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
+import { runningText } from '../../pve/inventory/guest-state.ts';
+import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
+import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { onlyWith, phrase, textFor } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { alarmCountsColumns, countsRecord } from './counts-record.ts';
+import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
+import { ageNote, countsOf, isComplete, notLookedAt, sparedNotes } from './headline.ts';
+import { journalNotes, unseenJournal } from './journal-note.ts';
+import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
+import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
+import { unansweredFirst, withoutUnanswered } from './unanswered.ts';
+import { verdictColumns, verdictRecord } from './verdict-record.ts';
+import { unseenRows, viewSections, viewTables } from './view-tables.ts';
+
+/** Maximum length of the text. The least urgent findings are left out to keep it. */
+const MAX_CHARS = 3_499;
+/** Findings are shortened rather than left out until this many fit. */
+const TOP_ROWS = 8;
+/** This many are shown even if the lines about what couldn't be read have used up the room. */
+const FEWEST_ROWS = 3;
+/** More than this many never fit. */
+const MAX_ROWS = 24;
+/** Maximum number of things that the headline names as not looked at. */
+const MAX_UNSEEN = 2;
+
+const output = {
+  verdict: record(verdictColumns),
+  counts: record(alarmCountsColumns),
+  findings: table({ ...findingColumns, id: extra(text()) }),
+  incomplete_checks: table({ checks: extra(text()), nodes: extra(list()), run: extra(text()), why: extra(text()) }),
+  nodes: table({
+    node: text(),
+    status: text(),
+    cpu: percent(),
+    mem: percent(),
+    root: percent('root file system usage'),
+    running: int('guests'),
+    if_node_fails: text('effect of a failure or reboot, based on votes, HA and memory; includes paused guests'),
+    ...EARLIER.nodes,
+  }),
+  guests: record({
+    off: list(),
+    locked: list(),
+    suspended: list(),
+    busy: list('running tasks'),
+    ...EARLIER.guests,
+  }),
+  cluster: record({
+    quorum: text(),
+    qdevice: text('external tie-breaker'),
+    cpu: percent('usage across all CPUs'),
+    mem: percent(),
+    mem_allocated: percent('share of memory assigned to running or paused guests'),
+    storage_used: percent('available storages, counting each file system once'),
+    cpus: extra(int('total for online nodes')),
+    vcpus: extra(number('assigned to running or paused guests')),
+    guests: extra(int()),
+    running: extra(int()),
+    templates: extra(int()),
+    ...EARLIER.cluster,
+  }),
+  corosync: corosyncTable,
+  ...viewTables,
+  ...EARLIER.sections,
+};
+type Overview = Answer<typeof output>;
+
+export const getClusterOverview = defineTool({
+  name: 'get_cluster_overview',
+  title: 'Cluster overview',
+  toolset: 'cluster',
+  description:
+    'How is my cluster or homelab doing? Is everything OK? A short briefing: what is broken and why, quorum, which guests have no backup, what is full or soon will be, what is off, locked or paused, and what stops if a node fails. Start here.',
+  searchHint: 'overview summary dashboard briefing morning homelab datacenter cluster status quorum ok',
+  params: {},
+  output,
+  async run(_args, call) {
+    const base = await readHealthBase(call);
+    const [examination, nextVmid, corosync] = await Promise.all([
+      examine(call, base, { checks: healthChecks, isAboutAll: true, brief: true }),
+      readNextVmid(call),
+      readCorosyncAddresses(call, base.inventory),
+    ]);
+    const { inventory, verdict, outages, remembered } = examination;
+    const troubles = troubleGroups(verdict.findings, 'warning');
+    const { length: nodes } = inventory.nodes;
+    const guests = guestSummary(examination, call.now() / 1000);
+    const totals = guestTotals(examination);
+    const cluster = clusterSummary(examination);
+    const context = rowContext(inventory.guests, call.missing, call.session.name);
+    const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
+    const journal = journalNotes(examination, {});
+    const cause = worstCause(troubles);
+    const facts = cause && factsStep(cause);
+    const frame: Overview = {
+      broken: outages,
+      headline: unansweredFirst(examination, headline(examination, troubles)),
+      sections: {
+        verdict: verdictRecord(examination, troubles, { severity: 'warning', context }),
+        counts: countsRecord(verdict, 'warning'),
+        findings: nonEmpty(findings),
+        nodes: nodeRows(examination),
+        guests: totals && { ...guests, ...totals },
+        cluster: cluster && { ...cluster, next_vmid: nextVmid.data },
+        corosync: corosync.data,
+        ...earlierSections(examination),
+      },
+      inText: { guests },
+      inView: {
+        ...viewSections(troubles, verdict.accepted, context),
+        unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
+        incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))),
+      },
+      gaps: mergeGaps(gapsFor(examination), nextVmid, corosync),
+      next: [...(facts === undefined ? [] : [facts]), ...optionalSteps(verdict.findings), ...journal.next],
+      notes: [
+        ...(nodes > MAX_NODES
+          ? [
+              textFor(
+                call.missing,
+                phrase`${MAX_NODES} of ${nodes} nodes shown${onlyWith('list_nodes', '; list_nodes shows them all')}.`,
+              ),
+            ]
+          : []),
+        ...sparedNotes(verdict),
+        ...journal.notes,
+        ...ageNote(remembered),
+        ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
+      ],
+    };
+    const forms = () => everShorter(frame, troubles, context);
+    const [longest] = forms();
+    return shortenedTo(MAX_CHARS, output, { ...frame, ...longest, shorter: forms }, call.now());
+  },
+});
+
+/** Shortens the lists in the rows while the top rows don't fit, and then leaves rows out. The data has them all. */
+function* everShorter(frame: Overview, troubles: readonly FindingGroup<Trouble>[], context: RowContext) {
+  const top = Math.min(TOP_ROWS, troubles.length);
+  for (const cellChars of CELL_LIMITS) {
+    const rows = textRows(troubles.slice(0, MAX_ROWS), context, cellChars);
+    // Long cells are worth their room only if they push no row out.
+    const fewest = cellChars > MAX_CELL_CHARS ? rows.length : top;
+    const isLast = cellChars === CELL_LIMITS.at(-1);
+    for (let count = rows.length; count >= (isLast ? Math.min(FEWEST_ROWS, top) : fewest); count -= 1) {
+      const omitted = troubles.length - count;
+      const note = omitted > 0 ? [`check_health lists ${counted(omitted, 'more finding')}.`] : [];
+      yield {
+        sections: frame.sections,
+        inText: { ...frame.inText, findings: nonEmpty(rows.slice(0, count)) },
+        notes: [...note, ...(frame.notes ?? [])],
+      };
+    }
+  }
+}
+
+/**
+ * Names only the missing privileges that hide the most. The recommended token always lacks some others; the headline names what
+ * they hide, and check_health names the privileges.
+ */
+function gapsFor({ gaps, verdict }: Examination): Gaps {
+  const isWorthNaming = ({ needs }: Unchecked): boolean => needs === undefined || needs.privilege === 'Sys.Audit';
+  const named = mergeGaps(gaps, gapsOf(verdict.unchecked.filter(isWorthNaming), hiddenData));
+  const { coverage } = mergeGaps(named, gapsOf(verdict.unchecked, hiddenData));
+  return explainedBy('check_health says why some data was not checked', { ...named, coverage });
+}
+
+function describeNodes({ inventory, facts }: Examination): string {
+  const status = facts.membership.data;
+  const total = inventory.nodes.length;
+  const online = inventory.nodes.filter((n) => n.status === 'online').length;
+  const release = facts.release.data;
+  const version = release === undefined ? '' : ` (Proxmox VE ${release.text})`;
+  if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}, no cluster`;
+  if (status?.lacksCorosync) return `Cluster member ${isolatedNode(status) ?? ''}${version}: NOT QUORATE`;
+  const name = status?.name === undefined ? '' : ` ${status.name}`;
+  const resting = inMaintenance(inventory.nodes);
+  const rest = resting.length === 0 ? '' : ` (${maintenanceText(resting)})`;
+  return `Cluster${name}${version}: ${quorate(status)}${online} of ${total} nodes online${rest}`;
+}
+
+function describeGuests({ base, inventory }: Examination): string {
+  if (inventory.guests.length === 0 && base.guests.coverage !== 'complete') return "this token can't see any guests";
+  const real = inventory.guests.filter((g) => !g.template);
+  const templates = inventory.guests.length - real.length;
+  const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';
+  const guests = `${counted(real.length, `${visiblePrefix(base.guests)}guest`)} (${runningText(real)}${where})`;
+  return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
+}
+
+function headline(examination: Examination, groups: readonly FindingGroup[]): string {
+  const { facts, verdict } = examination;
+  const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
+  const isCut = failed !== 0 && facts.ended.omissions.some(({ nodes }) => nodes === undefined);
+  return [
+    describeNodes(examination),
+    describeGuests(examination),
+    failed !== undefined && `${isCut ? 'at least ' : ''}${counted(failed, 'failed task')} in the last 24 h`,
+    groups.length === 0 ? allClear(examination) : countsOf(groups, 'warning'),
+    verdict.accepted.length > 0 && `${verdict.accepted.length} accepted`,
+    notLookedAt(withoutUnanswered(examination), MAX_UNSEEN),
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+function allClear({ verdict, outages }: Examination): string | undefined {
+  if (outages.includes(NO_PRIVILEGES)) return undefined;
+  return isComplete(verdict) ? 'no problems found' : 'no problems found in the available data';
+}
+
+function quorate(status: ClusterStatus | undefined): string {
+  if (status?.quorate === undefined) return '';
+  return status.quorate ? 'quorate, ' : 'NOT QUORATE, ';
+}

@@ -1,0 +1,248 @@
+/** Turns a verdict into the answer of check_health. */
+
+import type { Answer } from '../../answer/answer.ts';
+import { shortenedTo } from '../../answer/render.ts';
+import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
+import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
+import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
+import { adviceFor } from '../../findings/advice.ts';
+import { linkedChecks, type Trouble } from '../../findings/causes.ts';
+import { shortId } from '../../findings/check.ts';
+import { titleOf } from '../../findings/finding.ts';
+import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
+import { rankOf, type Severity } from '../../findings/severity.ts';
+import { hiddenData } from '../../health/run/data-names.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
+import { incompleteChecksOf, runResultsOf } from '../../health/run/run-results.ts';
+import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
+import { explainedBy, gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { names as namesTool, see, stepFor, type Words } from '../../util/words/phrase.ts';
+import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { countsColumns, countsRecord } from './counts-record.ts';
+import {
+  CELL_LIMITS,
+  dataRows,
+  explainedRows,
+  type FindingRow,
+  findingColumns,
+  labelOf,
+  type RowContext,
+  rowEach,
+  textRows,
+} from './finding-rows.ts';
+import { countsOf, isComplete, notLookedAt } from './headline.ts';
+import { datastoreTables } from './server-tables.ts';
+import { unansweredFirst, withoutUnanswered } from './unanswered.ts';
+import { type Outcome, verdictColumns, verdictRecord } from './verdict-record.ts';
+import { unseenRows, viewSections, viewTables } from './view-tables.ts';
+
+export const healthOutput = {
+  verdict: record(verdictColumns),
+  counts: record(countsColumns),
+  findings: table(findingColumns),
+  incomplete_checks: table({ checks: text(), nodes: list(), run: text('no or partly'), why: text() }),
+  log_excerpt: prose("with vmid=, of the guest's newest task that failed or warned"),
+  ongoing_errors: prose('errors that keep coming in the journal; not findings'),
+  judged: table({ check: extra(text()) }, 'for comparing one answer with another'),
+  not_judged: table(
+    { check: extra(text()), nodes: extra(list()), reasons: extra(list()) },
+    'for comparing one answer with another',
+  ),
+  causes: table(
+    { check: extra(text()), on: extra(text()), caused_by: extra(list()), related: extra(list()) },
+    'the causes, for each object',
+  ),
+  ignored: table({ id: text(), on: list(), faults: list(), what: text(), reason: text() }, 'accepted by the administrator'),
+  corosync: corosyncTable,
+  ...viewTables,
+  ...datastoreTables,
+};
+export type HealthAnswer = Answer<typeof healthOutput>;
+
+/** Explicitly requested checks are shown in full. Otherwise details are omitted to keep a long list readable. */
+const detailed = {
+  ...healthOutput,
+  findings: table({
+    ...findingColumns,
+    why: text(),
+    command: whole(text()),
+    next: text(),
+    remark: whole(text()),
+    change: whole(text('what a fix risks, then its commands')),
+    accept: whole(text('for the administrator to run, if the finding is deliberate')),
+  }),
+};
+
+export interface HealthResult extends Outcome {
+  /** What is missing besides the data of single checks. */
+  readonly gaps: Gaps;
+  readonly acceptedFault: string | undefined;
+}
+
+interface AnswerOptions extends CheckSelection {
+  readonly severity?: Severity | undefined;
+  readonly ignored?: boolean | undefined;
+  readonly context: RowContext;
+  readonly picksColumns: boolean;
+  /** Quotes the journal. */
+  readonly ongoingErrors?: string | undefined;
+  /** True if other pages cover other guests. */
+  readonly isPart?: boolean;
+  /** Begins the sort key of each row. */
+  readonly keyPrefix?: SortKey;
+  readonly unfinished?: Paged<FindingRow>['unfinished'];
+  readonly inView?: HealthAnswer['inView'];
+  readonly notes: readonly string[];
+  readonly next: readonly Words[];
+  /** In milliseconds since the epoch. */
+  readonly now: number;
+}
+
+/** The length that the text of a plain call aims for. */
+const BRIEF_CHARS = 6_400;
+
+export function healthAnswer(result: HealthResult, showing: AnswerOptions): HealthAnswer {
+  const { verdict } = result;
+  const { context, severity: minimum = 'info', picksColumns } = showing;
+  const isDetailed = namesChecks(showing);
+  // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
+  const folds = !picksColumns && !isDetailed;
+  const groups = groupsOf(verdict.findings, minimum);
+  const troubles = troubleGroups(verdict.findings, minimum);
+  const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
+  const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
+  const answer: HealthAnswer = {
+    output: isDetailed ? detailed : undefined,
+    broken: result.outages,
+    headline: unansweredFirst(result, headlineOf(result, folds ? troubles : groups, showing)),
+    sections: {
+      verdict: verdictRecord(result, troubles, showing),
+      counts: countsRecord(verdict, minimum),
+      findings: paged(rows, showing),
+      incomplete_checks: uncheckedRows(incomplete),
+      ongoing_errors: showing.ongoingErrors,
+      ...forComparison(verdict),
+      ignored: showing.ignored === true ? acceptedRows(verdict) : undefined,
+    },
+    // The Hidden lines name what a missing privilege hides, so the text needn't repeat it.
+    inText: {
+      ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), showing) }),
+      incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
+    },
+    inView: {
+      ...viewSections(troubles, verdict.accepted, context),
+      unseen: unseenRows(verdict),
+      ...showing.inView,
+      // Reports and mails are made from the view's data, and hold no line of a journal.
+      ongoing_errors: undefined,
+    },
+    kept: () => runResultsOf(result, (on) => labelOf(on, context)),
+    gaps: explainedBy(
+      'incomplete_checks says why',
+      mergeGaps(result.gaps, gapsOf(verdict.unchecked, hiddenData, result.gaps.hidden)),
+    ),
+    notes: [
+      ...showing.notes,
+      ...acceptedNotes(showing.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
+    ],
+    next: [...stepsFor(troubles, showing), ...optionalSteps(verdict.findings), ...showing.next],
+  };
+  if (!folds) return answer;
+  const forms = () => everShorter(answer, troubles, showing);
+  const [longest] = forms();
+  return shortenedTo(BRIEF_CHARS, healthOutput, { ...answer, ...longest, shorter: forms }, showing.now);
+}
+
+function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: AnswerOptions): Paged<FindingRow> {
+  const firstOf = ({ names, faults = [] }: FindingRow): string => [names[0], ...faults.slice(0, 1)].join(' ');
+  return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
+}
+
+function stepsFor(troubles: readonly FindingGroup<Trouble>[], asked: AnswerOptions): readonly Words[] {
+  const cause = worstCause(troubles);
+  if (cause === undefined) return [];
+  const facts = troubles[0]?.severity === 'info' ? undefined : factsStep(cause);
+  // get_guest leads here with the vmid, and mustn't be led back to.
+  const leadsBack = asked.vmid !== undefined && asked.area === undefined && namesTool(facts, 'get_guest');
+  const toFacts = facts === undefined || leadsBack ? [] : [facts];
+  const isInRow = stepFor(asked.context.missing, adviceFor(cause.check, cause.finding).next ?? '') !== '';
+  if (namesChecks(asked)) return isInRow ? [] : toFacts;
+  const explains = see('check_health', `check=${shortId(cause.check)} explains that finding (works with any id)`);
+  return [...toFacts, explains];
+}
+
+/** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
+function* everShorter(answer: HealthAnswer, troubles: readonly FindingGroup<Trouble>[], showing: AnswerOptions) {
+  const { context } = showing;
+  const withRows = (rows: readonly FindingRow[]) => ({
+    sections: answer.sections,
+    inText: { ...answer.inText, findings: paged(rows, showing) },
+    notes: [...(rows.length < troubles.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
+  });
+  yield withRows(textRows(troubles, context, CELL_LIMITS[0]));
+  yield withRows(textRows(troubles, context, MAX_CELL_CHARS));
+  const critical = troubles.filter(({ severity }) => severity === 'critical');
+  const warnings = troubles.filter(({ severity }) => severity === 'warning');
+  const isPlain = showing.severity === undefined && showing.area === undefined;
+  if (!isPlain || critical.length + warnings.length === 0) return;
+  // If nothing makes it brief, evidence is worth more than a few characters, so the last form is a long one again.
+  for (const cellChars of [...CELL_LIMITS, CELL_LIMITS[1]]) {
+    const criticalRows = textRows(critical, context, Math.max(cellChars, MAX_CELL_CHARS));
+    yield withRows([...criticalRows, ...textRows(warnings, context, cellChars)]);
+  }
+}
+
+/** What a program needs in order to tell new and resolved findings from those that one of two runs couldn't see. */
+function forComparison({ run, unchecked, findings }: HealthVerdict) {
+  return {
+    judged: run.map(({ id }) => ({ check: id })),
+    not_judged: incompleteChecksOf({ unchecked }).map((gap) => ({
+      ...gap,
+      reasons: [...new Set(gap.reasons.map(({ words }) => words))],
+    })),
+    causes: findings
+      .filter(({ causes }) => causes.length > 0)
+      .map((found) => {
+        const { causes, related } = linkedChecks([found]);
+        return { check: found.check.id, on: found.finding.on.name, caused_by: causes, related: nonEmpty(related) };
+      }),
+  };
+}
+
+function acceptedRows({ accepted }: HealthVerdict) {
+  return [...groupBy(accepted, ({ check, reason }) => `${check.id} ${reason}`).values()].map((same) => ({
+    ...same[0].check,
+    on: [...new Set(same.map(({ finding }) => finding.on.name))].sort(compareNames),
+    faults: nonEmpty(
+      same.flatMap(({ finding: { on, fault } }) => (fault === undefined ? [] : faultName({ name: on.name, fault }))),
+    ),
+    reason: same[0].reason,
+  }));
+}
+
+/** Maximum number of things that the headline names as not looked at. */
+const MAX_UNSEEN = 4;
+
+function headlineOf(result: HealthResult, rows: readonly FindingGroup[], showing: AnswerOptions): string {
+  const { severity: minimum = 'info', isPart: soFar = false, ongoingErrors } = showing;
+  const { verdict } = result;
+  const { run, total, unchecked, accepted } = verdict;
+  if (run.length === 0) return total <= 1 ? 'The check could not be run' : `None of the ${total} checks could be run`;
+  const grade = minimum === 'info' ? '' : ` ${minimum} or worse`;
+  const nothing = ongoingErrors === undefined ? `Nothing${grade} found` : `No findings${grade}`;
+  const none = isComplete(verdict) && !soFar ? nothing : `No findings${grade} in what could be checked`;
+  const partly = new Set(unchecked.filter((u) => !u.whole && hidesTrouble(u)).map(({ check }) => check)).size;
+  return [
+    `${soFar ? 'On this page: ' : ''}${rows.length === 0 ? none : countsOf(rows, minimum)}`,
+    `${run.length} of ${total} checks run${partly === 0 ? '' : `, ${partly} of them incomplete`}`,
+    ongoingErrors !== undefined && 'errors keep coming in the journal',
+    accepted.length > 0 && `${accepted.length} accepted, not shown`,
+    notLookedAt(withoutUnanswered(result), MAX_UNSEEN),
+  ]
+    .filter(Boolean)
+    .join('; ');
+}

@@ -1,0 +1,97 @@
+/** What the overview's structured output still carries for programs that were written against its first release. */
+
+import { bytes, deprecated, duration, extra, int, list, number, percent, table, text, time } from '../../answer/spec.ts';
+import { shareOf } from '../../answer/units.ts';
+import { byText, vmidOf } from '../../api/lenient.ts';
+import { optional, type Reading } from '../../api/reading.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+const MAX_UNREACHABLE = 7;
+const MAX_FULLEST = 5;
+const MAX_TASKS = 10;
+
+export const EARLIER = {
+  nodes: { uptime: deprecated(duration()), ha: deprecated(text()) },
+  guests: {
+    total: deprecated(int()),
+    running: deprecated(int()),
+    stopped: deprecated(int()),
+    other: deprecated(list('paused, suspended, ...')),
+    unknown: deprecated(int('their node is offline')),
+    templates: deprecated(int()),
+    ha: deprecated(list('guests by HA state')),
+  },
+  cluster: {
+    name: deprecated(text()),
+    release: deprecated(text()),
+    nodes: extra(deprecated(int())),
+    online: extra(deprecated(int())),
+    cores: deprecated(int('total for online nodes')),
+    cpus_assigned: deprecated(number('assigned to running or paused guests')),
+    memory: deprecated(bytes('total for online nodes')),
+    storage: deprecated(bytes()),
+    next_vmid: deprecated(int('the first that is free')),
+  },
+  sections: {
+    storages: deprecated(
+      table({ storage: text(), nodes: list(), state: text(), used: percent(), free: bytes(), total: bytes() }),
+    ),
+    tasks: deprecated(
+      table({ state: text(), type: text(), id: text(), node: text(), user: text(), start: time(), status: text() }),
+    ),
+  },
+};
+
+/** Source: GET /cluster/nextid (any user). */
+export function readNextVmid(call: Call): Promise<Reading<number | undefined>> {
+  return optional(async () => vmidOf((await call.get('/cluster/nextid', {})).data));
+}
+
+export function guestTotals({ inventory: { guests }, base }: Examination) {
+  if (guests.length === 0 && base.guests.coverage !== 'complete') return undefined;
+  const states = guests.filter((g) => !g.template).map(({ status }) => status);
+  const count = (status: string): number => states.filter((state) => state === status).length;
+  return {
+    total: states.length,
+    running: count('running'),
+    stopped: count('stopped'),
+    other: tally(states.filter((state) => !['running', 'stopped', 'unknown'].includes(state))),
+    unknown: count('unknown') || undefined,
+    templates: guests.length - states.length,
+    ha: tally(guests.flatMap(({ haState }) => haState ?? [])),
+  };
+}
+
+/** Counts equal words: `1 error`, `4 started`. */
+function tally(words: readonly string[]): readonly string[] | undefined {
+  const counts = [...groupBy([...words].sort(byText), (word) => word)].map(([word, { length }]) => `${length} ${word}`);
+  return nonEmpty(counts);
+}
+
+/** The unreachable and the fullest storages; the running and the failed tasks. */
+export function earlierSections({ facts: { storages, running, ended } }: Examination) {
+  const all = storages.data ?? [];
+  const nodesOf = ({ shared, nodes }: Storage): readonly string[] => (shared ? ['shared'] : nodes);
+  const unreachable = [
+    ...groupBy(
+      all.filter(({ state }) => state === 'inactive'),
+      ({ storage }) => storage,
+    ),
+  ].map(([storage, same]) => ({ storage, nodes: same.flatMap(nodesOf), state: 'inactive' }));
+  const fullest = all
+    .flatMap((s) =>
+      s.state === 'available' && s.total !== undefined && s.used !== undefined
+        ? [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), free: Math.max(0, s.total - s.used) }]
+        : [],
+    )
+    .sort((a, b) => (b.used ?? 0) - (a.used ?? 0));
+  const failed = ended.data?.filter(({ state }) => state === 'failed') ?? [];
+  return {
+    storages: all.length === 0 ? undefined : [...unreachable.slice(0, MAX_UNREACHABLE), ...fullest.slice(0, MAX_FULLEST)],
+    tasks: running.data && [...running.data, ...failed].slice(0, MAX_TASKS),
+  };
+}

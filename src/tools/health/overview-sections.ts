@@ -1,0 +1,159 @@
+/** The parts of the overview that describe the cluster, its nodes and its guests. */
+
+import { formatDuration, shareOf, sum } from '../../answer/units.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import { describeLoss } from '../../models/placement/loss-text.ts';
+import { modelOf } from '../../models/placement/model.ts';
+import { lossOf } from '../../models/placement/node-loss.ts';
+import { labelled, labelOf } from '../../pve/inventory/guest-names.ts';
+import { guestCounts, isActive } from '../../pve/inventory/guest-state.ts';
+import type { ClusterStatus, QDevice, Quorum } from '../../pve/inventory/read-cluster-status.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { byFileSystem } from '../../pve/storage/file-systems.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+
+/** Maximum number of nodes in the answer. */
+export const MAX_NODES = 5;
+/** Maximum number of names in a list. */
+const MAX_NAMES = 12;
+/** A list longer than MAX_NAMES is truncated to this many names. */
+const FEW_NAMES = 4;
+
+export function clusterSummary({ inventory: { nodes, guests }, facts }: Examination) {
+  const status = facts.membership.data;
+  const quorum = facts.quorum.data;
+  const online = nodes.filter((n) => n.status === 'online');
+  if (status === undefined && online.every((n) => !n.hasMetrics)) return undefined;
+  const real = guests.filter((g) => !g.template);
+  return {
+    quorum: quorumText(status, quorum),
+    qdevice: quorum?.qdeviceUnread === true ? 'could not be read' : quorum?.qdevice && qdeviceText(quorum.qdevice, quorum),
+    ...capacity(online, guests),
+    ...space(facts.storages.data ?? []),
+    nodes: nodes.length,
+    online: online.length,
+    name: status?.name,
+    release: facts.release.data?.text,
+    guests: real.length,
+    running: real.filter((g) => g.status === 'running').length,
+    templates: guests.length - real.length,
+  };
+}
+
+function quorumText(status: ClusterStatus | undefined, quorum: Quorum | undefined): string | undefined {
+  if (status === undefined) return undefined;
+  if (!status.clustered) return 'not needed: standalone node';
+  const state = status.quorate === true ? 'yes' : 'NO: the configuration is read-only';
+  const few = quorum?.tooFewVotes;
+  if (few !== undefined)
+    return `yes, with only ${few.present} of ${few.expected} votes: the expected votes may have been lowered`;
+  const votes = quorum?.votes;
+  return votes === undefined ? state : `${state}, ${votes.present} of ${votes.expected} votes present, ${votes.needed} needed`;
+}
+
+/** Describes the QDevice, e.g. `Connected, 1 vote, Fifty-Fifty split, tiebreaker.example`. */
+function qdeviceText(device: QDevice, quorum: Quorum): string {
+  const votes = quorum.votes?.qdevice;
+  return [
+    device.state ?? 'state unknown',
+    votes === undefined ? undefined : `${votes} ${votes === 1 ? 'vote' : 'votes'}`,
+    device.algorithm,
+    device.host,
+  ]
+    .filter((part) => part !== undefined)
+    .join(', ');
+}
+
+/** Sums the total, used and allocated CPU and memory of the online nodes. Empty if no metrics are visible. */
+function capacity(online: readonly Node[], guests: readonly Guest[]) {
+  const seen = online.filter((n) => n.hasMetrics);
+  if (seen.length === 0) return {};
+  const cores = sum(seen.map((n) => n.maxCpu));
+  const memory = sum(seen.map((n) => n.maxMem));
+  const here = new Set(seen.map((n) => n.node));
+  const active = guests.filter((g) => isActive(g) && here.has(g.node));
+  const vcpus = active.length === 0 ? undefined : sum(active.map((g) => g.maxCpu));
+  return {
+    cpus: cores,
+    cores,
+    cpu: cores === 0 ? undefined : sum(seen.map((n) => (n.cpu ?? 0) * (n.maxCpu ?? 0))) / cores,
+    vcpus,
+    cpus_assigned: vcpus,
+    memory,
+    mem: memory === 0 ? undefined : sum(seen.map((n) => n.mem)) / memory,
+    mem_allocated: active.length === 0 || memory === 0 ? undefined : sum(active.map((g) => g.maxMem)) / memory,
+  };
+}
+
+function space(storages: readonly Storage[]) {
+  const known = storages.filter((s) => s.state === 'available' && s.total !== undefined && s.used !== undefined);
+  const all = byFileSystem(known).map(([first]) => first);
+  const total = sum(all.map((s) => s.total));
+  if (total === 0) return {};
+  return { storage: total, storage_used: sum(all.map((s) => s.used)) / total };
+}
+
+/** Builds the node rows: offline nodes first, then by descending memory utilisation. */
+export function nodeRows({ base: { guests }, inventory, facts }: Examination) {
+  const counts = guestCounts(inventory, guests);
+  const placement = facts.placement.data?.model.facts;
+  // It was read before the guests' live states.
+  const model = placement && modelOf({ ...placement, inventory });
+  return [...inventory.nodes]
+    .sort(
+      (a, b) =>
+        Number(a.status === 'online') - Number(b.status === 'online') ||
+        (shareOf(b.mem, b.maxMem) ?? 0) - (shareOf(a.mem, a.maxMem) ?? 0),
+    )
+    .slice(0, MAX_NODES)
+    .map((n) => ({
+      ...n,
+      mem: shareOf(n.mem, n.maxMem),
+      root: shareOf(n.disk, n.maxDisk),
+      running: counts.get(n.node)?.running,
+      ha: n.haState,
+      if_node_fails:
+        model && n.status === 'online'
+          ? describeLoss(lossOf(model, n.node), lags(n) ? undefined : facts.running.data)
+          : undefined,
+    }));
+}
+
+/** Summarises the running tasks and the guests that are off, locked or suspended. */
+export function guestSummary({ inventory: { guests, nodes }, facts: { running } }: Examination, now: number) {
+  const real = guests.filter((g) => !g.template);
+  const onDisk = real.filter((g) => g.status === 'stopped' && g.lock === 'suspended');
+  const off = real.filter((g) => g.status === 'stopped' && !onDisk.includes(g));
+  const tasks = (running.data ?? []).filter((task) => !does(task, 'console'));
+  const lagging = new Set(nodes.filter(lags).map(({ node }) => node));
+  const locked = real.filter((g) => g.lock !== undefined && !onDisk.includes(g));
+  const idle = {
+    locked: firstOf(locked.map((g) => `${labelOf(g)} (${g.lock})`)),
+    off: firstOf(off.map(labelOf)),
+    suspended: firstOf([
+      ...real.filter((g) => g.status === 'suspended').map(labelOf),
+      ...onDisk.map((g) => `${labelOf(g)} (suspended to disk, locked)`),
+    ]),
+    busy: firstOf(
+      tasks.map((task) => {
+        const vmid = taskVmid(task);
+        const who = vmid === undefined ? (task.id ?? task.node) : labelled(vmid, guests);
+        const started = task.start === undefined ? '' : ` (started ${formatDuration(now - task.start)} ago)`;
+        return `${task.type} ${who}${started}${lagging.has(task.node) ? ', unless it has ended since' : ''}`;
+      }),
+    ),
+  };
+  return Object.values(idle).every((names) => names === undefined) ? undefined : idle;
+}
+
+/** Such a node can list tasks that have ended, because pvestatd closes the entry of a worker that has died. */
+function lags({ reports, reportedAgo }: Node): boolean {
+  return !reports || reportedAgo !== undefined;
+}
+
+function firstOf(items: readonly string[]): readonly string[] | undefined {
+  if (items.length === 0) return undefined;
+  return items.length > MAX_NAMES ? [...items.slice(0, FEW_NAMES), `${items.length - FEW_NAMES} more`] : items;
+}

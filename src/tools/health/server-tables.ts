@@ -1,0 +1,67 @@
+/** What a health check has read of the backup servers, for the page and the report. Asking again would list every snapshot twice. */
+
+import { type Columns, extra, table, text } from '../../answer/spec.ts';
+import { findingName } from '../../health/backup-server/check.ts';
+import { jobName } from '../../health/backup-server/jobs.ts';
+import type { ServerReport } from '../../models/backup-server/read-reports.ts';
+import { serverJobTitle } from '../../pbs/jobs/job.ts';
+import { groupName, groupText } from '../../pbs/snapshots/read-groups.ts';
+import { datastoreRows, datastoresTable, hostRows, hostsTable, jobRows, jobsTable } from '../backup-server/briefing-tables.ts';
+import { groupsTable } from '../backup-server/snapshot-tables.ts';
+
+function forView({ columns }: { readonly columns: Columns }, more: Columns = {}) {
+  return table(Object.fromEntries(Object.entries({ ...columns, ...more }).map(([name, column]) => [name, extra(column)])));
+}
+
+export const datastoreTables = { datastores: forView(datastoresTable) };
+
+const findingOn = text('its name in findings');
+
+/** Only for backup servers without a cluster. */
+export const serverTables = {
+  server_jobs: forView(jobsTable, { name: text(), finding_on: findingOn }),
+  server_hosts: forView(hostsTable),
+  server_groups: forView(groupsTable, { finding_on: findingOn }),
+};
+
+/** @param now in seconds since the epoch */
+export function datastoreSection(reports: readonly ServerReport[] | undefined, now: number) {
+  return { datastores: reports && rowsOf(reports, (report) => datastoreRows(report, now)) };
+}
+
+/** Without a cluster, the page shows more than the datastores. */
+export function serverSections(reports: readonly ServerReport[], now: number) {
+  return {
+    ...datastoreSection(reports, now),
+    server_jobs: rowsOf(reports, namedJobRows),
+    server_hosts: rowsOf(reports, hostRows),
+    server_groups: rowsOf(reports, groupRows),
+  };
+}
+
+function rowsOf<R>(reports: readonly ServerReport[], of: (report: ServerReport) => readonly R[]) {
+  return reports.flatMap((report) => of(report).map((row) => ({ ...row, server: report.survey.server })));
+}
+
+function namedJobRows(report: ServerReport) {
+  const jobs = report.jobs.map(({ job }) => job);
+  return jobRows(report).map((row) => {
+    const job = jobs.find(({ kind, id }) => kind === row.kind && id === row.job);
+    return { ...row, name: job && serverJobTitle(job), finding_on: job && findingName(report.survey.server, jobName(job)) };
+  });
+}
+
+function groupRows({ groups, survey }: ServerReport) {
+  return groups.map(({ group, name, state, usable, verified }) => ({
+    datastore: group.datastore,
+    namespace: group.namespace,
+    group: groupName(group),
+    name,
+    state,
+    last_usable: usable?.time,
+    usable_verified: usable && verified.get(usable),
+    snapshots: group.count,
+    size: usable?.size,
+    finding_on: findingName(survey.server, groupText(group)),
+  }));
+}

@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { finds, verdictOn } from '../../../test/support/findings.ts';
+import { NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { onNode } from '../../findings/finding.ts';
+import { troubleGroups } from '../../findings/groups.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { serverOmissions } from '../../health/backups/server-facts.ts';
+import type { Omission, Unchecked } from '../../health/engine/missing-data.ts';
+import { rowContext } from './finding-rows.ts';
+import { unseenRows, viewSections } from './view-tables.ts';
+
+function gapsOf(omission: Partial<Omission>, whole = false): readonly Unchecked[] {
+  return healthChecks.slice(0, 2).map((check) => ({ why: 'a reason', what: 'data', check, whole, isUnread: whole, ...omission }));
+}
+
+test.each<[Partial<Omission>, boolean, readonly boolean[]]>([
+  [{ needs: { privilege: 'VM.Backup', path: '/vms' } }, true, [true]],
+  [{ needs: { privilege: 'Sys.Syslog', path: '/' } }, true, [true]],
+  [{ needs: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/vms' } }, true, [true]],
+  [{ needs: { privilege: 'VM.Backup', or: ['VM.Audit'], path: '/vms' } }, true, [false]],
+  [{ needs: { privilege: 'Sys.Audit', path: '/' } }, true, [false]],
+  [{ skipped: 'unable' }, false, [true]],
+  [{ skipped: 'budget' }, false, [false]],
+  [{ kind: 'timeout' }, false, [false]],
+  [{ isLate: true, nodes: ['pve1'] }, false, [false]],
+  [{ skipped: 'unable', isLate: true }, false, [false]],
+  [{}, false, [false]],
+  [{ isByDesign: true }, false, [true]],
+  [{ isByDesign: true }, true, [false]],
+  [{ kind: 'timeout', nodes: ['pve1'] }, false, []],
+])('the gap %j of two checks (not run: %s) is by design: %j', (omission, whole, rows) => {
+  expect(unseenRows({ unchecked: gapsOf(omission, whole) }).map(({ by_design }) => by_design)).toEqual(rows);
+});
+
+test('a privilege has one row for all its paths and data', () => {
+  const unchecked = ['a', 'b'].flatMap((what) =>
+    gapsOf({ what, why: what, needs: { privilege: 'Sys.Audit', path: `/${what}` } }),
+  );
+  expect(unseenRows({ unchecked })).toMatchObject([{ what: ['a', 'b'], privilege: 'Sys.Audit', paths: ['/a', '/b'] }]);
+});
+
+test("a privilege that a backup server's token lacks is news, and a limit of the program is not", () => {
+  const hidden = [{ what: 'datastores', privilege: 'Datastore.Audit', path: '/datastore' }];
+  const omissions = [{ ...NO_GAPS, hidden }, truncationGaps(true, 'a limit')].flatMap(serverOmissions);
+  const rows = unseenRows({ unchecked: omissions.flatMap((omission) => gapsOf(omission)) });
+  expect(rows.map(({ by_design }) => by_design)).toEqual([false, true]);
+});
+
+test.each([
+  ['N01', 'memory'],
+  ['N02', undefined],
+  ['N03', 'cpu'],
+])("%s colours this one of a node's bars: %s", (id, gauge) => {
+  const { findings } = verdictOn([finds(id, 'nodes', 'warning', { on: onNode('n1'), evidence: 'e' })]);
+  expect(viewSections(troubleGroups(findings), [], rowContext([])).details.map((row) => row.gauge)).toEqual([gauge]);
+});

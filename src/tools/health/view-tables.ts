@@ -1,0 +1,165 @@
+/** The findings one by one, for the page, the cards and the report, which have room for all that a text leaves out. */
+
+import { bool, extra, int, list, table, text } from '../../answer/spec.ts';
+import { privilegesText, type Requirement } from '../../api/requirement.ts';
+import { acceptLine } from '../../findings/accept-text.ts';
+import type { Accepted } from '../../findings/accepting.ts';
+import { adviceFor } from '../../findings/advice.ts';
+import { findingsOf, relationsOf, type Trouble } from '../../findings/causes.ts';
+import type { Found } from '../../findings/check.ts';
+import { evidenceByObject } from '../../findings/evidence.ts';
+import { type Finding, vmidsOf } from '../../findings/finding.ts';
+import type { FindingGroup } from '../../findings/groups.ts';
+import { bySeverity } from '../../findings/priority.ts';
+import type { Unchecked } from '../../health/engine/missing-data.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import { hidesTrouble } from '../../health/run/unchecked.ts';
+import { isAudit } from '../../pve/api/privileges.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { stepFor, textFor } from '../../util/words/phrase.ts';
+import { labelOf, type RowContext } from './finding-rows.ts';
+
+export const viewTables = {
+  troubles: table({ trouble: extra(text()), id: extra(text()), severity: extra(text()), what: extra(text()) }),
+  details: table({
+    trouble: extra(text()),
+    is_cause: extra(bool('true if the other findings of its problem follow from it')),
+    is_related: extra(bool('true if it belongs to its problem, but as neither cause nor effect')),
+    check: extra(text()),
+    what: extra(text()),
+    why: extra(text()),
+    severity: extra(text()),
+    on: extra(text()),
+    fault: extra(text()),
+    label: extra(text()),
+    vmid: extra(int()),
+    node: extra(text()),
+    vmids: extra(list('all guests that it concerns')),
+    storage: extra(text()),
+    gauge: extra(text('the figure that it is about: cpu, memory, space, backup or lock')),
+    evidence: extra(text()),
+    object_evidence: extra(text("on the first of an object's several faults, the evidence of them all")),
+    command: extra(text()),
+    change: extra(list()),
+    risk: extra(text()),
+    next: extra(text()),
+    remark: extra(text()),
+    accept: extra(text()),
+  }),
+  accepted: table({
+    check: extra(text()),
+    what: extra(text()),
+    severity: extra(text()),
+    on: extra(text()),
+    fault: extra(text()),
+    label: extra(text()),
+    vmid: extra(int()),
+    node: extra(text()),
+    evidence: extra(text()),
+    reason: extra(text()),
+  }),
+  unseen: table({
+    what: extra(list()),
+    why: extra(text()),
+    kind: extra(text('of the error, if a read failed')),
+    storages: extra(list()),
+    privilege: extra(text()),
+    paths: extra(list()),
+    by_design: extra(bool('true if it is left out with the recommended token too, while nothing is wrong')),
+  }),
+};
+
+export function viewSections(groups: readonly FindingGroup<Trouble>[], accepted: readonly Accepted[], context: RowContext) {
+  const keyOf = ({ check, severity }: FindingGroup): string => `${check.id} ${severity}`;
+  return {
+    troubles: groups.map((group) => ({
+      trouble: keyOf(group),
+      id: group.check.id,
+      severity: group.severity,
+      what: group.check.what,
+    })),
+    details: groups.flatMap((group) => {
+      const own = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
+      const together = evidenceTogether(own.map(({ finding }) => finding));
+      return group.members.flatMap((trouble) => {
+        const { causes, related } = relationsOf(trouble);
+        const isRelated = new Set(related);
+        return findingsOf(trouble).map((found) => ({
+          trouble: keyOf(group),
+          is_cause: found === (causes[0] ?? trouble),
+          is_related: isRelated.has(found),
+          object_evidence: together.get(found.finding),
+          ...detailOf(found, context),
+        }));
+      });
+    }),
+    accepted: accepted.map((found) => ({ ...detailOf(found, context), reason: found.reason })),
+  };
+}
+
+function evidenceTogether(findings: readonly Finding[]): ReadonlyMap<Finding, string | undefined> {
+  const several = [...groupBy(findings, ({ on }) => on.name).values()].filter(({ length }) => length > 1);
+  return new Map(several.map((faults) => [faults[0], evidenceByObject(faults)[0]?.evidence]));
+}
+
+function detailOf({ check, finding, severity }: Found, context: RowContext) {
+  const { on, fault, evidence } = finding;
+  const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
+  return {
+    check: check.id,
+    what: check.what,
+    why: textFor(context.missing, why),
+    severity,
+    on: on.name,
+    fault,
+    label: labelOf(on, context),
+    vmid: on.vmid,
+    node: on.node,
+    vmids: nonEmpty(vmidsOf(on).map(String)),
+    storage: on.storage,
+    gauge: check.gauge,
+    evidence,
+    command,
+    change: change?.steps,
+    risk: change?.risk,
+    next: stepFor(context.missing, next) || undefined,
+    remark: textFor(context.missing, remark) || undefined,
+    accept: acceptLine(check.id, [{ name: on.name, fault }], context.cluster),
+  };
+}
+
+/** What the checks did without, one row for each cause. A node that failed is among the answer's problems already. */
+export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
+  const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: Unchecked): boolean =>
+    isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
+  const gaps = unchecked.filter((gap) => hidesTrouble(gap) && !isNodeProblem(gap));
+  // What wasn't read at all is named before what lacks a part.
+  gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
+  const causeOf = ({ needs, why }: Unchecked): string => (needs === undefined ? String(why) : privilegesText(needs));
+  return [...groupBy(gaps, causeOf).values()].map((same) => {
+    const [{ needs, why, kind, skipped }] = same;
+    const all = (of: (gap: Unchecked) => string | readonly string[]) => nonEmpty([...new Set(same.flatMap(of))]);
+    return {
+      what: all(({ what = [] }) => what),
+      why: String(why),
+      kind: needs === undefined && skipped === undefined ? kind : undefined,
+      storages: all(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
+      privilege: needs && privilegesText(needs),
+      paths: all((gap) => gap.needs?.path ?? []),
+      by_design: same.every(isOrdinary),
+    };
+  });
+}
+
+/** A gap is news unless something says that it is not. */
+function isOrdinary({ needs, skipped, isByDesign, isLate, whole }: Unchecked): boolean {
+  if (needs !== undefined) return !isRecommended(needs);
+  if (isLate === true) return false;
+  if (skipped !== undefined) return skipped !== 'budget';
+  return isByDesign === true && !whole;
+}
+
+function isRecommended({ privilege, or = [], and = [] }: Requirement): boolean {
+  return [privilege, ...or].some(isAudit) && and.every(isAudit);
+}

@@ -1,0 +1,238 @@
+import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
+import { prose } from '../../answer/spec.ts';
+import { counted, isoTime } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { grepLines } from '../../logs/grep-lines.ts';
+import type { JournalEntry } from '../../logs/journal-entry.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readPeriod } from '../../pve/inventory/read-zone.ts';
+import { requireNode, requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { type JournalSearch, searchJournal, shownLines } from '../../pve/logs/journal-search.ts';
+import {
+  type LogPart,
+  type LogQuery,
+  MAX_SEARCHED,
+  readCephLog,
+  readClusterLog,
+  readFirewallLog,
+  readGuestFirewallLog,
+} from '../../pve/logs/read-node-log.ts';
+import { searchArguments } from '../../pve/logs/search-steps.ts';
+import { joinWords, onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { grep, node, service, since, until, vmid } from '../common/params.ts';
+
+const SOURCES = ['journal', 'syslog', 'cluster', 'firewall', 'ceph'] as const;
+type Source = (typeof SOURCES)[number];
+const DEFAULT_LINES = 50;
+const OUTPUT = { lines: prose('newest first') };
+
+export const getNodeLog = defineTool({
+  name: 'get_node_log',
+  title: 'System log',
+  toolset: 'logs',
+  description:
+    "The last lines of a host's system log: journal (journalctl), syslog, kernel messages (dmesg), firewall or Ceph log. Filter with grep= and service=; since= goes further back. Needs Sys.Syslog.",
+  searchHint: 'syslog journal journalctl dmesg kernel error errors messages tail logs lines systemd service host',
+  params: {
+    node: node.describe('Not needed for the cluster log').optional(),
+    vmid: vmid.describe("Show this guest's firewall log; needs VM.Console").optional(),
+    source: z.enum(SOURCES).describe('Default journal').optional(),
+    lines: z.number().int().min(1).max(500).describe(`Default ${DEFAULT_LINES}`).optional(),
+    since: since.optional(),
+    until: until.optional(),
+    grep: grep.describe('Text or regex to find').optional(),
+    service: service.describe('Only this service or program, or kernel').optional(),
+  },
+  output: OUTPUT,
+  nodeOf: (args) => args.node,
+  async run(args, call, { asked }) {
+    const source = args.source ?? (args.vmid === undefined ? 'journal' : 'firewall');
+    if (args.vmid !== undefined && source !== 'firewall')
+      throw new ApiError('bad-argument', `vmid works only with source=firewall: a guest has no ${source}.`);
+    if (source === 'ceph' && (args.since !== undefined || args.until !== undefined))
+      throw new ApiError('bad-argument', "The Ceph log can't be filtered by time.", { hint: 'Use grep= and lines=.' });
+    const isJournal = source === 'journal' || source === 'syslog';
+    if (args.service !== undefined && !isJournal) throw new ApiError('bad-argument', 'service works only with source=journal.');
+    const wanted = args.lines ?? DEFAULT_LINES;
+    const { from, to, notes: ofPeriod } = await readPeriod(call, args, asked);
+    const period = { since: from, until: to };
+    if (isJournal) {
+      const name = await readableNode(call, source, args.node);
+      const answer = await journalAnswer(call, source, {
+        ...period,
+        node: name,
+        lines: wanted,
+        grep: args.grep,
+        service: args.service,
+      });
+      return { ...answer, notes: [...ofPeriod, ...(answer.notes ?? [])] };
+    }
+    // When searching, read extra lines, because most of them won't match.
+    const { part, gaps } = await read(call, source, args, { ...period, lines: args.grep === undefined ? wanted : MAX_SEARCHED });
+    const log = part.lines.map((text, at) => ({ n: at + 1, text }));
+    const search = args.grep === undefined ? undefined : await grepLines(log, args.grep, Number.POSITIVE_INFINITY);
+    const found = search?.lines.map(({ text }) => text) ?? part.lines;
+    const shown = found.slice(0, wanted);
+    const counts = { searched: part.lines.length, found: found.length, shown: shown.length, total: part.total };
+    const title = titleOf(source, args.vmid === undefined ? args.node : `guest ${args.vmid}`, part.since);
+    const isCut = args.grep !== undefined && part.total !== undefined && part.total > part.lines.length;
+    return {
+      headline: `${title}: ${countsText(counts, args.grep)}`,
+      sections: { lines: shown.length === 0 ? undefined : shown.join('\n') },
+      gaps,
+      notes: [
+        ...ofPeriod,
+        ...(search?.notes ?? []),
+        ...(source === 'ceph' && log.length === 0 ? ['Only a node with a Ceph monitor has this log.'] : []),
+        ...(source === 'firewall' && shown.length > 0 ? ["Times in the log are in the node's time zone."] : []),
+        ...(isCut
+          ? [
+              `Only the newest ${part.lines.length} of ${part.total} lines were searched. Use a shorter period to search the rest.`,
+            ]
+          : []),
+      ],
+    };
+  },
+});
+
+/** `syslog` is the same journal. Its own endpoint would block one of pvedaemon's workers. */
+async function journalAnswer(call: Call, source: Source, search: JournalSearch): Promise<Answer<typeof OUTPUT>> {
+  const { shown, following, found, searched, notes, reach } = await searchJournal(call, search);
+  const { since, grep, service } = search;
+  const isWhole = reach.stop === 'period' || reach.stop === 'journal-start';
+  const isSearch = grep !== undefined || service !== undefined;
+  const isCut = isSearch && !isWhole && reach.stop !== 'enough';
+  // A read of only the kernel's lines doesn't show where the journal begins.
+  const endsEarly = reach.stop === 'journal-start' && since !== undefined && reach.reached > since && service !== 'kernel';
+  const counts = { searched, found, shown: shown.length, total: isWhole ? found : undefined };
+  const title = titleOf(
+    source,
+    service === undefined ? search.node : `${service} on ${search.node}`,
+    isCut ? reach.reached : since,
+  );
+  const next = following === undefined ? undefined : nextLines(search, shown, following);
+  const nextSearch = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
+  return {
+    headline: `${title}: ${countsText(counts, grep)}`,
+    sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
+    gaps: mergeGaps(reach.gaps, truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`)),
+    notes: [
+      ...notes,
+      ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),
+      ...(reach.stop === 'enough' && grep !== undefined ? [`The search stopped after ${found} matches.`] : []),
+    ],
+    next: [next ?? nextSearch].filter((step) => step !== undefined),
+  };
+}
+
+/** `until` can only part whole seconds. The following line's second is read again, unless that would give the same answer. */
+function nextLines(search: JournalSearch, shown: readonly JournalEntry[], following: JournalEntry): Words {
+  const second = Math.floor(following.time);
+  if (shown.some(({ time }) => Math.floor(time) !== second))
+    return nextCall(search, second + 1, `continues after these ${counted(shown.length, 'line')}`);
+  return nextCall(search, second, `skips the rest of ${isoTime(second)}; a higher lines= shows more of that second`);
+}
+
+function nextCall({ node, since, grep, service }: JournalSearch, until: number, effect: string): Words {
+  return see('get_node_log', `${searchArguments({ node, service, grep, from: since, to: until })} ${effect}.`);
+}
+
+async function read(
+  call: Call,
+  source: Exclude<Source, 'journal' | 'syslog'>,
+  place: { readonly node?: string | undefined; readonly vmid?: number | undefined },
+  query: Omit<LogQuery, 'node'>,
+): Promise<{ part: LogPart; gaps: Gaps }> {
+  if (place.vmid !== undefined) return { part: await readGuestLog(call, { ...place, vmid: place.vmid }, query), gaps: NO_GAPS };
+  if (source === 'cluster') {
+    if (place.node !== undefined) requireNode(await readInventory(call), place.node);
+    return readClusterLog(call, { ...query, node: place.node });
+  }
+  const readLog = source === 'ceph' ? readCephLog : readFirewallLog;
+  return { part: await readLog(call, { ...query, node: await readableNode(call, source, place.node) }), gaps: NO_GAPS };
+}
+
+async function readableNode(call: Call, source: Source, wanted: string | undefined): Promise<string> {
+  if (wanted === undefined)
+    throw new ApiError('bad-argument', `Which node's ${source}?`, {
+      hint: phrase`Give node=${onlyWith('list_nodes', '; list_nodes shows the node names')}.`,
+    });
+  const name = requireOnlineNode(await readInventory(call), wanted);
+  await requireSyslog(call, name);
+  return name;
+}
+
+async function readGuestLog(
+  call: Call,
+  place: { readonly node?: string | undefined; readonly vmid: number },
+  query: Omit<LogQuery, 'node'>,
+): Promise<LogPart> {
+  const { guest, inventory } = await resolveGuest(call, place);
+  const node = requireOnlineNode(inventory, guest.node);
+  const allowed = await attempt({}, () => call.rights.has('VM.Console', `/vms/${guest.vmid}`));
+  if (allowed.data !== false) return readGuestFirewallLog(call, guest, { ...query, node });
+  const seesNodeLog = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${node}`));
+  throw new ApiError('forbidden', `The firewall log of guest ${guest.vmid} is hidden from this token.`, {
+    needs: { privilege: 'VM.Console', path: `/vms/${guest.vmid}` },
+    hint:
+      seesNodeLog.data === true
+        ? see('get_node_log', `node=${node} source=firewall includes these lines.`)
+        : `Grant Sys.Syslog on /nodes/${node}: the node's firewall log includes these lines. VM.Console also allows console access.`,
+  });
+}
+
+/** Fails early if the token lacks Sys.Syslog. If its privileges can't be read, the check is left to the API. */
+async function requireSyslog(call: Call, name: string): Promise<void> {
+  const allowed = await attempt({}, () => call.rights.has('Sys.Syslog', `/nodes/${name}`));
+  if (allowed.data !== false) return;
+  throw new ApiError(
+    'forbidden',
+    `The logs of node ${name} are hidden from this token: the PVEAuditor role does not allow reading logs.`,
+    {
+      needs: { privilege: 'Sys.Syslog', path: `/nodes/${name}` },
+      hint: joinWords(
+        [
+          see('check_token_access', 'shows how to grant Sys.Syslog'),
+          onlyWith(['check_token_access', 'get_task'], '; '),
+          see('get_task', 'shows task logs without that privilege.'),
+        ],
+        '',
+      ),
+    },
+  );
+}
+
+const NAMES: Readonly<Record<Source, string>> = {
+  journal: 'Journal',
+  syslog: 'Syslog',
+  cluster: 'Cluster log',
+  firewall: 'Firewall log',
+  ceph: 'Ceph log',
+};
+
+function titleOf(source: Source, subject: string | undefined, since: number | undefined): string {
+  const from = since === undefined ? undefined : isoTime(since);
+  return `${NAMES[source]}${subject === undefined ? '' : ` for ${subject}`}${from === undefined ? '' : ` since ${from}`}`;
+}
+
+interface Counts {
+  readonly searched: number;
+  readonly found: number;
+  readonly shown: number;
+  /** Undefined if there may be more lines than were read. */
+  readonly total: number | undefined;
+}
+
+function countsText({ searched, found, shown, total }: Counts, grep: string | undefined): string {
+  if (grep !== undefined) {
+    const some = shown < found ? `, newest ${shown} shown` : '';
+    return `${found} of ${searched} searched lines contain ${JSON.stringify(grep)}${some}${found === 0 ? '' : ', newest first'}`;
+  }
+  if (shown === 0) return 'no entries';
+  if (total === shown) return `all ${shown} lines, newest first`;
+  return `last ${shown}${total === undefined ? '' : ` of ${total}`} lines, newest first`;
+}

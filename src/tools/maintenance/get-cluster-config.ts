@@ -1,0 +1,309 @@
+import { z } from 'zod';
+import { bool, entries, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
+import { toApiError } from '../../api/errors.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+} from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isConnected, parseCorosyncNodes, parseQDevice } from '../../pve/inventory/read-cluster-status.ts';
+import { readRealms } from '../../pve/inventory/read-realms.ts';
+import {
+  type AcmePlugin,
+  type MetricServer,
+  readAcmeAccounts,
+  readAcmeDirectories,
+  readAcmePlugins,
+  readCustomCpuModels,
+  readDatacenterOptions,
+  readMetricServerDetails,
+  readMetricServers,
+  readRealmSyncs,
+  readTotem,
+} from '../../pve/maintenance/read-cluster-config.ts';
+import { readMappings } from '../../pve/nodes/read-mappings.ts';
+import { expressionText } from '../../pve/tasks/match-expression.ts';
+import { readNotifications } from '../../pve/tasks/read-notifications.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { defineTool } from '../common/define-tool.ts';
+
+const SECTIONS = [
+  'options',
+  'corosync',
+  'notifications',
+  'metrics',
+  'realms',
+  'mappings',
+  'acme',
+  'cpu_models',
+  'notes',
+] as const;
+type Section = (typeof SECTIONS)[number];
+
+/** The datacenter notes can be long, so they are shown only on request. */
+const DEFAULT_SECTIONS: readonly Section[] = SECTIONS.filter((s) => s !== 'notes');
+const MAX_DETAILS = 12;
+
+export const getClusterConfig = defineTool({
+  name: 'get_cluster_config',
+  title: 'Datacenter settings',
+  toolset: 'maintenance',
+  description:
+    'Datacenter settings: options, corosync links, where notifications go, metric servers (InfluxDB), login realms (LDAP), ACME, resource mappings.',
+  searchHint:
+    'datacenter settings configuration options corosync links email mail smtp notification notifications influxdb graphite metric server realm realms ldap ad',
+  params: { sections: z.array(z.enum(SECTIONS)).max(10).optional() },
+  output: {
+    options: entries('datacenter options'),
+    corosync: record({
+      cluster: text(),
+      config_version: int(),
+      encrypted: bool(),
+      link_mode: text(),
+      ip_version: text(),
+      links: int(),
+      qdevice: text(),
+    }),
+    members: table({ node: text(), id: int(), votes: int(), links: list('link: address') }),
+    targets: table(
+      { target: text(), type: text(), enabled: bool(), destination: text(), comment: text() },
+      'notification targets',
+    ),
+    matchers: table(
+      { matcher: text(), enabled: bool(), targets: list(), when: text(), comment: text() },
+      'which notifications go where',
+    ),
+    metric_servers: table({ id: text(), type: text(), server: text(), port: int(), enabled: bool(), details: text() }),
+    realms: table({ realm: text(), type: text(), default: bool(), tfa: text(), comment: text() }),
+    realm_syncs: table({
+      id: text(),
+      realm: text(),
+      schedule: text(),
+      enabled: bool(),
+      last_run: time(),
+      next_run: time(),
+      comment: text(),
+    }),
+    mappings: table({ kind: text(), mapping: text(), node: text(), path: text(), ids: text('vendor:device'), comment: text() }),
+    acme: record({ accounts: list(), authorities: list('known to Proxmox VE') }),
+    acme_plugins: table({ plugin: text(), type: text(), api: text() }),
+    cpu_models: table({ model: text(), based_on: text(), flags: text() }, 'defined by administrators'),
+    notes: prose(),
+  },
+  async run(args, call) {
+    const named = new Set<Section>(args.sections ?? []);
+    const wanted = new Set<Section>(named.size === 0 ? DEFAULT_SECTIONS : named);
+    const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
+    const [options, corosync, notifications, metrics, realms, syncs, mappings, acme, models] = await Promise.all([
+      wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
+      read('corosync', () => readCorosync(call)),
+      read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
+      read('metrics', () => readMetrics(call, named.has('metrics'))),
+      read('realms', () => attempt({}, () => readRealms(call))),
+      read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
+      read('mappings', () => attemptReading(() => readMappings(call))),
+      read('acme', () => readAcme(call, named.has('acme'))),
+      read('cpu_models', () => ifSupported(() => readModels(call))),
+    ]);
+    const gaps: Gaps = mergeGaps(
+      options,
+      deniedAsHidden(corosync, 'corosync configuration'),
+      deniedAsHidden(notifications, 'notification targets and matchers'),
+      deniedAsHidden(metrics, 'metric servers'),
+      realms,
+      deniedAsHidden(syncs, 'realm syncs'),
+      mappings,
+      acme,
+      models,
+    );
+    return {
+      headline: headline(wanted, gaps, corosync.data),
+      sections: {
+        options:
+          options.data === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.data.values.entries()),
+        corosync: corosync.data === undefined || corosync.data === 'standalone' ? undefined : corosync.data.record,
+        members: corosync.data === undefined || corosync.data === 'standalone' ? undefined : corosync.data.members,
+        targets: notifications.data?.targets.map((t) => ({
+          ...t,
+          target: t.name,
+        })),
+        matchers: notifications.data?.matchers.map((m) => ({
+          ...m,
+          matcher: m.name,
+          when: expressionText(m.when),
+        })),
+        metric_servers: metrics.data,
+        realms: realms.data?.map((r) => ({
+          ...r,
+          default: r.isDefault ? true : undefined,
+        })),
+        realm_syncs: syncs.data?.map((s) => ({
+          ...s,
+          last_run: s.lastRun,
+          next_run: s.nextRun,
+        })),
+        mappings: mappings.data?.map((m) => ({ ...m, mapping: m.id })),
+        acme:
+          acme.data?.accounts === undefined ? undefined : { accounts: acme.data.accounts, authorities: acme.data.authorities },
+        acme_plugins: acme.data?.plugins?.map((p) => ({ ...p, plugin: p.id })),
+        cpu_models: models.data?.map((m) => ({ model: m.name, based_on: m.basedOn, flags: m.flags })),
+        notes: options.data === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.data.notes ?? '').text,
+      },
+      gaps,
+      notes: corosync.data === 'standalone' ? ['This is a standalone node, so there is no corosync configuration.'] : [],
+    };
+  },
+});
+
+/** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
+async function readOptions(call: Call) {
+  const [options, may] = await Promise.all([
+    attempt({}, () => readDatacenterOptions(call)),
+    attempt({}, () => call.rights.has('Sys.Audit', '/')),
+  ]);
+  const gaps = mergeGaps(options, may);
+  if (may.data !== false) return { data: options.data, ...gaps };
+  const hidden: Gaps = {
+    ...NO_GAPS,
+    coverage: 'partial',
+    hidden: [{ what: 'most datacenter options', privilege: 'Sys.Audit', path: '/' }],
+  };
+  return { data: options.data, ...mergeGaps(gaps, hidden) };
+}
+
+interface Corosync {
+  readonly record: {
+    readonly cluster: string | undefined;
+    readonly config_version: number | undefined;
+    readonly encrypted: boolean | undefined;
+    readonly link_mode: string | undefined;
+    readonly ip_version: string | undefined;
+    readonly links: number;
+    readonly qdevice: string | undefined;
+  };
+  readonly hasDeadQDevice: boolean;
+  readonly members: readonly {
+    readonly node: string;
+    readonly id: number | undefined;
+    readonly votes: number;
+    readonly links: readonly string[];
+  }[];
+}
+
+/** A standalone node has no corosync configuration, so don't report that as a problem. */
+async function readCorosync(call: Call): Promise<Reading<Corosync | 'standalone' | undefined>> {
+  let alone = false;
+  const reading = await attempt({}, async () => {
+    try {
+      const [totem, nodes, qdevice] = await Promise.all([
+        readTotem(call),
+        call.get('/cluster/config/nodes', {}),
+        call.get('/cluster/config/qdevice', {}),
+      ]);
+      return { totem, nodes: parseCorosyncNodes(nodes.data), device: parseQDevice(qdevice.data) };
+    } catch (thrown) {
+      if (toApiError(thrown).kind !== 'not-configured') throw thrown;
+      alone = true;
+      return undefined;
+    }
+  });
+  if (alone) return { data: 'standalone', ...NO_GAPS };
+  if (reading.data === undefined) return { ...reading, data: undefined };
+  const { totem, nodes, device } = reading.data;
+  const parts = [device?.state, device?.algorithm, device?.host].filter((p) => p !== undefined);
+  return {
+    ...NO_GAPS,
+    data: {
+      record: {
+        cluster: totem.clusterName,
+        config_version: totem.configVersion,
+        encrypted: totem.encrypted,
+        link_mode: totem.linkMode,
+        ip_version: totem.ipVersion,
+        // The totem section may omit links, so count them from the node entries.
+        links: new Set(nodes.flatMap((n) => [...n.links.keys()])).size,
+        qdevice: device === undefined ? 'none' : parts.join(', '),
+      },
+      hasDeadQDevice: device !== undefined && !isConnected(device),
+      members: nodes.map((n) => ({
+        ...n,
+        id: n.nodeId,
+        links: [...n.links].sort(([a], [b]) => a - b).map(([link, address]) => `${link}: ${address}`),
+      })),
+    },
+  };
+}
+
+async function readMetrics(call: Call, details: boolean): Promise<Reading<readonly MetricServer[] | undefined>> {
+  const servers = await attempt({}, () => readMetricServers(call));
+  if (servers.data === undefined || !details) return servers;
+  const out = await fanOut(
+    call,
+    servers.data.slice(0, MAX_DETAILS),
+    () => ({}),
+    (s) => readMetricServerDetails(call, s.id),
+  );
+  const found = new Map(out.results.map((r) => [r.item.id, r.data]));
+  return { data: servers.data.map((s) => ({ ...s, details: found.get(s.id) })), ...mergeGaps(servers, out.gaps) };
+}
+
+interface Acme {
+  readonly accounts: readonly string[] | undefined;
+  /** Only fetched if the `acme` section was explicitly requested. */
+  readonly authorities: readonly string[] | undefined;
+  readonly plugins: readonly AcmePlugin[] | undefined;
+}
+
+/** Reading ACME plugins requires Sys.Modify, so they are skipped if the token lacks it. */
+async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
+  const [accounts, directories, may] = await Promise.all([
+    attempt({}, () => readAcmeAccounts(call)),
+    detailed ? attempt({}, () => readAcmeDirectories(call)) : NOT_ASKED,
+    attempt({}, () => call.rights.has('Sys.Modify', '/')),
+  ]);
+  if (may.data !== true) {
+    const hidden: Gaps = {
+      ...NO_GAPS,
+      coverage: 'partial',
+      hidden: [{ what: 'ACME plugins', privilege: 'Sys.Modify', path: '/' }],
+    };
+    return {
+      data: { accounts: accounts.data, authorities: directories.data, plugins: undefined },
+      ...mergeGaps(accounts, directories, may, hidden),
+    };
+  }
+  const plugins = await attempt({}, () => readAcmePlugins(call));
+  return {
+    data: { accounts: accounts.data, authorities: directories.data, plugins: plugins.data },
+    ...mergeGaps(accounts, directories, may, plugins),
+  };
+}
+
+async function readModels(call: Call) {
+  const [models, coverage] = await Promise.all([
+    attempt({}, () => readCustomCpuModels(call)),
+    call.rights.canSeeAll({ privilege: 'Mapping.Audit', under: '/mapping/cpu', what: 'CPU models' }),
+  ]);
+  return { data: models.data, ...mergeGaps(models, coverage) };
+}
+
+/** Ignores a failed read if the only cause is that this release doesn't have the feature. */
+async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Promise<Reading<T | undefined>> {
+  const reading = await read();
+  const unknown = reading.problems.length > 0 && reading.problems.every((p) => p.kind === 'unsupported-by-this-release');
+  return unknown ? NOT_ASKED : reading;
+}
+
+function headline(wanted: ReadonlySet<Section>, gaps: Gaps, corosync: Corosync | 'standalone' | undefined): string {
+  const trouble = corosync !== 'standalone' && corosync?.hasDeadQDevice === true ? '; the QDevice is not connected' : '';
+  const missing =
+    gaps.hidden.length > 0 ? ' (only what this token can see)' : gaps.problems.length > 0 ? " (some parts couldn't be read)" : '';
+  return `Cluster configuration: ${SECTIONS.filter((s) => wanted.has(s)).join(', ')}${missing}${trouble}`;
+}

@@ -1,0 +1,300 @@
+import { z } from 'zod';
+import { formatDuration } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { closest } from '../../config/suggest.ts';
+import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
+import { isAccountedFor } from '../../models/metrics/explain.ts';
+import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
+import { type Gap, gapsOf } from '../../models/metrics/gaps.ts';
+import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
+import { leadText, minuteOf } from '../../models/metrics/observation-text.ts';
+import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
+import { type Circumstances, lastStartOf, readCircumstances } from '../../models/metrics/read-circumstances.ts';
+import {
+  needsExplaining,
+  onsetJournalNotes,
+  onsetJournalText,
+  onsetOf,
+  readOnsetJournal,
+} from '../../models/metrics/read-onset-journal.ts';
+import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
+import { matters } from '../../models/metrics/watched.ts';
+import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import {
+  type MetricsTarget,
+  type Point,
+  readHistory,
+  SERIES,
+  type SeriesSpec,
+  TIMEFRAMES,
+} from '../../pve/metrics/read-metrics.ts';
+import { lengthOf, type Period } from '../../util/time/period.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { guest, node, since, storage, until } from '../common/params.ts';
+import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
+import {
+  type Asked,
+  monthsNotes,
+  periodArguments,
+  periodNotes,
+  periodText,
+  pointsIn,
+  resolvePeriod,
+  sameArguments,
+  timeArguments,
+} from './metrics-period.ts';
+import {
+  figuresOf,
+  MAX_POINTS,
+  OUTPUT,
+  observationRows,
+  outputWithSpikes,
+  pointRows,
+  resolutionText,
+  spanOf,
+} from './metrics-tables.ts';
+import { resolveMetricsTarget } from './metrics-target.ts';
+
+const MAX_OBSERVATIONS = 6;
+const MAX_GAPS = 3;
+
+export const getMetrics = defineTool({
+  name: 'get_metrics',
+  title: 'Metrics over time',
+  toolset: 'metrics',
+  description:
+    'Was a host or VM busy yesterday? Graphs and history of CPU usage, memory, disk and network traffic, with peaks and their causes.',
+  searchHint:
+    'graph chart history trend performance usage cpu memory ram network traffic io rrd busy spike yesterday last week month',
+  params: {
+    ...guest,
+    node: node.optional(),
+    storage: storage.optional(),
+    timeframe: z.enum(TIMEFRAMES).describe('Default day').optional(),
+    since: since.optional(),
+    until: until.optional(),
+    series: z.array(z.string().min(1).max(40)).max(20).describe('Such as cpu, or "all"').optional(),
+    points: z.boolean().describe('Up to 60 data points').optional(),
+  },
+  output: OUTPUT,
+  async run(args, call) {
+    const { target, words, subject, nodeOnline, notes } = await resolveMetricsTarget(call, args);
+    const asked = await resolvePeriod(call, target, args);
+    const named = namedSeries(args.series, target);
+    const history = await readHistory(call, target, asked.timeframe);
+    const recorded = history.data;
+    const measured = pointsIn(recorded, asked.period);
+    const wanted = named ?? usualSeries(target, measured);
+    const seen = observe(recorded, target.kind, asked.period).filter((one) => isWanted(one, named));
+    // The span lists the gaps, so they needn't crowd out the rest.
+    const olderGaps = seen.filter(isGap).slice(MAX_GAPS);
+    const shown = seen.filter((one) => !olderGaps.includes(one)).slice(0, MAX_OBSERVATIONS);
+    const inventory = await readInventory(call);
+    const circumstances = await readCircumstances(
+      call,
+      inventory,
+      { target, timeframe: asked.timeframe, points: recorded },
+      shown,
+    );
+    const open = circumstances.data.find(needsExplaining);
+    const onset = open && onsetOf(open.observation, call.now() / 1000);
+    const logged = open === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, open);
+    const leads = leadsOf(circumstances.data);
+
+    const grid = gridOf(measured);
+    const digests = wanted
+      .flatMap((series) => digestSeries(grid, series) ?? [])
+      .map((digest) => (target.kind === 'storage' ? withStorageGrowth(digest, measured) : withoutSawtoothTrend(digest, seen)));
+    const resized = target.kind === 'storage' ? lastSizeChange(measured) : undefined;
+    const gaps = gapsOf(measured);
+    const { thresholds } = call.session.health;
+    const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
+    const points = pointRows(grid, wanted);
+    return {
+      headline: [
+        `Metrics for ${words} ${periodText(asked, measured)}: ${digests.length === 0 ? 'nothing was recorded' : samplesText(grid, gaps)}`,
+        ...leads.map(leadText),
+        ...(resized === undefined ? [] : [sizeChangeText(resized)]),
+      ].join('; '),
+      output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
+      sections: {
+        observations: observationRows(circumstances.data),
+        journal: logged.data && onsetJournalText(logged.data, call.now()),
+        span: digests.length === 0 ? undefined : spanOf(measured, grid, gaps),
+        ...(args.points === true ? { points } : figures),
+      },
+      inView: { ...figures, points },
+      subject,
+      gaps: mergeGaps(history, circumstances, logged),
+      notes: [
+        ...notes,
+        ...monthsNotes(args),
+        ...periodNotes(asked, recorded),
+        ...(logged.data === undefined ? [] : onsetJournalNotes(logged.data, target)),
+        ...(seen.length > shown.length
+          ? [`${shown.length} of ${seen.length} observations are shown; since= and until= show those of a shorter period.`]
+          : []),
+        ...(args.points === true && grid.slots.length > MAX_POINTS
+          ? [`Each row is an average over ${formatDuration((grid.slots.length * grid.step) / MAX_POINTS)}.`]
+          : []),
+        ...(resized?.replaced === true
+          ? [
+              'Another file system took its place, as when a disk is unmounted. per_day is about the present one; avg, max and min cover both.',
+            ]
+          : []),
+        ...(wanted.some(({ name }) => name === 'mem') ? memoryNotes(target, measured, shown) : []),
+        ...notesFor(wanted, digests, target, measured, nodeOnline),
+      ],
+      next: [
+        ...(digests.length === 0 && isTooYoungFor(asked, target, inventory)
+          ? [see('get_metrics', `${subjectArguments(target)} timeframe=hour shows what is too recent for this history.`)]
+          : []),
+        ...(target.kind === 'guest' && seen.some(isStall)
+          ? [
+              see(
+                'get_metrics',
+                `node=${target.node} ${sameArguments(asked)} shows whether its node was busy then, and with which guests.`,
+              ),
+            ]
+          : []),
+        ...(call.journal === 'allowed' ? journalSteps(target, asked, circumstances.data, onset) : []),
+      ],
+    };
+  },
+});
+
+/** The first observation, and a severe daily one if the first is mild. The headline counts the gaps already. */
+function leadsOf(all: readonly Circumstances[]): readonly Circumstances[] {
+  const moved = all.filter(({ observation }) => !isGap(observation));
+  const severe = moved.find(({ observation }) => observation.isSevere);
+  return moved.filter((one, at) => at === 0 || one === severe);
+}
+
+/** Much trouble leaves no mark in the history, or one that no task explains. */
+function journalSteps(
+  target: MetricsTarget,
+  asked: Asked,
+  observed: readonly Circumstances[],
+  onset: Period | undefined,
+): readonly Words[] {
+  if (target.kind === 'storage') return [];
+  // The timeline leads here with the period of a node's peak, and mustn't be led back to.
+  if (target.kind === 'node' && asked.period !== undefined && observed.some(isWorthComparing)) return [];
+  const subject = subjectArguments(target);
+  if (onset !== undefined)
+    return [see('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
+  if (observed.length > 0 && observed.every(isAccountedFor)) return [];
+  return [
+    see(
+      'get_incident_timeline',
+      `${subject} ${periodArguments(asked)} adds what else happened, which this answer doesn't cover.`,
+    ),
+  ];
+}
+
+/** A long history has no point yet for what has run for less than one of its intervals. */
+function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inventory: Inventory): boolean {
+  return period === undefined && timeframe !== 'hour' && lastStartOf(target, inventory) !== undefined;
+}
+
+function subjectArguments(target: MetricsTarget): string {
+  return target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
+}
+
+function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: readonly Observation[]): readonly string[] {
+  if (target.kind !== 'guest' || target.type !== 'qemu') return [];
+  if (hasMixedMemoryViews(points))
+    return [
+      "For part of this period, mem is the host's view, because the guest's own didn't arrive. The switch is no change in use.",
+    ];
+  const hasJumped = shown.some((one) => (one.kind === 'peak' || one.kind === 'step') && one.series.name === 'mem');
+  return hasJumped && !points.some(({ values }) => values.has('memhost'))
+    ? ["mem also jumps when the balloon driver starts or stops reporting, which a history from before 9.0 doesn't show."]
+    : [];
+}
+
+function knownSeries(target: MetricsTarget): readonly SeriesSpec[] {
+  return SERIES[target.kind].filter((s) => s.name !== 'disk' || target.kind !== 'guest' || target.type === 'lxc');
+}
+
+/** The default series, and pressure and the ZFS cache if they matter in this period. */
+function usualSeries(target: MetricsTarget, points: readonly Point[]): readonly SeriesSpec[] {
+  return knownSeries(target).filter(({ name, byDefault }) => byDefault === true || matters(points, target.kind, name));
+}
+
+/** The series that the caller named, in display order. Undefined if there are none. */
+function namedSeries(names: readonly string[] | undefined, target: MetricsTarget): readonly SeriesSpec[] | undefined {
+  if (names === undefined || names.length === 0) return undefined;
+  const known = knownSeries(target);
+  if (names.includes('all')) return known;
+  const all = known.map((s) => s.name);
+  for (const name of names) {
+    if (all.includes(name)) continue;
+    const near = closest(name, all);
+    throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} is not recorded for a ${kindWord(target)}.`, {
+      hint: `${near === undefined ? '' : `Did you mean ${near}? `}Recorded: ${all.join(', ')}.`,
+    });
+  }
+  return known.filter((s) => names.includes(s.name));
+}
+
+function kindWord(target: MetricsTarget): string {
+  if (target.kind !== 'guest') return target.kind;
+  return target.type === 'qemu' ? 'virtual machine' : 'container';
+}
+
+/** A storage's growth is that of its forecast, where there is one, so that check_capacity says the same. */
+function withStorageGrowth(digest: SeriesDigest, points: readonly Point[]): SeriesDigest {
+  const { perDay } = forecast(fillPoints(points), digest.limit ?? 0, 0);
+  return { ...digest, perDay: perDay ?? digestSeries(gridOf(sinceReplaced(points)), digest.series)?.perDay };
+}
+
+/** A line through climbs and their resets is far flatter than any of the climbs. */
+function withoutSawtoothTrend(digest: SeriesDigest, seen: readonly Observation[]): SeriesDigest {
+  const isSawtooth = seen.some((one) => one.kind === 'climb' && one.series.name === digest.series.name && one.resets.length > 1);
+  return isSawtooth ? { ...digest, perDay: undefined } : digest;
+}
+
+function isWanted(observation: Observation, named: readonly SeriesSpec[] | undefined): boolean {
+  // The span already says when the measurements begin.
+  if (!('series' in observation)) return !observation.isFirst;
+  const moved = [observation, ...observation.along].map(({ series }) => series.name);
+  return named === undefined || named.some(({ name }) => moved.includes(name));
+}
+
+/** The time before the first measurement is no gap: the node or guest may not have existed yet. */
+function samplesText(grid: Grid, all: readonly Gap[]): string {
+  const [first] = all;
+  const samples = `${resolutionText(grid)}${first?.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
+  const gaps = all.filter(({ isFirst }) => !isFirst);
+  if (gaps.length === 0) return first === undefined ? `${samples}, no gaps` : samples;
+  const longest = formatDuration(Math.max(...gaps.map(lengthOf)));
+  return `${samples}, ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
+}
+
+function notesFor(
+  wanted: readonly SeriesSpec[],
+  digests: readonly SeriesDigest[],
+  target: MetricsTarget,
+  measured: readonly Point[],
+  nodeOnline: boolean,
+): string[] {
+  const notes: string[] = [];
+  const newest = measured.findLast((p) => p.values.size > 0)?.time;
+  if (!nodeOnline)
+    notes.push(
+      newest === undefined
+        ? `Node ${target.node} is not online and recorded nothing in this period. Try a longer timeframe.`
+        : `Node ${target.node} is not online. These are older measurements, the last from ${minuteOf(newest)}.`,
+    );
+  const empty = wanted.filter((s) => !digests.some((d) => d.series === s)).map((s) => s.name);
+  if (empty.length > 0 && digests.length > 0) notes.push(`Nothing was recorded for ${empty.join(', ')} in this period.`);
+  // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
+  const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
+  if (target.kind === 'guest' && stopped > measured.length / 100)
+    notes.push('While a guest is stopped, nothing is recorded: those periods appear as gaps, not zeros.');
+  return notes;
+}

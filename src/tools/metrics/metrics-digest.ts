@@ -1,0 +1,148 @@
+import { type Digest, digest, sparkline } from '../../answer/sparkline.ts';
+import { isMeasured } from '../../models/metrics/gaps.ts';
+import { type Point, type SeriesSpec, seriesValue, type Unit } from '../../pve/metrics/read-metrics.ts';
+import { DAY } from '../../util/time/durations.ts';
+
+/** A run of evenly spaced data points. */
+interface Resolution {
+  readonly points: number;
+  /** How many of them hold a measurement. */
+  readonly measured: number;
+  /** In seconds. */
+  readonly step: number;
+}
+
+/** Data points resampled at a fixed interval, so that each is weighted by the time it covers. */
+export interface Grid {
+  /** Interval between the resampled points, in seconds. */
+  readonly step: number;
+  /** The data point for each time slot; a low-resolution point fills several slots. */
+  readonly slots: readonly Point[];
+  readonly resolutions: readonly Resolution[];
+}
+
+/** Maximum number of points after resampling. This is a guard against bad data; real measurements never need this many. */
+const MAX_SLOTS = 20_000;
+
+/**
+ * Puts points on an even grid, using the smallest step between them. A series that spans an upgrade can have more than one step
+ * size; a low-resolution point then fills every slot up to the next point.
+ */
+export function gridOf(points: readonly Point[]): Grid {
+  const steps = points.slice(1).map((point, index) => point.time - (points[index]?.time ?? point.time));
+  const [first] = steps;
+  if (first === undefined)
+    return {
+      step: 0,
+      slots: points,
+      resolutions: [{ points: points.length, measured: points.filter(isMeasured).length, step: 0 }],
+    };
+  const finest = Math.max(1, Math.min(...steps));
+  const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
+  const step = Math.max(finest, Math.ceil(span / MAX_SLOTS));
+  const slots: Point[] = [];
+  const resolutions: { points: number; measured: number; step: number }[] = [];
+  points.forEach((point, index) => {
+    // Each point covers the time until the next point. For the last point, reuse the previous interval.
+    const lasts = steps[index] ?? steps.at(-1) ?? step;
+    const last = resolutions.at(-1);
+    const current = last?.step === lasts ? last : { points: 0, measured: 0, step: lasts };
+    if (current !== last) resolutions.push(current);
+    current.points += 1;
+    current.measured += Number(isMeasured(point));
+    for (let n = 0; n < Math.max(1, Math.round(lasts / step)); n += 1) slots.push(point);
+  });
+  return { step, slots, resolutions: joined(resolutions) };
+}
+
+/** Ignore intervals that occur only once. They appear where the series switches from one resolution to another. */
+function joined(resolutions: readonly Resolution[]): readonly Resolution[] {
+  const real = resolutions.filter((r) => r.points > 1);
+  return real.length === 0 ? resolutions : real;
+}
+
+/** The summary of a series, in the unit of its values. */
+export interface SeriesDigest extends Digest {
+  readonly series: SeriesSpec;
+  /** The latest value of the corresponding limit series, such as `maxmem`. */
+  readonly limit: number | undefined;
+  /** The start of the interval that holds the maximum, if that stands out. */
+  readonly maxAt: number | undefined;
+  /** Linear trend per day; undefined if the span is too short. */
+  readonly perDay: number | undefined;
+  /** Fraction of the time span that has no data. */
+  readonly missing: number;
+  readonly spark: string;
+}
+
+const SPARK_WIDTH = 32;
+/** Where a series has no limit, its sparkline's scale reaches at least this far, so that an idle one looks idle. */
+const SPARK_TOPS: Readonly<Record<Unit, number>> = { share: 0.25, rate: 2 ** 20, bytes: 0, number: 1 };
+/** A maximum gets its time if it is more than this many times the average. */
+const STANDS_OUT = 2;
+
+/** Summarises a series. Returns undefined if it has no values. */
+export function digestSeries(grid: Grid, series: SeriesSpec): SeriesDigest | undefined {
+  const values = grid.slots.map((point) => seriesValue(point.values, series));
+  const numbers = digest(values);
+  if (numbers.count === 0) return undefined;
+  const known = grid.step * numbers.count;
+  const highs = grid.slots.map((point) => highestOf(point, series));
+  const { max = 0 } = digest(highs);
+  const standsOut = max > STANDS_OUT * (numbers.avg ?? 0);
+  const limit = series.limit === undefined ? undefined : latest(grid.slots, series.limit);
+  return {
+    ...numbers,
+    max,
+    maxAt: standsOut ? startOf(grid, highs.indexOf(max)) : undefined,
+    series,
+    limit,
+    // Load varies with the time of day, so a trend over less than two days is meaningless.
+    perDay: numbers.trend === undefined || known < 2 * DAY ? undefined : (numbers.trend * DAY) / grid.step,
+    missing: numbers.gaps / values.length,
+    spark: sparkline(highs, SPARK_WIDTH, { max: Math.max(max, limit ?? SPARK_TOPS[series.unit]) }),
+  };
+}
+
+/** When the interval of a point began, given the first slot that it fills. */
+export function startOf({ slots, step }: Grid, slot: number): number {
+  return slots[slot - 1]?.time ?? slots[slot]?.from ?? (slots[slot]?.time ?? 0) - step;
+}
+
+function highestOf({ values, highest }: Point, series: SeriesSpec): number | undefined {
+  const average = seriesValue(values, series);
+  return average === undefined ? undefined : Math.max(average, (highest && seriesValue(highest, series)) ?? average);
+}
+
+function latest(points: readonly Point[], name: string): number | undefined {
+  const value = points.findLast((point) => point.values.has(name))?.values.get(name);
+  return value === 0 ? undefined : value;
+}
+
+/**
+ * Downsamples the grid to at most `max` points. Each point has the time of its first slot, plus the average, minimum and maximum of
+ * each series (e.g. `cpu`, `cpu_low` and `cpu_high`).
+ */
+export function thinned(
+  grid: Grid,
+  series: readonly SeriesSpec[],
+  max: number,
+): readonly { readonly time: number; readonly values: ReadonlyMap<string, number> }[] {
+  const { slots, step } = grid;
+  const count = Math.min(max, slots.length);
+  const start = slots[0]?.time ?? 0;
+  return Array.from({ length: count }, (_unused, index) => {
+    const from = Math.floor((index * slots.length) / count);
+    const part = slots.slice(from, Math.floor(((index + 1) * slots.length) / count));
+    const values = new Map<string, number>();
+    for (const one of series) {
+      const { avg, min } = digest(part.map((point) => seriesValue(point.values, one)));
+      const { max } = digest(part.map((point) => highestOf(point, one)));
+      if (avg === undefined || min === undefined || max === undefined) continue;
+      values.set(one.name, avg);
+      values.set(`${one.name}_low`, min);
+      values.set(`${one.name}_high`, max);
+    }
+    return { time: start + from * step, values };
+  });
+}

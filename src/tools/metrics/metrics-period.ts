@@ -1,0 +1,138 @@
+/** Which history answers a call of get_metrics, and which part of it. */
+
+import { formatDuration, isoTime } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { atLeast } from '../../api/release.ts';
+import { minuteOf } from '../../models/metrics/observation-text.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readNodesZone } from '../../pve/inventory/read-zone.ts';
+import { intervalsOf, type MetricsTarget, type Point, TIMEFRAMES, type Timeframe } from '../../pve/metrics/read-metrics.ts';
+import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
+import { type Clocks, parsePeriod, zoneNotes } from '../../toolkit/time-param.ts';
+import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
+import { during, lengthOf, type Period, periodOf } from '../../util/time/period.ts';
+import { secondsIn } from '../../util/time/typed-times.ts';
+
+interface PeriodArguments {
+  readonly timeframe?: Timeframe | undefined;
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+}
+
+export interface Asked {
+  readonly timeframe: Timeframe;
+  /** Undefined if the whole history is wanted. */
+  readonly period: Period | undefined;
+}
+
+interface Resolved extends Asked {
+  readonly clocks: Clocks;
+  readonly notes?: readonly string[];
+}
+
+const LENGTHS: Readonly<Record<Timeframe, number>> = {
+  hour: HOUR,
+  day: DAY,
+  week: 7 * DAY,
+  month: 30 * DAY,
+  year: 365 * DAY,
+  decade: 3_650 * DAY,
+};
+
+export async function resolvePeriod(call: Call, target: MetricsTarget, args: PeriodArguments): Promise<Resolved> {
+  const named = timeframeIn(args);
+  const timeframe = args.timeframe ?? named ?? 'day';
+  if (timeframe === 'decade') await requireDecade(call, target);
+  const since = named === undefined ? args.since : undefined;
+  const now = call.now() / 1000;
+  const clocks = { now, zone: await readNodesZone(call, target.node), of: 'the nodes' };
+  if (since === undefined && args.until === undefined) return { timeframe, period: undefined, clocks };
+
+  const typed = parsePeriod({ since, until: args.until }, clocks);
+  const to = Math.min(now, typed.to ?? now);
+  // Times up to the epoch can't be shown.
+  const from = Math.max(1, typed.from ?? to - LENGTHS[timeframe]);
+  if (from >= to) throw new ApiError('bad-argument', 'since must be in the past.');
+  const finest = timeframe === 'decade' ? timeframe : finestTimeframe(await call.release(), from, now);
+  return { timeframe: finest, period: { from, to }, clocks, notes: typed.notes };
+}
+
+/** Earlier releases took `since=` for `timeframe=`. So on its own, `1m` is still a month, `12m` a year and `today` the past day. */
+function timeframeIn({ since, until, timeframe }: PeriodArguments): Timeframe | undefined {
+  if (since === undefined) return undefined;
+  const name = resolveValue(since, TIMEFRAMES);
+  const named = TIMEFRAMES.find((one) => one === name);
+  if (named === undefined || named === since.trim().toLowerCase()) return named;
+  const isAlone = until === undefined && timeframe === undefined;
+  return isAlone && secondsIn(since) !== LENGTHS[named] ? named : undefined;
+}
+
+/** Says how to get minutes, if `since=` was taken for months. */
+export function monthsNotes(args: PeriodArguments): readonly string[] {
+  const named = timeframeIn(args);
+  const seconds = secondsIn(args.since ?? '');
+  if (named === undefined || seconds === undefined) return [];
+  return [`since=${args.since} was taken as a ${named}. For minutes, write since=${seconds / MINUTE}min.`];
+}
+
+async function requireDecade(call: Call, target: MetricsTarget): Promise<void> {
+  const hint = 'Use timeframe=year.';
+  if (target.kind !== 'node') throw new ApiError('bad-argument', 'timeframe=decade is only available for nodes.', { hint });
+  const release = await call.release();
+  if (!atLeast(release, '9.0'))
+    throw new ApiError('unsupported-by-this-release', `Proxmox VE ${release.text} keeps one year; decade needs 9.0.`, { hint });
+}
+
+export function pointsIn(points: readonly Point[], period: Period | undefined): readonly Point[] {
+  return period === undefined ? points : during(intervalsOf(points), period).map(({ from, point }) => ({ ...point, from }));
+}
+
+/** Such as `over the past day`. Before 9.0 every timeframe has 70 points, so a "day" is 35 hours and a "year" is 16 months. */
+export function periodText({ timeframe, period }: Asked, points: readonly Point[]): string {
+  if (period !== undefined) return `from ${minuteOf(period.from)} to ${minuteOf(period.to)}`;
+  const span = (points.at(-1)?.time ?? 0) - (points[0]?.time ?? 0);
+  const isAsNamed = span === 0 || Math.abs(span / LENGTHS[timeframe] - 1) <= 0.1;
+  return `over the past ${isAsNamed ? timeframe : formatDuration(span)}`;
+}
+
+/** The arguments that ask another tool for the same period. */
+export function periodArguments({ timeframe, period }: Asked): string {
+  if (period !== undefined) return timeArguments(period);
+  const length = LENGTHS[timeframe];
+  return length > DAY ? `since=${length / DAY}d` : `since=${length / HOUR}h`;
+}
+
+/** The arguments that ask get_metrics for the same period. */
+export function sameArguments({ timeframe, period }: Asked): string {
+  return period === undefined ? `timeframe=${timeframe}` : timeArguments(period);
+}
+
+export function timeArguments({ from, to }: Period): string {
+  return `since=${isoTime(from)} until=${isoTime(to)}`;
+}
+
+/** The newest minutes are always still being collected. */
+const UNNOTICED = 5 * MINUTE;
+
+/** Says what the period is in local time, and where the history falls short of it. */
+export function periodNotes(asked: Resolved, points: readonly Point[]): readonly string[] {
+  const { timeframe, period, clocks } = asked;
+  const intervals = intervalsOf(points);
+  if (intervals.length === 0) return asked.notes ?? [];
+  const kept = periodOf(intervals);
+  const notes = [...(asked.notes ?? zoneNotes(kept, [], clocks))];
+  if (period === undefined) {
+    // Before 9.0, a day's history lacks what is going on just now.
+    const lags = timeframe === 'day' && clocks.now - kept.to > UNNOTICED;
+    return lags ? [...notes, `This history ends at ${minuteOf(kept.to)}; timeframe=hour shows the rest.`] : notes;
+  }
+  const interval = Math.max(0, ...during(intervals, period).map(lengthOf));
+  if (kept.from - period.from > UNNOTICED) notes.push(`The history only reaches back to ${minuteOf(kept.from)}.`);
+  if (interval > MINUTE)
+    notes.push(
+      `That far back, Proxmox VE keeps one average and one maximum per ${formatDuration(interval)}; times are no more exact.`,
+    );
+  if (period.to - kept.to > UNNOTICED) notes.push(`This history ends at ${minuteOf(kept.to)}; a later since= shows the rest.`);
+  return notes;
+}

@@ -1,0 +1,222 @@
+/** The sections of get_metrics' answer, and their rows. */
+
+import {
+  bytes,
+  type Column,
+  detail,
+  extra,
+  list,
+  long,
+  number,
+  percent,
+  prose,
+  rate,
+  record,
+  table,
+  text,
+  time,
+} from '../../answer/spec.ts';
+import { counted, formatDuration } from '../../answer/units.ts';
+import type { Gap } from '../../models/metrics/gaps.ts';
+import { busyGuestsText, circumstancesText, minuteOf, taskThenText } from '../../models/metrics/observation-text.ts';
+import type { Circumstances } from '../../models/metrics/read-circumstances.ts';
+import { intervalsOf, type Point, type SeriesSpec, type Unit } from '../../pve/metrics/read-metrics.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { lengthOf } from '../../util/time/period.ts';
+import { type Grid, type SeriesDigest, startOf, thinned } from './metrics-digest.ts';
+
+export const MAX_POINTS = 60;
+
+/** Summary columns that don't depend on the unit. */
+const WORDS = {
+  max_at: time('given if the maximum stands out'),
+  missing: percent('share of the period with no data'),
+  spark: text('highest values over the period, scaled from zero to the limit if there is one'),
+};
+const WARN = { warn: extra(percent('share of the limit at which check_health warns')) };
+
+/** Columns of the data points table. */
+const AVERAGES = {
+  cpu: percent(),
+  iowait: percent(),
+  pressurecpusome: percent(),
+  pressurecpufull: percent(),
+  pressureiosome: percent(),
+  pressureiofull: percent(),
+  pressurememorysome: percent(),
+  pressurememoryfull: percent(),
+  memused: bytes(),
+  memavailable: bytes(),
+  swapused: bytes(),
+  rootused: bytes(),
+  arcsize: bytes(),
+  mem: bytes(),
+  memhost: bytes(),
+  disk: bytes(),
+  used: bytes(),
+  netin: rate(),
+  netout: rate(),
+  diskread: rate(),
+  diskwrite: rate(),
+  loadavg: number(),
+};
+const LOWEST_AND_HIGHEST: Readonly<Record<string, Column>> = Object.fromEntries(
+  Object.entries(AVERAGES).flatMap(([name, column]) => [
+    [`${name}_low`, extra(column)],
+    [`${name}_high`, extra(column)],
+  ]),
+);
+
+export const OUTPUT = {
+  observations: table(
+    {
+      time: time('when it began'),
+      end: detail(time()),
+      kind: detail(text('peak, step, gap, end, rhythm or climb')),
+      series: detail(text()),
+      what: long(text()),
+      tasks_then: long(list('tasks that ran at that time')),
+      guests_then: long(text('the guests that rose with it')),
+    },
+    'what stands out, the severe first',
+  ),
+  journal: prose('unusual lines from the time of the first observation that needs explaining'),
+  span: record({
+    from: time(),
+    to: time(),
+    resolution: text(),
+    gaps: text('times without measurements'),
+  }),
+  percentages: table({ series: text(), ...statColumns(percent), ...WORDS, ...WARN }, 'CPU usage is relative to its own cores'),
+  sizes: table({
+    series: text(),
+    last: bytes(),
+    limit: bytes(),
+    used: percent('share of the limit'),
+    avg: bytes(),
+    p95: bytes(),
+    max: bytes(),
+    min: bytes(),
+    per_day: bytes(),
+    ...WORDS,
+    ...WARN,
+  }),
+  rates: table({ series: text(), ...statColumns(rate), ...WORDS }, 'bytes per second'),
+  load: table({ series: text(), ...statColumns(number), cpus: number(), ...WORDS }),
+  points: table({ time: time(), ...AVERAGES, ...LOWEST_AND_HIGHEST }),
+};
+
+/** Summary columns that use the same unit as the series. */
+function statColumns<C>(unit: (about?: string) => C) {
+  return {
+    last: unit(),
+    avg: unit(),
+    p95: unit(),
+    max: unit('highest minute'),
+    min: unit(),
+    per_day: unit('straight-line trend'),
+  };
+}
+
+export function observationRows(all: readonly Circumstances[]) {
+  const rows = all.map((one) => {
+    const { observation, tasks, guests } = one;
+    return {
+      time: observation.from,
+      end: observation.to,
+      // Programs know a plateau by this name.
+      kind: observation.kind === 'plateau' ? 'spell' : observation.kind,
+      series: 'series' in observation ? observation.series.name : undefined,
+      what: circumstancesText(one),
+      tasks_then: tasks?.length === 0 ? ['none'] : tasks?.map((task) => taskThenText(observation, task)),
+      guests_then: guests && busyGuestsText(guests.risen, guests.compared),
+    };
+  });
+  return nonEmpty(rows);
+}
+
+const MAX_GAPS = 5;
+
+export function spanOf(measured: readonly Point[], grid: Grid, gaps: readonly Gap[]) {
+  const newest = gaps
+    .slice(-MAX_GAPS)
+    .map((gap) =>
+      gap.isFirst
+        ? `before ${minuteOf(gap.to)}`
+        : `${minuteOf(gap.from)} to ${minuteOf(gap.to)} (${formatDuration(lengthOf(gap))})`,
+    );
+  const earlier = gaps.length > MAX_GAPS ? [`${gaps.length - MAX_GAPS} earlier`] : [];
+  return {
+    from: intervalsOf(measured)[0]?.from,
+    to: measured.at(-1)?.time,
+    resolution: resolutionText(grid),
+    gaps: nonEmpty([...newest, ...earlier])?.join('; '),
+  };
+}
+
+export function resolutionText({ resolutions }: Grid): string {
+  return resolutions
+    .filter(({ measured }) => measured > 0)
+    .map(({ measured, step }) => `${counted(measured, 'sample')}${step === 0 ? '' : ` at ${formatDuration(step)} intervals`}`)
+    .join(', then ');
+}
+
+type WarnAt = (series: SeriesSpec) => number | undefined;
+
+export function figuresOf(digests: readonly SeriesDigest[], warnAt: WarnAt) {
+  return {
+    percentages: rowsOf(digests, 'share', warnAt),
+    sizes: sizeRows(digests, warnAt),
+    rates: rowsOf(digests, 'rate', warnAt),
+    load: rowsOf(digests, 'number', warnAt)?.map((row) => ({ ...row, cpus: row.limit })),
+  };
+}
+
+function rowsOf(digests: readonly SeriesDigest[], unit: Unit, warnAt: WarnAt) {
+  const rows = digests
+    .filter((d) => d.series.unit === unit)
+    .map((d) => ({
+      ...d,
+      series: d.series.name,
+      per_day: d.perDay,
+      max_at: d.maxAt,
+      missing: d.missing === 0 ? undefined : d.missing,
+      warn: warnAt(d.series),
+    }));
+  return nonEmpty(rows);
+}
+
+function sizeRows(digests: readonly SeriesDigest[], warnAt: WarnAt) {
+  return rowsOf(digests, 'bytes', warnAt)?.map((row) => ({
+    ...row,
+    used: row.limit === undefined || row.last === undefined ? undefined : Math.min(1, row.last / row.limit),
+  }));
+}
+
+/** A row's time is the start of what it covers, like that of an observation. */
+export function pointRows(grid: Grid, series: readonly SeriesSpec[]) {
+  const firstInterval = (grid.slots[0]?.time ?? 0) - startOf(grid, 0);
+  return thinned(grid, series, MAX_POINTS).map((point) => ({
+    time: point.time - firstInterval,
+    ...Object.fromEntries(point.values),
+  }));
+}
+
+/** A row's average hides a spike if the row's highest value exceeds it by this share of the series' maximum. */
+const HIDES = 1 / 3;
+
+/** The output, with a column of highest values beside each series whose averages would hide a spike. */
+export function outputWithSpikes(grid: Grid, digests: readonly SeriesDigest[]) {
+  const rows = thinned(
+    grid,
+    digests.map(({ series }) => series),
+    MAX_POINTS,
+  );
+  const hidden = (name: string): number =>
+    Math.max(...rows.map(({ values }) => (values.get(`${name}_high`) ?? 0) - (values.get(name) ?? 0)));
+  const spiky = digests.filter(({ series, max = 0 }) => hidden(series.name) > max * HIDES).map(({ series }) => series.name);
+  const highs = Object.entries(AVERAGES).flatMap(([name, column]) =>
+    spiky.includes(name) ? [[`${name}_high`, column] as const] : [],
+  );
+  return { ...OUTPUT, points: table({ ...OUTPUT.points.columns, ...Object.fromEntries(highs) }) };
+}

@@ -1,0 +1,153 @@
+import { z } from 'zod';
+import type { SectionsOf } from '../../answer/spec.ts';
+import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
+import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import { isReachable } from '../../pve/inventory/node-state.ts';
+import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
+import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
+import { hasZfs } from '../../pve/nodes/node-memory.ts';
+import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { firstLineOfList } from '../common/first-line.ts';
+import { node } from '../common/params.ts';
+import { findingSections, infoNotes } from '../common/show-findings.ts';
+import { nodeHeadline, usageText } from './node-headline.ts';
+import { describeMemoryUse, memoryUse } from './node-memory-use.ts';
+import { nextForNode } from './node-next.ts';
+import { nodeOutput } from './node-output.ts';
+import { clockText, statusRecord } from './node-records.ts';
+import { outagesBeside, readOfflineAnswer } from './offline-node.ts';
+import { readBootFindings } from './read-boot-findings.ts';
+import { lastBootText, pastNotes, pastSections } from './read-node-past.ts';
+import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
+import { type NodeState, readNodeState } from './read-node-state.ts';
+import { describeReboot, readReboot, rebootNotes, rebootSections } from './reboot-answer.ts';
+
+type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
+
+export const getNodeStatus = defineTool({
+  name: 'get_node_status',
+  title: 'Node status',
+  toolset: 'nodes',
+  description:
+    'One host (server) in detail, for example when it is slow: load, IO delay, memory, swap, uptime, kernel, failed services, time sync (NTP). sections= shows the Proxmox version, subscription, DNS and more; sections=reboot, whether it is safe to reboot. If the host is down, shows its guests and where their backups and replicas are.',
+  searchHint:
+    'host server load io delay iowait laggy slow services daemon kernel version uptime ntp clock swap pressure down dead lost guests reboot restart maintenance evacuate',
+  params: {
+    node,
+    sections: z
+      .array(z.enum([...SECTIONS, 'all', 'reboot']))
+      .max(14)
+      .optional(),
+  },
+  output: nodeOutput,
+  async run(args, call) {
+    const inventory = await readInventoryAbout(call, args.node);
+    requireNode(inventory, args.node);
+    const known = inventory.nodes.find((n) => n.node === args.node);
+    if (known === undefined || !isReachable(known)) return readOfflineAnswer(call, inventory, args.node, known);
+    const wanted = wantedSections(args.sections);
+    const wantsStatus = wanted.includes('status');
+    const [own, seen, corosync, reboot] = await Promise.all([
+      readNodeSections(call, args.node, wanted),
+      wantsStatus ? guestCoverage(call) : NO_GAPS,
+      wantsStatus ? readCorosyncAddresses(call, inventory, args.node) : NOT_ASKED,
+      args.sections?.includes('reboot') === true
+        ? readReboot(call, inventory, args.node, readBootFindings(call, args.node))
+        : NOT_ASKED,
+    ]);
+    const { status, services, clockFault: clock } = own;
+    // A node that doesn't even report its status is asked for nothing more.
+    const current = status === undefined ? NOT_ASKED : await readNodeState(call, inventory, known, status, own.clock);
+    const { data: state } = current;
+    const told = mergeGaps(seen, own.gaps, current, corosync, reboot);
+    const gaps = mergeGaps(told, uncheckedGaps(state?.examination.unchecked ?? [], told));
+    const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
+    const verdict = reboot.data && describeReboot(reboot.data);
+    const line = verdict ? firstLineOfList(verdict.answer, verdict.reasons, gaps, ': ') : nodeHeadline(facts, call.now());
+    const found = state && stateSections(state, call.now());
+    const record = {
+      ...statusRecord(status, known, inventory, seen),
+      responds: known.responds,
+      last_boot: state && lastBootText(state.past),
+      io_delay: state?.ioDelay,
+      // Without the node's reports, its guests would seem to use nothing.
+      mem_used_by: known.reports ? memoryText(args.node, status, state, inventory, seen) : undefined,
+    };
+    const { time, services_not_running: stopped = [] } = own.sections;
+    const mayBeStandalone = inventory.nodes.length === 1 && stopped.some(({ service }) => service === 'corosync');
+    return {
+      broken: outagesBeside(inventory, args.node, gaps),
+      headline: line.headline,
+      sections: {
+        ...(reboot.data && rebootSections(reboot.data)),
+        ...found?.sections,
+        ...own.sections,
+        corosync: corosync.data,
+        status: wantsStatus ? record : undefined,
+      },
+      inText: {
+        ...found?.inText,
+        ...(status && reboot.data === undefined && { status: briefStatus(record, line.said === usageText(facts)) }),
+        services_not_running: nonEmpty(stopped),
+        time: time && { ...time, clock_offset_from_api_node: time.clock_offset_from_api_node || undefined },
+      },
+      gaps,
+      notes: [
+        ...line.notes,
+        ...(state === undefined ? [] : pastNotes(state.past, status?.uptime)),
+        ...(reboot.data === undefined ? [] : rebootNotes(reboot.data)),
+        // The headline is about the reboot then.
+        ...(reboot.data === undefined || clock === undefined ? [] : [`${args.node}: ${clockText(clock)}.`]),
+        ...(state?.examination.isWrong === true ? infoNotes(state.examination) : []),
+        ...own.notes,
+        ...(mayBeStandalone ? ['corosync runs only in a cluster.'] : []),
+      ],
+      next: nextForNode(facts),
+    };
+  },
+});
+
+/** From this share on, it matters what a node's used memory consists of. */
+const MUCH_MEMORY = 0.5;
+
+/** Leaves out what the first line says, and what says nothing. */
+function briefStatus(record: NodeRecord, isUsageSaid: boolean): NodeRecord {
+  const { status, responds, uptime, ksm, ...rest } = record;
+  const brief = { ...rest, ksm: ksm || undefined };
+  if (!isUsageSaid) return brief;
+  const usedBy = (record.mem ?? 0) < MUCH_MEMORY ? undefined : record.mem_used_by;
+  return { ...brief, cpu: undefined, mem: undefined, mem_used_by: usedBy };
+}
+
+function stateSections({ examination, past, loads, running, waitsForDisks }: NodeState, nowMs: number) {
+  // The status says how the node itself is.
+  const dependencies = examination.dependencies.filter(({ kind }) => kind !== 'node');
+  const isTelling = ({ kind, settings, isBusy, isMissing }: Dependency): boolean =>
+    settings !== undefined || isBusy === true || isMissing === true || (waitsForDisks && kind !== 'storage');
+  const { sections } = findingSections({ ...examination, dependencies });
+  const { inText } = findingSections({ ...examination, dependencies: dependencies.filter(isTelling) });
+  return {
+    sections: { ...sections, ...pastSections(past, nowMs), strain: nonEmpty(loads), running_tasks: nonEmpty(running) },
+    inText,
+  };
+}
+
+function memoryText(
+  name: string,
+  status: NodeStatus | undefined,
+  state: NodeState | undefined,
+  { guests, storages }: Inventory,
+  seen: Gaps,
+): string | undefined {
+  const used = status?.memory.used;
+  if (used === undefined) return undefined;
+  const seesAllGuests = seen.coverage === 'complete';
+  return describeMemoryUse(
+    memoryUse({ node: name, used, cache: state?.cache, hasZfs: hasZfs(name, storages), guests, seesAllGuests }),
+  );
+}

@@ -1,0 +1,325 @@
+import { z } from 'zod';
+import { bool, extra, int, list, number, table, text } from '../../answer/spec.ts';
+import { counted, inSentence } from '../../answer/units.ts';
+import { eachNode, fanOut } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  mergeGaps,
+  NO_GAPS,
+  type Reading,
+  visiblePrefix,
+} from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
+import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { deviceName } from '../../pve/hardware/device-names.ts';
+import {
+  checkPciMapping,
+  type PciDevice,
+  readEmulatedHardware,
+  readMediatedTypes,
+  readPciDevices,
+  readUsbDevices,
+  type UsbDevice,
+} from '../../pve/hardware/read-hardware.ts';
+import {
+  type Guest,
+  guestCoverage,
+  type Inventory,
+  offlineGaps,
+  onlineNodes,
+  readInventory,
+} from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
+import { see } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node, query } from '../common/params.ts';
+
+const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
+type Section = (typeof SECTIONS)[number];
+
+/**
+ * Sections read by default. The expensive ones are left out: `guests` takes one request per guest, and `mdev` takes one per card
+ * that supports mediated devices.
+ */
+const DEFAULT_SECTIONS: readonly Section[] = ['pci', 'usb', 'mappings'];
+const MAX_MACHINES = 5;
+/** The `guests` section is also read by default if there are no more than this many guests. */
+const FEW_GUESTS = 100;
+
+export const listHardware = defineTool({
+  name: 'list_hardware',
+  title: 'PCI and USB devices',
+  toolset: 'hardware',
+  description:
+    'Which graphics card (GPU), PCI or USB device can be passed through to a VM? Lists devices, IOMMU groups and resource mappings. sections=guests shows which guest uses which device or host folder.',
+  searchHint: 'gpu graphics card pci pcie usb device devices passthrough iommu vgpu mapping mappings bind mount host folders',
+  params: {
+    node: node.optional(),
+    sections: z.array(z.enum(SECTIONS)).max(6).optional(),
+    query: query.describe("Part of a PCI device's name or address").optional(),
+  },
+  paged: true,
+  output: {
+    pci: table({
+      node: text(),
+      address: text(),
+      kind: text(),
+      vendor: text(),
+      device: text(),
+      ids: extra(text()),
+      iommu_group: int('devices in the same group can only be passed through together'),
+      mapping: list('resource mappings that contain it'),
+      mediated: bool('can be split'),
+    }),
+    usb: table({ node: text(), port: text(), ids: text(), vendor: text(), product: text(), serial: text(), mbits: number() }),
+    mappings: table({
+      kind: text(),
+      mapping: text(),
+      node: text(),
+      path: text(),
+      ids: text('vendor:device'),
+      present: text('yes, no, or differs: another device is there'),
+      comment: text(),
+    }),
+    mdev: table({ node: text(), address: text(), type: text(), name: text(), available: int(), description: text() }),
+    guest_devices: table(
+      { vmid: int(), name: text(), node: text(), device: text('common name'), key: text(), setting: text() },
+      'passed-through devices, disks and host folders',
+    ),
+    cpu_models: table({ node: text(), custom: list(), built_in: list() }),
+    machines: table({ node: text(), type: text(), newest: list(), count: int() }),
+  },
+  nodeOf: (args) => args.node,
+  async run(args, call) {
+    const inventory = await readInventory(call);
+    const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
+    const many = claimants(inventory, args.node).length;
+    const usual = many === 0 || many > FEW_GUESTS ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
+    const wanted = new Set<Section>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
+    // These sections refer to PCI devices, so they need the list of devices, too.
+    const needsPci = (['pci', 'mappings', 'mdev', 'guests'] as const).some((section) => wanted.has(section));
+    const [pci, usb, mappings, guests, emulated] = await Promise.all([
+      needsPci ? eachNode(call, nodes, readPciDevices) : undefined,
+      wanted.has('usb') || wanted.has('guests') ? readUsb(call, nodes) : undefined,
+      wanted.has('pci') || wanted.has('mappings') || wanted.has('guests') ? attemptReading(() => readMappings(call)) : undefined,
+      wanted.has('guests') ? readClaims(call, inventory, args.node) : undefined,
+      wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : undefined,
+    ]);
+    const devices = new Map(pci?.results.map((r) => [r.item, r.data]));
+    const entries = (mappings?.data ?? []).filter((m) => args.node === undefined || m.node === args.node);
+    const hasMdev = wanted.has('mdev') && atLeast(await call.release(), '8.0');
+    const mdev = hasMdev ? await readMdev(call, devices) : undefined;
+    const rows = pciRows(devices, entries, args.query);
+    const gaps: Gaps = mergeGaps(
+      deniedAsHidden(pci?.gaps ?? NO_GAPS, 'PCI devices'),
+      wanted.has('usb') ? (usb ?? NO_GAPS) : NO_GAPS,
+      mappings ?? NO_GAPS,
+      guests ?? NO_GAPS,
+      emulated?.gaps ?? NO_GAPS,
+      mdev ?? NO_GAPS,
+      args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
+    );
+    const held = guests && oncePerDevice(guests.data.claims.map((claim) => claimRow(claim, devices, usb?.data, mappings?.data)));
+    return {
+      headline: headline(
+        wanted,
+        rows.length,
+        devices.size,
+        mappingsText(mappings, entries.length),
+        guests && held && heldText(guests, held.length),
+      ),
+      sections: {
+        pci: wanted.has('pci') && devices.size > 0 ? { rows, key: (row) => [row.node ?? '', row.address ?? ''] } : undefined,
+        usb: wanted.has('usb') ? usb?.data : undefined,
+        mappings: wanted.has('mappings') ? mappingRows(entries, devices) : undefined,
+        mdev: mdev?.data,
+        guest_devices: held,
+        cpu_models: emulated?.results.map((r) => ({
+          node: r.item,
+          custom: r.data.cpuModels.filter((m) => m.custom).map((m) => m.name),
+          built_in: r.data.cpuModels.filter((m) => !m.custom).map((m) => m.name),
+        })),
+        machines: emulated?.results.flatMap((r) =>
+          r.data.machines.map((m) => ({ node: r.item, type: m.type, newest: m.ids.slice(0, MAX_MACHINES), count: m.ids.length })),
+        ),
+      },
+      gaps,
+      notes: [
+        ...groupNotes(devices, wanted),
+        ...(wanted.has('mdev') && !hasMdev ? ['mdev: mediated device types need Proxmox VE 8.0 or later.'] : []),
+      ],
+      next:
+        wanted.has('guests') || entries.length === 0
+          ? []
+          : [
+              see(
+                'list_hardware',
+                `sections=guests shows which guests use devices (reads ${claimants(inventory, args.node).length} guest configurations)`,
+              ),
+            ],
+    };
+  },
+});
+
+/** Reads the USB devices on these nodes. Requires Sys.Modify on /. */
+async function readUsb(call: Call, nodes: readonly string[]) {
+  const allowed = await attempt({}, () => call.rights.has('Sys.Modify', '/'));
+  if (allowed.data !== true) {
+    const hidden: Gaps = {
+      ...NO_GAPS,
+      coverage: 'partial',
+      hidden: [{ what: 'USB devices', privilege: 'Sys.Modify', path: '/' }],
+    };
+    return { data: undefined, ...mergeGaps(allowed, hidden) };
+  }
+  const out = await eachNode(call, nodes, readUsbDevices);
+  const data = out.results.flatMap((r) =>
+    r.data.map((d) => ({
+      ...d,
+      node: r.item,
+      mbits: d.speed,
+    })),
+  );
+  return { data, ...out.gaps };
+}
+
+function pciRows(
+  devices: ReadonlyMap<string, readonly PciDevice[]>,
+  entries: readonly MappingEntry[],
+  wanted: string | undefined,
+) {
+  const part = wanted?.toLowerCase();
+  return [...devices].flatMap(([name, list]) =>
+    list
+      .filter(
+        (d) =>
+          part === undefined ||
+          [d.address, d.kind, d.vendor, d.device, d.ids].some((value) => value?.toLowerCase().includes(part) === true),
+      )
+      .map((d) => ({
+        ...d,
+        node: name,
+        iommu_group: d.iommuGroup,
+        mapping: mappingsOf(d, name, entries),
+        mediated: d.mediated ? true : undefined,
+      })),
+  );
+}
+
+function mappingsOf(device: PciDevice, name: string, entries: readonly MappingEntry[]): readonly string[] | undefined {
+  const ids = entries.filter((m) => m.node === name && checkPciMapping(m, [device]) === 'yes').map((m) => m.id);
+  return ids.length === 0 ? undefined : [...new Set(ids)];
+}
+
+function mappingRows(entries: readonly MappingEntry[], devices: ReadonlyMap<string, readonly PciDevice[]>) {
+  return entries.map((m) => ({
+    ...m,
+    mapping: m.id,
+    present: checkPciMapping(m, devices.get(m.node)),
+  }));
+}
+
+async function readMdev(call: Call, devices: ReadonlyMap<string, readonly PciDevice[]>) {
+  const cards = [...devices].flatMap(([name, list]) => list.filter((d) => d.mediated).map((d) => ({ name, address: d.address })));
+  const out = await fanOut(
+    call,
+    cards,
+    (card) => ({ node: card.name }),
+    (card) => readMediatedTypes(call, card.name, card.address),
+  );
+  const data = out.results.flatMap((r) =>
+    r.data.map((t) => ({
+      ...t,
+      node: r.item.name,
+      address: r.item.address,
+    })),
+  );
+  return { data, ...out.gaps };
+}
+
+function claimants(inventory: Inventory, name: string | undefined) {
+  return readableGuests(inventory).filter((g) => name === undefined || g.node === name);
+}
+
+interface Claim {
+  readonly guest: Guest;
+  readonly tie: ClaimedDevice;
+}
+
+function claimRow(
+  { guest: { vmid, name, node: home }, tie }: Claim,
+  devices: ReadonlyMap<string, readonly PciDevice[]>,
+  usb: readonly (UsbDevice & { readonly node: string })[] | undefined,
+  mappings: readonly MappingEntry[] | undefined,
+) {
+  const known = { pci: devices.get(home) ?? [], usb: usb?.filter((d) => d.node === home) ?? [], mappings: mappings ?? [] };
+  return { vmid, name, node: home, device: deviceName(tie, home, known), key: tie.key, setting: tie.device.split(',')[0] };
+}
+
+/** Merges the rows for a device that a guest's configuration refers to both by address and by mapping. */
+function oncePerDevice(rows: readonly ReturnType<typeof claimRow>[]) {
+  const by = new Map<string, ReturnType<typeof claimRow>>();
+  for (const row of rows) {
+    const id = row.device ?? `${row.key} ${row.setting}`;
+    const same = by.get(`${row.vmid} ${id}`);
+    const both = same && { ...row, key: `${same.key}, ${row.key}`, setting: `${same.setting}, ${row.setting}` };
+    by.set(`${row.vmid} ${id}`, both ?? row);
+  }
+  return [...by.values()];
+}
+
+interface Claims {
+  readonly claims: readonly Claim[];
+  /** Number of guests whose configuration was not read, including those on offline nodes. */
+  readonly unread: number;
+}
+
+/** Device assignments appear only in guest configurations, so this takes one request per guest. */
+async function readClaims(call: Call, inventory: Inventory, name: string | undefined): Promise<Reading<Claims>> {
+  const [scan, coverage] = await Promise.all([scanGuestConfigs(call, claimants(inventory, name)), guestCoverage(call)]);
+  const unread: Gaps =
+    scan.stoppedAfter === undefined
+      ? NO_GAPS
+      : { ...NO_GAPS, coverage: 'partial', why: [`time ran out after guest ${scan.stoppedAfter}`] };
+  const claims = scan.configs.flatMap(({ guest, config }) =>
+    [...claimedDevices(config), ...hostPaths(config)].map((tie) => ({ guest, tie })),
+  );
+  const all = inventory.guests.filter((g) => name === undefined || g.node === name).length;
+  return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, unread) };
+}
+
+function headline(wanted: ReadonlySet<Section>, pci: number, nodes: number, mappings: string, held: string | undefined): string {
+  const parts: string[] = [];
+  if (wanted.has('pci'))
+    parts.push(nodes === 0 ? 'PCI devices could not be read' : `${counted(pci, 'PCI device')} on ${counted(nodes, 'node')}`);
+  if (wanted.has('mappings')) parts.push(mappings);
+  if (held !== undefined) parts.push(held);
+  return parts.length === 0 ? `Hardware details (sections: ${[...wanted].join(', ')})` : parts.join('; ');
+}
+
+function heldText(claims: Reading<Claims>, count: number): string {
+  const { unread } = claims.data;
+  const rest = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
+  return `${counted(count, 'device or host folder', 'devices or host folders')} used by ${visiblePrefix(claims)}guests${rest}`;
+}
+
+function mappingsText(reading: Reading<unknown> | undefined, count: number): string {
+  if (reading?.data === undefined) return 'mappings could not be read';
+  return counted(count, `${visiblePrefix(reading)}mapping entry`, `${visiblePrefix(reading)}mapping entries`);
+}
+
+function groupNotes(devices: ReadonlyMap<string, readonly PciDevice[]>, wanted: ReadonlySet<Section>): readonly string[] {
+  if (!wanted.has('pci')) return [];
+  const without = [...devices]
+    .filter(([, list]) => list.length > 0 && list.every((d) => d.iommuGroup === undefined))
+    .map(([n]) => n);
+  return without.length === 0
+    ? []
+    : [`No IOMMU groups on ${inSentence(without, 'or')}: the IOMMU is off there, so no PCI device can be passed through.`];
+}

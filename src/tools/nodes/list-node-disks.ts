@@ -1,0 +1,343 @@
+import { z } from 'zod';
+import { bytes, int, list, number, percent, prose, record, table, text } from '../../answer/spec.ts';
+import { shareOf } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { attempt, complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { withJournal } from '../../pve/inventory/steps.ts';
+import { hasErrors, judgeDisk, oddCounters, temperatureOf } from '../../pve/nodes/disk-health.ts';
+import { type Disk, diskNamed, readDisks } from '../../pve/nodes/read-disks.ts';
+import { missingDevices, type ThinPool, type VolumeGroup } from '../../pve/nodes/read-lvm.ts';
+import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '../../pve/nodes/read-node-disks.ts';
+import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../../pve/nodes/read-smart.ts';
+import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { judgePool, layoutOf } from '../../pve/nodes/zfs-health.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { readStorageMap } from '../../pve/storage-map/read-storage-map.ts';
+import { loadOnDisk, type StorageMap } from '../../pve/storage-map/storage-map.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node } from '../common/params.ts';
+import { clusterHeadline, type IsOver, nodeHeadline, smartHeadline } from './disk-headline.ts';
+
+/** Default sections when the answer covers all nodes: those that show whether a disk or its data is at risk. */
+const DEFAULT_CLUSTER_SECTIONS: readonly DiskSection[] = ['disks', 'zfs'];
+/** With more guests than this, only those of nodes that have a fault are named. Each takes a request. */
+const MANY_GUESTS = 60;
+const DISK_DAEMONS = ['zed', 'zpool', 'smartd', 'lvm', 'dmeventd', 'mdadm', 'multipathd'];
+
+export const listNodeDisks = defineTool({
+  name: 'list_node_disks',
+  title: 'Physical disks',
+  toolset: 'nodes',
+  description:
+    'Physical disks on one or all hosts. Is a hard drive, SSD or NVMe failing or worn out? Does the ZFS pool have errors? How full is LVM? health=true reads the SMART status of all drives; smart=/dev/sda shows the attributes of one drive.',
+  searchHint:
+    'drive drives hard disk disks ssd hdd nvme smart wear wearout failing zfs pool zpool degraded lvm thin raid physical',
+  params: {
+    node: node.describe('Default: all').optional(),
+    sections: z.array(z.enum(DISK_SECTIONS)).max(8).optional(),
+    health: z.boolean().describe('Read SMART status; may wake disks').optional(),
+    smart: z.string().min(1).max(80).describe('/dev/sda').optional(),
+  },
+  output: {
+    disks: table({
+      node: text(),
+      disk: text(),
+      model: text(),
+      serial: text(),
+      size: bytes(),
+      type: text(),
+      use: text(),
+      pools: list('ZFS pools and volume groups'),
+      storages: list(),
+      guests: list(),
+      health: text(),
+      life_left: percent('SSDs only'),
+      errors: list('SMART error counters'),
+      odd_counters: list('other SMART values that stand out; they prove no failure'),
+      celsius: int(),
+    }),
+    lvm: table({ node: text(), group: text(), size: bytes(), free: bytes(), volumes: int(), devices: list() }),
+    lvmthin: table({
+      node: text(),
+      pool: text(),
+      size: bytes(),
+      used: percent(),
+      metadata_size: bytes(),
+      metadata_used: percent('if full, every volume in the pool stops, as with full data'),
+    }),
+    zfs: table({
+      node: text(),
+      pool: text(),
+      health: text(),
+      layout: list(),
+      size: bytes(),
+      used: percent(),
+      free: bytes(),
+      fragmentation: percent(),
+      dedup: number('ratio, 1 = none'),
+      scan: text('last scrub or resilver'),
+      errors: text(),
+      status: text(),
+      action: text('what ZFS advises'),
+      expansion: text(),
+      removal: text(),
+    }),
+    zfs_faults: table({
+      node: text(),
+      pool: text(),
+      disk: text(),
+      device: text('as ZFS names it'),
+      state: text(),
+      read_errors: int(),
+      write_errors: int(),
+      checksum_errors: int(),
+      message: text(),
+    }),
+    journal: prose('lines of the last day about the disks of two nodes, if they have a problem'),
+    directories: table({ node: text(), path: text(), device: text(), type: text(), options: text() }),
+    smart: record({ disk: text(), health: text(), life_left: percent() }),
+    smart_attributes: table({
+      id: text(),
+      attribute: text(),
+      value: text(),
+      worst: text(),
+      threshold: text(),
+      raw: text(),
+      failed: text(),
+    }),
+    smart_text: prose(),
+  },
+  nodeOf: (args) => args.node,
+  async run(args, call) {
+    const path = args.smart === undefined ? undefined : devicePath(args.smart);
+    const inventory = await readInventory(call);
+    const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
+    const [only, ...others] = nodes;
+    const { thresholds } = call.session.health;
+    const isOver: IsOver = (share, limit): share is number =>
+      share !== undefined && share * 100 >= thresholdOf(thresholds, limit);
+    if (path !== undefined && only !== undefined) {
+      if (others.length > 0)
+        throw new ApiError('bad-argument', `Which node has ${path}? Give node=.`, { hint: `${nodes.join(', ')}.` });
+      if (args.sections === undefined) {
+        const disk = await readOneDisk(call, only, path);
+        return {
+          headline: smartHeadline(only, disk, isOver),
+          sections: smartSections(disk),
+          gaps: NO_GAPS,
+          notes: smartNotes(disk),
+          next: toTimeline(isAiling(disk) ? only : undefined, only),
+        };
+      }
+    }
+    const health = args.health === true;
+    const usual = args.node === undefined ? DEFAULT_CLUSTER_SECTIONS : DISK_SECTIONS;
+    const wanted = new Set<DiskSection>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
+    const out = await eachNode(call, nodes, (c, name) => readNodeDisks(c, name, wanted, health));
+    const parts = out.results.map(({ data }) => data.data);
+    const smart =
+      path === undefined || only === undefined
+        ? complete(undefined)
+        : await attempt({ node: only }, () => readOneDisk(call, only, path, parts[0]?.disks));
+    const listed = parts.filter((part) => (part.disks?.length ?? 0) > 0);
+    const withGuests = guestsOn(inventory, listed).length <= MANY_GUESTS ? listed : listed.filter(hasFault);
+    const map =
+      listed.length === 0 ? complete(undefined) : await readStorageMap(call, inventory, listed, guestsOn(inventory, withGuests));
+    const ailing = parts.filter(hasFault);
+    const journal = await readDiskLines(call, ailing);
+    /** Collects the rows from all nodes. Returns undefined if no node could be read. */
+    const rows = <T>(pick: (part: NodeDisks) => readonly T[] | undefined) => {
+      const found = parts.flatMap(
+        (part) => pick(part)?.map((row) => ({ ...row, node: args.node === undefined ? part.node : undefined })) ?? [],
+      );
+      return found.length > 0 || parts.some((part) => pick(part) !== undefined) ? found : undefined;
+    };
+    const gaps = mergeGaps(
+      out.gaps,
+      smart,
+      map,
+      args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
+      ...out.results.map(({ data }) => data),
+    );
+    const disks = rows((part) => part.disks?.map((disk) => diskRow(disk, part.node, map.data)));
+    const notes = [...smartNotes(smart.data)];
+    if (listed.length > 0 && !health)
+      notes.push(
+        'SMART health and wear were not checked, because that can wake sleeping disks. health=true includes them, and smart= shows all counters of one disk.',
+      );
+    if (withGuests.length < listed.length)
+      notes.push(`With more than ${MANY_GUESTS} guests, only those of nodes with a fault are named.`);
+    const steps = toSmart(parts, path);
+    return {
+      headline: args.node === undefined ? clusterHeadline(parts, gaps, isOver) : nodeHeadline(args.node, parts[0], gaps, isOver),
+      sections: {
+        disks: args.node === undefined ? disks?.sort(worstFirst) : disks,
+        lvm: rows((part) => part.groups?.map(groupRow)),
+        lvmthin: rows((part) => part.thin?.map(thinRow)),
+        zfs: rows((part) => part.zfs?.map(zfsRow)),
+        zfs_faults: rows((part) => faultRows(part)),
+        journal: journal.data,
+        directories: rows((part) => part.directories),
+        ...smartSections(smart.data),
+      },
+      // The headline names only what is hidden of the disks themselves.
+      gaps: mergeGaps(gaps, journal),
+      notes,
+      next: [...steps, ...(journal.data === undefined ? toTimeline(ailing[0]?.node, health ? args.node : undefined) : [])],
+    };
+  },
+});
+
+/** A disk's counters aren't read unbidden, because it may be asleep. */
+function toSmart(parts: readonly NodeDisks[], asked: string | undefined): readonly Words[] {
+  const [first] = parts.flatMap((part) => {
+    const ofPools = (faultRows(part) ?? []).flatMap(({ disk }) => disk ?? []);
+    const odd = (part.disks ?? []).filter((disk) => isAiling(disk) || oddCounters(disk).length > 0).map(({ path }) => path);
+    return [...ofPools, ...odd].filter((disk) => disk !== asked).map((disk) => `node=${part.node} smart=${disk}`);
+  });
+  return first === undefined ? [] : [see('list_node_disks', `${first} shows its counters, also those of its cable.`)];
+}
+
+/** @param examined the node whose SMART values were asked for */
+function toTimeline(ailing: string | undefined, examined: string | undefined): readonly Words[] {
+  const node = ailing ?? examined;
+  const shows =
+    ailing === undefined
+      ? "since=7d shows any I/O errors and resets, which SMART doesn't count"
+      : 'since=7d looks for when the fault began';
+  return node === undefined ? [] : [withJournal(node, see('get_incident_timeline', `node=${node} ${shows}.`))];
+}
+
+async function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<Reading<string | undefined>> {
+  const nodes = ailing.map((part) => part.node);
+  const lines = await readLinesAbout(call, nodes, { hardware: 'disk', programs: DISK_DAEMONS });
+  return withGaps(pickedText(lines.data, call.now()), lines);
+}
+
+function smartNotes(disk: Disk | undefined): readonly string[] {
+  return disk?.smart !== undefined && isBlank(disk.smart) ? [BEHIND_CONTROLLER] : [];
+}
+
+function isAiling(disk: Disk): boolean {
+  const verdict = judgeDisk(disk);
+  return verdict.failing || hasErrors(verdict);
+}
+
+function hasFault({ disks = [], zfs = [], groups = [] }: NodeDisks): boolean {
+  if (disks.some(isAiling)) return true;
+  if (groups.some((group) => missingDevices(group) > 0)) return true;
+  return zfs
+    .map(judgePool)
+    .some(({ badState, dataErrors, faults }) => (badState ?? dataErrors) !== undefined || faults.length > 0);
+}
+
+function guestsOn({ guests }: Inventory, parts: readonly NodeDisks[]) {
+  return guests.filter((guest) => parts.some((part) => part.node === guest.node));
+}
+
+/** Reads one disk with its SMART values. It must be in the node's list of disks. */
+async function readOneDisk(call: Call, name: string, path: string, known?: readonly Disk[]): Promise<Disk> {
+  const disks = known ?? (await readDisks(call, name, false));
+  const disk = disks.find((d) => d.path === path);
+  if (disk === undefined)
+    throw noSuch(
+      `disk of ${name}`,
+      path,
+      disks.map((d) => d.path),
+    );
+  const smart = await readSmart(call, name, path);
+  return { ...disk, health: smart.health, smart };
+}
+
+/** Failing disks first, then those with errors, then by remaining lifetime. */
+function worstFirst(a: DiskRow, b: DiskRow): number {
+  return (
+    Number(b.failing) - Number(a.failing) ||
+    Number(b.errors !== undefined) - Number(a.errors !== undefined) ||
+    (a.life_left ?? 1) - (b.life_left ?? 1)
+  );
+}
+
+type DiskRow = ReturnType<typeof diskRow>;
+
+function diskRow(disk: Disk, name: string, map: StorageMap | undefined) {
+  const { failing, lifeLeft, signs } = judgeDisk(disk);
+  const { pools = [], storages = [], guests = [] } = map === undefined ? {} : loadOnDisk(map, name, disk);
+  // Proxmox VE names only the first partition, which on a system disk is the boot loader's.
+  const uses = new Set(pools.map(({ kind }) => (kind === 'ZFS pool' ? 'ZFS' : 'LVM')));
+  const keepsUse = uses.size === 0 || disk.use?.startsWith('Ceph') === true;
+  return {
+    ...disk,
+    disk: disk.path,
+    use: keepsUse ? disk.use : [...uses].join(', '),
+    pools: nonEmpty(pools.map((pool) => pool.name)),
+    storages: nonEmpty(storages),
+    guests: nonEmpty(guests.map(({ guest }) => String(guest.vmid))),
+    failing,
+    life_left: lifeLeft,
+    errors: nonEmpty(signs.map((sign) => sign.text)),
+    odd_counters: nonEmpty(oddCounters(disk)),
+    celsius: temperatureOf(disk),
+  };
+}
+
+function groupRow(g: VolumeGroup) {
+  return { ...g, group: g.name };
+}
+
+function thinRow(p: ThinPool) {
+  return {
+    pool: p.name,
+    size: p.size,
+    used: shareOf(p.used, p.size),
+    metadata_size: p.metadataSize,
+    metadata_used: shareOf(p.metadataUsed, p.metadataSize),
+  };
+}
+
+function zfsRow(p: ZfsPool) {
+  return {
+    ...p,
+    ...p.detail,
+    pool: p.name,
+    scan: p.detail?.scan ?? p.detail?.errorScrub,
+    // ZFS suggests an upgrade for sound pools. That can't be undone, and can keep a node from booting.
+    action: p.detail?.action?.includes('zpool upgrade') === true ? undefined : p.detail?.action,
+    layout: nonEmpty(layoutOf(p)),
+    used: shareOf(p.used, p.size),
+    dedup: p.dedup === 1 ? undefined : p.dedup,
+  };
+}
+
+function faultRows({ zfs = [], disks = [] }: NodeDisks) {
+  const rows = zfs.flatMap((pool) =>
+    judgePool(pool).faults.map((f) => ({
+      ...f,
+      pool: pool.name,
+      device: f.name,
+      disk: diskNamed(f.name, disks)?.path,
+      read_errors: f.readErrors,
+      write_errors: f.writeErrors,
+      checksum_errors: f.checksumErrors,
+    })),
+  );
+  return nonEmpty(rows);
+}
+
+function smartSections(disk: Disk | undefined) {
+  if (disk?.smart === undefined) return {};
+  const { attributes, text: report } = disk.smart;
+  return {
+    smart: { disk: disk.path, health: disk.health, life_left: judgeDisk(disk).lifeLeft },
+    smart_attributes: attributes.length === 0 ? undefined : attributes.map((a) => ({ ...a, attribute: a.name })),
+    smart_text: report,
+  };
+}

@@ -1,0 +1,189 @@
+import { z } from 'zod';
+import type { Answer } from '../../answer/answer.ts';
+import { bool, extra, int, list, prose, table, text } from '../../answer/spec.ts';
+import { counted, shortList } from '../../answer/units.ts';
+import { eachNode } from '../../api/fan-out.ts';
+import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { sdnSteps, withJournal } from '../../pve/inventory/steps.ts';
+import { faultText, networkFaults, rivalGateways } from '../../pve/nodes/network-faults.ts';
+import { type NodeInterface, type NodeNetwork, type PendingNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node } from '../common/params.ts';
+
+const columns = {
+  iface: text(),
+  type: text(),
+  active: bool('switched on, with or without a cable'),
+  autostart: bool(),
+  method: text(),
+  addresses: list(),
+  gateway: list(),
+  ports: list('bridge ports or bond members'),
+  vlan: text('id and the device it is on'),
+  bridge_vids: text('VLANs allowed on a VLAN-aware bridge'),
+  bond: text('mode'),
+  bridge: text('its Open vSwitch bridge'),
+  mtu: int('if set'),
+  options: list('other configuration lines'),
+  altnames: list(),
+  comment: text(),
+  problem: text(),
+};
+
+const NO_CARRIER_NOTE = 'The API shows no carrier: a NIC with a pulled cable is still active.';
+
+export const listNodeNetwork = defineTool({
+  name: 'list_node_network',
+  title: 'Node network interfaces',
+  toolset: 'nodes',
+  description:
+    'Network configuration of one host or all: IP addresses, bridges (vmbr0), bonds, VLANs, MTU, and interfaces that are down or missing. changes=true shows changes that are not applied yet.',
+  searchHint: 'nic nics interface interfaces bridge bridges bond vlan mtu vmbr cable link lan host ip address unplugged',
+  params: {
+    node: node.optional(),
+    changes: z.boolean().describe('Show pending changes').optional(),
+  },
+  paged: true,
+  output: {
+    interfaces: table({ ...columns, node: extra(text('shown without node=')) }),
+    changes: prose('pending changes as a diff'),
+  },
+  nodeOf: (args) => args.node,
+  async run(args, call, page) {
+    const inventory = await readInventory(call);
+    if (args.node === undefined) return listAllNodes(call, inventory, args.changes === true, page.fields);
+    requireOnlineNode(inventory, args.node);
+    const reading = await readNodeNetwork(call, args.node);
+    const { interfaces, pending } = reading.data;
+    const problems = problemsOf(reading.data);
+    const parts = [
+      `${counted(interfaces.length, `${visiblePrefix(reading)}interface`)} on ${args.node}${kinds(interfaces)}`,
+      problems.size === 0
+        ? undefined
+        : shortList(
+            [...problems].map(([name, problem]) => `${name} (${problem})`),
+            3,
+          ),
+      changesText(pending, args.changes === true),
+    ];
+    return {
+      headline: parts.filter((part) => part !== undefined).join('; '),
+      sections: {
+        interfaces: {
+          rows: interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: args.node })),
+          key: (row) => [row.iface ?? ''],
+        },
+        changes: args.changes === true && pending !== undefined ? scrubFreeText(pending.diff).text : undefined,
+      },
+      gaps: reading,
+      notes: [NO_CARRIER_NOTE, ...(pending === undefined ? [] : [pendingNote(pending, args.changes === true)])],
+      next: [...toTimeline(args.node, problems.size > 0, args.changes === true), ...sdnSteps(inventory, args.node)],
+    };
+  },
+});
+
+async function listAllNodes(
+  call: Call,
+  inventory: Inventory,
+  showsChanges: boolean,
+  fields: readonly string[] = [],
+): Promise<Answer> {
+  const { results, gaps: unread } = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
+  const gaps = mergeGaps(unread, offlineGaps(inventory), ...results.map(({ data }) => data));
+  const networks = results.map(({ item: node, data: { data } }) => ({ node, ...data }));
+  const rows = networks.flatMap((network) => {
+    const problems = problemsOf(network);
+    return network.interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: network.node }));
+  });
+  const faulty = rows.filter(({ problem }) => problem !== undefined);
+  const edited = networks.flatMap(({ node, pending }) => (pending === undefined ? [] : [{ node, diff: pending.diff }]));
+  const editedNodes = shortList(edited.map(({ node }) => node));
+  const parts = [
+    `${counted(rows.length, `${visiblePrefix(gaps)}interface`)} on ${networks.length} of ${counted(inventory.nodes.length, 'node')}`,
+    shortList(
+      faulty.map(({ iface, node, problem }) => `${iface} on ${node} (${problem})`),
+      3,
+    ),
+    edited.length === 0 ? '' : `for ${editedNodes}, the table shows changes that are not applied yet`,
+  ];
+  const diffs = edited.map(({ node, diff }) => `${node}:\n${scrubFreeText(diff).text}`);
+  return {
+    output: { interfaces: table({ node: text(), ...columns }), changes: prose() },
+    leadingFields: fields.includes('node') ? [] : ['node'],
+    headline: networks.length === 0 ? "No node's network could be read" : parts.filter((part) => part !== '').join('; '),
+    sections: {
+      interfaces: { rows, key: (row) => [String(row['node']), String(row['iface'])] },
+      changes: showsChanges && edited.length > 0 ? diffs.join('\n') : undefined,
+    },
+    gaps,
+    notes: [NO_CARRIER_NOTE, ...(edited.length === 0 || showsChanges ? [] : ['changes=true shows the diffs.'])],
+    next: faulty.slice(0, 1).flatMap(({ node }) => toTimeline(node, true, showsChanges)),
+  };
+}
+
+function toTimeline(name: string, hasProblems: boolean, isAboutChanges: boolean): readonly Words[] {
+  if (isAboutChanges && !hasProblems) return [];
+  const shows = hasProblems
+    ? 'since=7d shows what it logged about its network'
+    : 'shows links that went down, and NICs that hung';
+  return [withJournal(name, see('get_incident_timeline', `node=${name} ${shows}.`))];
+}
+
+function changesText(pending: PendingNetwork | undefined, isAsked: boolean): string | undefined {
+  if (pending !== undefined) return 'the table shows changes that are not applied yet';
+  return isAsked ? 'no changes are pending' : undefined;
+}
+
+/** What is wrong with each interface, by name. */
+function problemsOf(network: NodeNetwork): ReadonlyMap<string, string> {
+  return new Map([
+    ...rivalGateways(network).map(({ name }) => [name, 'one of several default gateways'] as const),
+    ...networkFaults(network).map((fault) => [fault.iface.name, faultText(fault)] as const),
+  ]);
+}
+
+/** Part of the headline, such as `: 2 bridges, 1 bond, 4 NICs`. */
+function kinds(interfaces: readonly NodeInterface[]): string {
+  const counts = new Map<string, number>();
+  for (const { type } of interfaces) counts.set(type, (counts.get(type) ?? 0) + 1);
+  const parts = [...counts]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([type, n]) => counted(n, type === 'eth' ? 'NIC' : type === 'vlan' ? 'VLAN' : type));
+  return parts.length === 0 ? '' : `: ${parts.join(', ')}`;
+}
+
+function pendingNote(pending: PendingNetwork, shown: boolean): string {
+  return `The table shows the edited configuration (lines added: ${pending.added}, removed: ${pending.removed}); until the next reload or reboot, the node uses the old one.${shown ? '' : ' changes=true shows the diff.'}`;
+}
+
+function toRow(i: NodeInterface) {
+  return {
+    ...i,
+    iface: i.name,
+    method: method(i),
+    addresses: nonEmpty(i.addresses),
+    gateway: nonEmpty(i.gateways),
+    ports: nonEmpty(i.ports),
+    vlan: vlan(i),
+    bridge_vids: i.vlanAware === true ? (i.vids ?? 'yes') : undefined,
+    options: nonEmpty(i.vrf === undefined ? i.options : [`vrf ${i.vrf}`, ...i.options]),
+    altnames: nonEmpty(i.altNames),
+  };
+}
+
+/** Shows the IPv6 method only if it differs from the IPv4 method. */
+function method(i: NodeInterface): string | undefined {
+  if (i.method6 === undefined || i.method6 === i.method || (i.method6 === 'manual' && i.addresses.length < 2)) return i.method;
+  return `${i.method ?? 'manual'}, v6 ${i.method6}`;
+}
+
+function vlan(i: NodeInterface): string | undefined {
+  if (i.vlanId === undefined) return undefined;
+  return i.vlanDevice === undefined ? String(i.vlanId) : `${i.vlanId} on ${i.vlanDevice}`;
+}

@@ -1,0 +1,57 @@
+/** The calls that would settle what get_node_status leaves open. None of them leads back to it. */
+
+import { historyNext } from '../../models/metrics/read-recent-history.ts';
+import { isOutsider } from '../../pve/inventory/node-state.ts';
+import { serviceStep } from '../../pve/inventory/steps.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { asClause, see, type Words } from '../../util/words/phrase.ts';
+import { optionalSteps } from '../common/facts-step.ts';
+import { stepToAdvice, stepToFacts, urgentFault, worstFinding } from '../common/show-findings.ts';
+import { unquotedStep } from '../common/unquoted-step.ts';
+import type { NodeFacts } from './node-headline.ts';
+import type { NodeState } from './read-node-state.ts';
+
+const MAX_STEPS = 3;
+
+export function nextForNode(facts: NodeFacts): readonly Words[] {
+  const { status, state } = facts;
+  const { node } = facts.node;
+  if (state === undefined) return [];
+  const { examination, past } = state;
+  const hasBooted = (status?.uptime ?? DAY) < DAY;
+  const found = urgentFault(examination) ?? worstFinding(examination);
+  const steps = [
+    ...outsiderSteps(facts),
+    ...(hasBooted ? [see('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
+    ...stepToFacts(found, 'get_node_status'),
+    ...state.running.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows what that task is doing.`)),
+    ...historySteps(node, state),
+    ...unquotedStep(node, past.journal?.lines ?? []),
+    ...(hasBooted ? [] : journalStep(node, state)),
+    ...stepToAdvice(found),
+  ];
+  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} checks disks, updates and firewall.`)];
+  return [...[...steps, ...ofSkipped].slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
+}
+
+function outsiderSteps({ node, inventory }: NodeFacts): readonly Words[] {
+  const steps = isOutsider(node) ? [serviceStep(node.node, 'corosync')] : [];
+  const guest = inventory.guests.find((one) => one.node === node.node && !one.template);
+  if (node.responds !== true || guest === undefined) return steps;
+  return [...steps, see('get_guest_status', `vmid=${guest.vmid} node=${node.node} asks it whether that guest runs.`)];
+}
+
+function historySteps(node: string, { examination, past, waitsForDisks }: NodeState): readonly Words[] {
+  const ofHistory = historyNext(past.history);
+  if (!waitsForDisks) return ofHistory;
+  const since =
+    ofHistory.length > 0 ? ofHistory : [see('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
+  if (examination.dependencies.some(({ isBusy }) => isBusy === true)) return since;
+  return [...since, see('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
+}
+
+function journalStep(node: string, { past: { journal } }: NodeState): readonly Words[] {
+  if (journal === undefined || (journal.isWhole && journal.lines.length === 0)) return [];
+  const what = journal.isWhole ? 'shows those lines among its tasks and peaks' : 'reads more of its journal';
+  return [see('get_incident_timeline', `node=${node} since=24h ${what}.`)];
+}

@@ -1,0 +1,99 @@
+import { counted } from '../../answer/units.ts';
+import { brokenIn, type Outage } from '../../api/outage.ts';
+import { attempt, type Gaps, mergeGaps, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
+import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { stateText } from '../../pve/inventory/node-state.ts';
+import { membershipOutages } from '../../pve/inventory/outage.ts';
+import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { see } from '../../util/words/phrase.ts';
+import { firstLineOfList } from '../common/first-line.ts';
+import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
+import { historyText } from './read-node-past.ts';
+
+/** The answer for an offline node: its guests, any copies of them elsewhere, and what the others know of how it went. */
+export async function readOfflineAnswer(call: Call, inventory: Inventory, name: string, known: Node | undefined) {
+  const seesMetrics = (await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${name}`))).data === true;
+  const [seen, lost, history, journal, corosync] = await Promise.all([
+    guestCoverage(call),
+    readLostGuests(call, inventory, name),
+    seesMetrics ? readNodeHistory(call, inventory, name) : withGaps([]),
+    readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
+    readCorosyncAddresses(call, inventory, name),
+  ]);
+  const managed = lost.data.filter(({ guest }) => isManaged(guest.haState)).length;
+  const gone = lost.data.filter(isGone);
+  const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
+  // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
+  // "no backup or copy".
+  const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
+  // Errors from the offline node itself would only repeat that it is down.
+  const elsewhere = (gaps: Gaps): Gaps => ({ ...gaps, problems: gaps.problems.filter(({ where }) => where.node !== name) });
+  const searched =
+    elsewhere(lost).problems.length === 0 && lost.hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
+  const gaps = mergeGaps(offlineGaps(inventory, new Set([name])), seen, elsewhere(lost), elsewhere(history), journal, corosync);
+  const opening = `Node ${name} is ${known ? stateText(known) : 'unknown'}: its current state can't be read`;
+  const parts = [
+    ...(lost.data.length === 0
+      ? []
+      : [`${counted(lost.data.length, `${visiblePrefix(seen)}guest`)} on it, ${managed} managed by HA`]),
+    ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
+    ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
+  ];
+  const { headline, notes } = firstLineOfList(opening, parts, gaps);
+  return {
+    broken: outagesBeside(inventory, name, gaps),
+    headline,
+    notes,
+    sections: {
+      status: { status: known?.status ?? 'unknown', responds: known?.responds },
+      corosync: corosync.data,
+      history: historyText(history.data, call.now()),
+      journal: pickedText(journal.data, call.now()),
+      guests_on_node:
+        lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
+    },
+    gaps,
+    next: seesMetrics ? [see('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)] : [],
+  };
+}
+
+/** The first line itself says whether the node is in the cluster. */
+export function outagesBeside({ nodes }: Inventory, name: string, gaps: Gaps): readonly Outage[] {
+  const others = nodes.filter(({ node, lacksCorosync }) => node !== name || lacksCorosync);
+  return [...membershipOutages({ nodes: others }), ...brokenIn(gaps.problems)];
+}
+
+/** Above this many guests, the headline shows a count instead of listing them. */
+const MAX_NAMED = 8;
+
+function vmidsOf(lost: readonly LostGuest[]): string {
+  return lost.length > MAX_NAMED
+    ? `${lost.length} of them`
+    : `${lost.length === 1 ? 'guest' : 'guests'} ${lost.map(({ guest }) => guest.vmid).join(', ')}`;
+}
+
+/** True if no backup or disk of the guest was found elsewhere. */
+function isWithoutCopy({ backup, unasked, disks }: LostGuest): boolean {
+  return !unasked && backup === undefined && (disks ?? []).length === 0;
+}
+
+/** True if the guest has no replication job, and no backups or disks anywhere but on the offline node. */
+function isGone(lost: LostGuest): boolean {
+  return isWithoutCopy(lost) && lost.replication?.length === 0;
+}
+
+function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
+  return {
+    ...guest,
+    ha: guest.haState,
+    last_backup: backup?.time,
+    backup_storage: backup?.storage ?? (unasked ? 'not checked' : undefined),
+    replication:
+      replication?.length === 0 ? undefined : replication?.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
+    disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),
+  };
+}

@@ -1,0 +1,40 @@
+import { inSentence } from '../../answer/units.ts';
+import { type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import type { GuestDetail } from '../../health/engine/guest-detail.ts';
+import type { Unchecked } from '../../health/engine/missing-data.ts';
+import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { hiddenData, missingData } from '../../health/run/data-names.ts';
+import { examine } from '../../health/run/examine.ts';
+import { gapsOf, hidesTrouble, isReportedElsewhere } from '../../health/run/unchecked.ts';
+import type { BootChecks } from '../../models/placement/next-boot.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+
+/** Runs the health checks whose findings bite when a node starts. An accepted finding bites all the same. */
+export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
+  const base = await readHealthBase(call);
+  const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
+  const comparing = checks.filter(({ needs }) => needs.includes('peers'));
+  const local = checks.filter((check) => !comparing.includes(check));
+  const own = await examine(call, base, { checks: local, node, host: node, isAboutAll: false });
+  const verdicts = [own.verdict];
+  // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
+  if ([...(own.facts.details.data?.values() ?? [])].some(startsAnew))
+    verdicts.push((await examine(call, base, { checks: comparing, node, isAboutAll: false })).verdict);
+  const unchecked = verdicts.flatMap((verdict) => verdict.unchecked).filter(hidesTrouble);
+  const gaps = gapsOf(unchecked, hiddenData);
+  const skipped = unchecked.filter((one) => !isReportedElsewhere(one));
+  const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);
+  const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
+  return withGaps({ findings, isCutShort: unchecked.some(isAccidental) }, gaps, unexplained);
+}
+
+/** What the token or the settings rule out is missing from every plan, and is only reported. */
+function isAccidental({ needs, isDown, skipped }: Unchecked): boolean {
+  return needs === undefined && isDown !== true && (skipped === undefined || skipped === 'budget');
+}
+
+function startsAnew({ guest, config }: GuestDetail): boolean {
+  return guest.status === 'stopped' && !guest.template && config !== undefined && summarizeConfig(config).onBoot;
+}

@@ -1,0 +1,35 @@
+import { sum } from '../../answer/units.ts';
+import { deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { readGuestHistories } from '../../models/metrics/read-guest-histories.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Point } from '../../pve/metrics/read-metrics.ts';
+
+const LAST_HOUR = { timeframe: 'hour', cf: 'AVERAGE', points: 70 } as const;
+const RECENT_POINTS = 10;
+
+/** In bytes per second. */
+export interface DiskUse {
+  /** Reads and writes together. */
+  readonly disk: number;
+  /** What a guest does on a share of its node counts only here. What it only passes on, as a router does, is left out. */
+  readonly network: number;
+}
+
+/** What each running guest of a node has moved in the last ten minutes, by vmid. */
+export async function readDiskUse(
+  call: Call,
+  inventory: Inventory,
+  node: string,
+): Promise<Reading<ReadonlyMap<number, DiskUse>>> {
+  const running = { ...inventory, guests: inventory.guests.filter(isActive) };
+  const { data, ...gaps } = await readGuestHistories(call, running, node, LAST_HOUR);
+  return withGaps(new Map(data.map(({ guest, points }) => [guest.vmid, recentUse(points)])), deniedAsHidden(gaps, 'metrics'));
+}
+
+export function recentUse(points: readonly Point[]): DiskUse {
+  const recent = points.filter(({ values }) => values.has('diskread')).slice(-RECENT_POINTS);
+  const mean = (series: string): number => sum(recent.map(({ values }) => values.get(series))) / Math.max(recent.length, 1);
+  return { disk: mean('diskread') + mean('diskwrite'), network: Math.abs(mean('netin') - mean('netout')) };
+}

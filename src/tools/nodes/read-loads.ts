@@ -1,0 +1,60 @@
+/** Reads which guests are behind a node's load, for the answer about the node or about a guest on it. */
+
+import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { Judged } from '../../findings/check.ts';
+import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
+import type { Explained } from '../../models/metrics/explain.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
+import { cpuLoad, diskLoad, isBusy, isShortOf, type Load, memoryLoad } from './node-load.ts';
+import { readDiskUse } from './read-disk-use.ts';
+
+interface Signs {
+  readonly findings: readonly Judged[];
+  readonly ioDelay: number | undefined;
+  readonly waitsForDisks: boolean;
+  readonly isCpuBusy: boolean;
+}
+
+export function activeOn({ node }: Node, { guests }: Inventory): readonly Guest[] {
+  return guests.filter((guest) => guest.node === node && isActive(guest));
+}
+
+/** Sends requests only if the node waits for its disks. */
+export async function readLoads(call: Call, inventory: Inventory, node: Node, signs: Signs): Promise<Reading<readonly Load[]>> {
+  const { findings, ioDelay, waitsForDisks, isCpuBusy } = signs;
+  const guests = activeOn(node, inventory);
+  const diskUse = waitsForDisks ? await readDiskUse(call, inventory, node.node) : NOT_ASKED;
+  const loads = [
+    ...(diskUse.data === undefined ? [] : [diskLoad(ioDelay, guests, diskUse.data)]),
+    ...(isCpuBusy || isShortOf('cpu', findings) ? [cpuLoad(node, guests)] : []),
+    ...(isShortOf('memory', findings) ? [memoryLoad(guests)] : []),
+  ];
+  return withGaps(loads, diskUse);
+}
+
+/** The loads that a running guest can feel. The checks judge an hour's mean, so these can be there without a finding. */
+export async function readLoadsAround(
+  call: Call,
+  { guest, inventory, history }: { readonly guest: Guest; readonly inventory: Inventory; readonly history: readonly Explained[] },
+  { findings, run }: SubjectExamination,
+): Promise<Reading<readonly Load[] | undefined>> {
+  const node = inventory.nodes.find((one) => one.node === guest.node && one.status === 'online');
+  if (node === undefined || !isActive(guest)) return NOT_ASKED;
+  const { thresholds } = call.session.health;
+  // The check has sent the same request, or said why it couldn't.
+  const isKnown = run.some(({ needs }) => needs.includes('ioWait'));
+  const ioDelay = isKnown ? await attempt({ node: node.node }, () => readRecentIoDelay(call, node.node)) : NOT_ASKED;
+  const isSlowed = history.some(({ isOfHost, observation }) => isOfHost && observation.isOngoing);
+  const waitsNow = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+  const loads = await readLoads(call, inventory, node, {
+    findings,
+    ioDelay: ioDelay.data,
+    waitsForDisks: isSlowed || waitsNow || isShortOf('disks', findings),
+    isCpuBusy: (isSlowed && isBusy(node, true)) || (node.cpu ?? 0) * 100 >= thresholdOf(thresholds, 'cpu-warning'),
+  });
+  return withGaps(loads.data, ioDelay, loads);
+}

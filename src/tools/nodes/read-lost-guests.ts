@@ -1,0 +1,83 @@
+import { attemptReading, deniedAsHidden, mergeGaps, type Reading, truncationGaps, unreadGaps } from '../../api/reading.ts';
+import { flawOf } from '../../models/backups/backup-flaws.ts';
+import { bestCopy } from '../../models/backups/best-copy.ts';
+import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
+import { readClusterBackups, readServerBackups, withLogs, withSnapshots } from '../../models/backups/read-coverage.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import { hiddenDetails } from '../../pve/storage/read-backups.ts';
+import { type GuestVolumes, readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
+
+/** Recovery options for a guest whose node is down. */
+export interface LostGuest {
+  readonly guest: Guest;
+  /** The newest good backup that is currently reachable. */
+  readonly backup: BackupCopy | undefined;
+  /** True if a storage wasn't listed for this guest. It may hold a backup newer than `backup`. */
+  readonly unasked: boolean;
+  /** Locations of the guest's disks or their copies; undefined if hidden from the token. */
+  readonly disks: ReturnType<GuestVolumes['of']> | undefined;
+  /**
+   * The guest's replication jobs; undefined if they couldn't be read. Their status is unavailable while the guest's node is down.
+   */
+  readonly replication: readonly Replication['job'][] | undefined;
+}
+
+/** Maximum number of guests looked up individually on a backup server where the token can't list all backups. */
+const MAX_SERVER_READS = 50;
+
+/**
+ * Finds the backups and disk copies of the guests on an offline node. Sends up to four requests per storage and one for the
+ * replication jobs. Backup servers may also need one request per guest, for at most `MAX_SERVER_READS` guests.
+ */
+export async function readLostGuests(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly LostGuest[]>> {
+  const guests = inventory.guests.filter((g) => g.node === node);
+  const [storages, everywhere, replication, volumes] = await Promise.all([
+    storageCoverage(call),
+    readClusterBackups(call, inventory),
+    attemptReading(() => readReplication(call, inventory, node)),
+    attemptReading(() => readGuestVolumes(call, inventory)),
+  ]);
+  const [server, listed] = await Promise.all([
+    readServerBackups(call, guests, everywhere.data.byGuest, MAX_SERVER_READS),
+    withSnapshots(call, everywhere.data, guests),
+  ]);
+  const logged = await withLogs(call, inventory, listed.data, server, guests);
+  const { backups, byGuest, places } = logged.data;
+  const isSkipped = ({ vmid }: Guest): boolean => byGuest.length > 0 && (!server.asked.has(vmid) || server.failed.has(vmid));
+  // The logs of a guest's last backups are on the node that is down.
+  const isUnlisted = ({ vmid }: Guest): boolean => places.some(({ state, listed }) => state === 'logs' && !listed?.has(vmid));
+  // When the guests were created can't be read while their node is down.
+  const copiesOf = copiesByGuest([...backups, ...server.backups], NO_CREATION_TIMES);
+  const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;
+  const data = guests.map((guest) => ({
+    guest,
+    backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
+    unasked: isSkipped(guest) || isUnlisted(guest),
+    disks: volumes.data?.of(guest.vmid),
+    replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
+  }));
+  const details = await hiddenDetails(
+    call,
+    data.flatMap(({ backup }) => backup ?? []),
+  );
+  return {
+    data,
+    ...mergeGaps(
+      storages,
+      everywhere,
+      listed,
+      logged,
+      unreadGaps(guests.some(isUnlisted), `this token can't list all backups, and the logs of the last ones are on ${node}`),
+      server.gaps,
+      details,
+      truncationGaps(
+        server.stoppedAfter !== undefined,
+        `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
+      ),
+      deniedAsHidden(replication, 'replication jobs'),
+      deniedAsHidden(volumes, 'guest disks'),
+    ),
+  };
+}

@@ -1,0 +1,90 @@
+/** What has happened to a node lately, going by its history and its journal. */
+
+import { formatAge } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Boot, LineGroup } from '../../logs/digest.ts';
+import { bootText, groupText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { isCpuRise } from '../../models/metrics/cpu-rise.ts';
+import type { Explained } from '../../models/metrics/explain.ts';
+import { historyLine } from '../../models/metrics/observation-text.ts';
+import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isOutsider } from '../../pve/inventory/node-state.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { isAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { type Clauses, only } from '../common/first-line.ts';
+
+export interface NodePast {
+  readonly history: readonly Explained[];
+  /** Undefined if the journal wasn't read. */
+  readonly journal: LastDayJournal | undefined;
+}
+
+interface LastDayJournal {
+  /** The lines that report trouble, most telling first. */
+  readonly lines: readonly LineGroup[];
+  /** The boots of the last day, oldest first. */
+  readonly boots: readonly Boot[];
+  /** False if a part of the day wasn't read. */
+  readonly isWhole: boolean;
+}
+
+const HEADLINE_CHARS = 140;
+const COROSYNC = { programs: ['corosync'], names: ['corosync.service'] };
+
+export async function readNodePast(call: Call, inventory: Inventory, node: string): Promise<Reading<NodePast>> {
+  const [history, digests] = await Promise.all([readNodeHistory(call, inventory, node), readLastDayDigests(call, [node])]);
+  const [digest] = digests.data;
+  const isOut = inventory.nodes.some((one) => one.node === node && isOutsider(one));
+  // Once corosync is gone, the complaints of all that need it outnumber its own last lines.
+  const ofCorosync = (group: LineGroup): number => (isOut && isAbout(group, COROSYNC) ? group.last : 0);
+  const lines = troubleIn(digest?.news ?? []).toSorted((a, b) => ofCorosync(b) - ofCorosync(a));
+  const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
+  return withGaps({ history: history.data, journal }, history, digests);
+}
+
+export function pastSections({ history, journal }: NodePast, nowMs: number) {
+  const lines = journal === undefined || onlyBoot(journal) !== undefined ? [] : summaryLines(journal.lines, journal.boots, nowMs);
+  return {
+    history: historyText(history, nowMs),
+    journal: lines.length === 0 ? undefined : lines.join('\n'),
+  };
+}
+
+/** A clean reboot of a healthy node takes one line, and no section. */
+export function lastBootText({ journal }: NodePast): string | undefined {
+  const boot = journal && onlyBoot(journal);
+  return boot && bootText(boot);
+}
+
+function onlyBoot({ lines, boots }: LastDayJournal): Boot | undefined {
+  const [boot, another] = boots;
+  return lines.length === 0 && another === undefined && boot?.after === 'clean' ? boot : undefined;
+}
+
+export function historyText(history: readonly Explained[], nowMs: number): string | undefined {
+  return history.length === 0 ? undefined : history.map((item) => historyLine(item, nowMs)).join('\n');
+}
+
+export function hasCpuRisen({ history }: NodePast): boolean {
+  return history.some(({ observation }) => 'series' in observation && [observation, ...observation.along].some(isCpuRise));
+}
+
+/** For the first line: an abrupt end, and the most telling error. */
+export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clauses[] {
+  const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
+  const error = journal?.lines.find(({ level }) => level === 'error');
+  return [
+    only(crash && `booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
+    only(error && `logged ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`),
+  ];
+}
+
+/** After a crash or a power cycle, the node's present state says nothing about the cause. */
+export function pastNotes({ journal }: NodePast, uptime = DAY): readonly string[] {
+  const isUnexplained = uptime < DAY && (journal === undefined || journal.boots.length === 0);
+  return isUnexplained ? ['On the node, journalctl -b -1 -e shows what it logged last before this boot.'] : [];
+}

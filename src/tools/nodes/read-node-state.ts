@@ -1,0 +1,74 @@
+/** How a node is doing: what the health checks find, what loads it, and what has happened to it lately. */
+
+import { attempt, attemptReading, complete, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { examineSubject, type SubjectExamination } from '../../health/subject/examine-subject.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
+import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
+import { readRecentIoDelay } from '../../pve/nodes/read-io-delay.ts';
+import type { NodeClock, NodeStatus } from '../../pve/nodes/read-node-status.ts';
+import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { containersAtLimit, isBusy, isShortOf, type Load } from './node-load.ts';
+import { activeOn, readLoads } from './read-loads.ts';
+import { hasCpuRisen, type NodePast, readNodePast } from './read-node-past.ts';
+
+export interface NodeState {
+  readonly examination: SubjectExamination;
+  readonly past: NodePast;
+  readonly ioDelay: number | undefined;
+  /** The size of the ZFS cache, in bytes. */
+  readonly cache: number | undefined;
+  readonly waitsForDisks: boolean;
+  readonly loads: readonly Load[];
+  /** Only read if something loads the node. */
+  readonly running: readonly Task[];
+}
+
+const MAX_RUNNING = 20;
+
+export async function readNodeState(
+  call: Call,
+  inventory: Inventory,
+  node: Node,
+  status: NodeStatus,
+  clock: NodeClock | undefined,
+): Promise<Reading<NodeState>> {
+  const name = node.node;
+  const { thresholds } = call.session.health;
+  const [caches, ioDelay, past] = await Promise.all([
+    readZfsCaches(call, [name]),
+    // The status has no figure if the API worker hasn't measured before.
+    status.ioWait === undefined ? attempt({ node: name }, () => readRecentIoDelay(call, name)) : complete(status.ioWait),
+    readNodePast(call, inventory, name),
+  ]);
+  const waitsNow = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+  const aged = withAges(call.session, inventory, new Map(status.uptime === undefined ? [] : [[name, status.uptime]]));
+  const examined = await examineSubject(call, aged, {
+    isNode: true,
+    needs: { node: name, storages: 'all' },
+    symptoms: waitsNow ? ['infrastructure'] : [],
+    known: clock && { clocks: { data: new Map([[name, clock]]), omissions: [] } },
+  });
+
+  const { findings } = examined.data;
+  const waitsForDisks = waitsNow || isShortOf('disks', findings);
+  const signs = { findings, ioDelay: ioDelay.data, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past.data)) };
+  const loaded = await readLoads(call, inventory, node, signs);
+  const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...loaded.data];
+  const tasks =
+    loads.length === 0
+      ? NOT_ASKED
+      : await attemptReading(() => readTasks(call, inventory, { node: name, states: ['running'], perNode: MAX_RUNNING }));
+  const state = {
+    examination: examined.data,
+    past: past.data,
+    ioDelay: ioDelay.data,
+    cache: caches.data.get(name),
+    waitsForDisks,
+    loads,
+    running: tasks.data?.tasks.filter((task) => task.state === 'running' && !does(task, 'console')) ?? [],
+  };
+  return withGaps(state, caches, ioDelay, past, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
+}

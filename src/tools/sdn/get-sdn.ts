@@ -1,0 +1,232 @@
+import { z } from 'zod';
+import { bool, int, list, table, text } from '../../answer/spec.ts';
+import { counted, shortList } from '../../answer/units.ts';
+import { byText } from '../../api/lenient.ts';
+import { attempt, errorOf, mergeGaps } from '../../api/reading.ts';
+import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { externalIpamNote, type IpamEntry, readIpam } from '../../pve/sdn/read-address-sources.ts';
+import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from '../../pve/sdn/read-sdn.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+
+/** There can be many addresses, so they are read only on request. */
+const SECTIONS = [...SDN_SECTIONS, 'addresses'] as const;
+
+const PENDING = {
+  pending: text('new, changed or deleted: takes effect with the next apply; otherwise no'),
+  changes: list(),
+};
+
+export const getSdn = defineTool({
+  name: 'get_sdn',
+  title: 'Software-defined network (SDN)',
+  toolset: 'sdn',
+  description:
+    'SDN zones, VNets, subnets, controllers, IPAM and DNS, including changes not yet applied. sections=addresses shows DHCP leases and IPAM addresses.',
+  searchHint: 'software defined network vnet vnets zone zones vxlan evpn ipam dhcp leases subnet fabric controller',
+  params: {
+    sections: z.array(z.enum(SECTIONS)).min(1).max(SECTIONS.length).describe('Default: all but addresses').optional(),
+  },
+  output: {
+    zones: table({ zone: text(), type: text(), ...PENDING, nodes: list(), status: list('on each node'), settings: text() }),
+    vnets: table({ vnet: text(), zone: text(), tag: text(), alias: text(), ...PENDING, settings: text() }),
+    subnets: table({ subnet: text(), vnet: text(), gateway: text(), ...PENDING, settings: text() }),
+    controllers: table({ controller: text(), type: text(), ...PENDING, settings: text() }),
+    ipams: table({ ipam: text(), type: text(), settings: text() }),
+    dns: table({ dns: text(), type: text(), settings: text() }),
+    fabrics: table({ fabric: text(), protocol: text(), ...PENDING, nodes: list(), settings: text() }),
+    addresses: table(
+      { address: text(), mac: text(), vmid: int(), guest: text(), vnet: text(), gateway: bool() },
+      'assigned by the built-in IPAM',
+    ),
+  },
+  async run(args, call) {
+    const named = args.sections ?? SDN_SECTIONS;
+    const wanted = new Set<SdnSection>(SDN_SECTIONS.filter((section) => named.includes(section)));
+    const addresses = args.sections?.includes('addresses') === true;
+    const [reading, inventory, ipam] = await Promise.all([
+      readSdn(call, wanted),
+      wanted.has('zones') || addresses ? attempt({}, () => readInventory(call)) : undefined,
+      addresses ? readIpam(call) : undefined,
+    ]);
+    const sdn = reading.data;
+    if (!sdn.installed)
+      return { headline: 'SDN is not installed on the node this server is connected to', sections: {}, gaps: mergeGaps(reading) };
+    const leases =
+      ipam === undefined || (ipam.problems.length > 0 && ipam.data.entries.length === 0) ? undefined : ipam.data.entries;
+    const parts = [sdn.zones, sdn.vnets, sdn.subnets, sdn.controllers, sdn.ipams, sdn.dns, sdn.fabrics, leases];
+    const [problem] = [reading, ipam].flatMap((part) => part?.problems ?? []);
+    const complete = [reading, ipam].every((part) => part === undefined || part.coverage === 'complete');
+    if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
+    const allHidden =
+      [reading, ipam].some((part) => (part?.hidden.length ?? 0) > 0) && parts.every((p) => (p?.length ?? 0) === 0);
+    return {
+      headline: allHidden ? 'SDN: nothing visible to this token' : headline(sdn, complete, inventory?.data, leases?.length),
+      sections: {
+        zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
+        vnets:
+          sdn.vnets === undefined
+            ? undefined
+            : pendingFirst(sdn.vnets).map((vnet) => ({
+                vnet: vnet.id,
+                zone: vnet.settings.get('zone'),
+                tag: vnet.settings.get('tag'),
+                alias: vnet.settings.get('alias'),
+                ...pendingOf(vnet),
+                settings: settingsText(vnet, ['zone', 'tag', 'alias']),
+              })),
+        subnets:
+          sdn.subnets === undefined
+            ? undefined
+            : pendingFirst(sdn.subnets).map((subnet) => ({
+                subnet: subnet.settings.get('cidr') ?? subnet.id,
+                vnet: subnet.vnet,
+                gateway: subnet.settings.get('gateway'),
+                ...pendingOf(subnet),
+                settings: settingsText(subnet, ['cidr', 'gateway', 'vnet', 'zone', 'id', 'mask', 'network']),
+              })),
+        controllers:
+          sdn.controllers === undefined
+            ? undefined
+            : pendingFirst(sdn.controllers).map((c) => ({
+                controller: c.id,
+                type: c.type,
+                ...pendingOf(c),
+                settings: settingsText(c),
+              })),
+        ipams: sdn.ipams?.map((ipam) => ({ ipam: ipam.id, type: ipam.type, settings: settingsText(ipam, ['token', 'key']) })),
+        dns: sdn.dns?.map((dns) => ({ dns: dns.id, type: dns.type, settings: settingsText(dns, ['token', 'key']) })),
+        fabrics: sdn.fabrics?.map(({ fabric, nodes }) => ({
+          fabric: fabric.id,
+          protocol: fabric.settings.get('protocol'),
+          ...pendingOf(fabric),
+          nodes,
+          settings: settingsText(fabric, ['protocol', 'id']),
+        })),
+        addresses: leases?.map((entry) => addressRow(entry, inventory?.data)),
+      },
+      gaps: mergeGaps(
+        reading,
+        ...[inventory, ipam].filter((part) => part !== undefined),
+        // Offline nodes only affect the zones section: each node reports its own zone status, whereas the configuration is
+        // cluster-wide.
+        ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),
+      ),
+      notes: [...notesFor(sdn, wanted), ...foreignNotes(ipam?.data.foreign ?? [])],
+      next: stepToReload(inventory?.data),
+    };
+  },
+});
+
+function addressRow(entry: IpamEntry, inventory: Inventory | undefined) {
+  return {
+    ...entry,
+    address: entry.ip,
+    guest: inventory?.guests.find((g) => g.vmid === entry.vmid)?.name ?? entry.hostName,
+    gateway: entry.gateway ? true : undefined,
+  };
+}
+
+function foreignNotes(foreign: readonly string[]): readonly string[] {
+  return foreign.length === 0 ? [] : [externalIpamNote(foreign)];
+}
+
+function zoneRow(zone: SdnObject, inventory: Inventory | undefined) {
+  return {
+    zone: zone.id,
+    type: zone.type,
+    ...pendingOf(zone),
+    nodes: zoneNodes(zone).length === 0 ? ['all'] : zoneNodes(zone),
+    status: inventory === undefined ? undefined : statusOn(zone, inventory),
+    settings: settingsText(zone, ['nodes']),
+  };
+}
+
+/** The zone's status on each node, such as `pve2 error`; problems first. */
+function statusOn(zone: SdnObject, inventory: Inventory): readonly string[] {
+  const rows = inventory.networks.filter((n) => n.type === 'zone' && n.id === zone.id);
+  return rows
+    .map((n) => ({ ...n, status: isOnline(inventory.nodes, n.node) ? n.status : 'unknown (node not online)' }))
+    .sort((a, b) => Number(isHealthy(a.status)) - Number(isHealthy(b.status)) || byText(a.node, b.node))
+    .map((n) => `${n.node}${n.status === OUTDATED ? ': latest configuration not loaded' : ` ${n.status}`}`);
+}
+
+/** The status of a zone whose node hasn't loaded the latest configuration yet. This is not an error. */
+const OUTDATED = 'pending';
+
+function isHealthy(status: string): boolean {
+  return status === 'available' || status === 'ok';
+}
+
+function pendingOf(object: SdnObject) {
+  return {
+    pending: object.pending === 'applied' ? 'no' : object.pending,
+    changes: nonEmpty(object.changes),
+  };
+}
+
+function pendingFirst<T extends SdnObject>(objects: readonly T[]): readonly T[] {
+  return [...objects].sort((a, b) => Number(a.pending === 'applied') - Number(b.pending === 'applied'));
+}
+
+function settingsText(object: SdnObject, except: readonly string[] = []): string | undefined {
+  const parts = [...object.settings].filter(([key]) => !except.includes(key)).map(([key, value]) => `${key}=${value}`);
+  return parts.length === 0 ? undefined : parts.join(' ');
+}
+
+/** A node applies its zones by reloading its network, and that task's log says what went wrong. */
+function stepToReload(inventory: Inventory | undefined): readonly Words[] {
+  const node = inventory?.networks.find(({ status }) => status === 'error')?.node;
+  return node === undefined ? [] : [see('list_recent_tasks', `node=${node} type=srvreload shows how its network reloads ended.`)];
+}
+
+function objectsOf(sdn: Sdn): readonly SdnObject[] {
+  const { zones = [], vnets = [], subnets = [], controllers = [], fabrics = [] } = sdn;
+  return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((f) => f.fabric)];
+}
+
+function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined): string {
+  const counts: string[] = [];
+  const add = (count: number | undefined, one: string, many: string) => {
+    if (count !== undefined) counts.push(`${count} ${count === 1 ? one : many}`);
+  };
+  add(sdn.zones?.length, 'zone', 'zones');
+  add(sdn.vnets?.length, 'VNet', 'VNets');
+  add(sdn.subnets?.length, 'subnet', 'subnets');
+  add(sdn.controllers?.length, 'controller', 'controllers');
+  add(sdn.ipams?.length, 'IPAM', 'IPAMs');
+  add(sdn.dns?.length, 'DNS server', 'DNS servers');
+  add(sdn.fabrics?.length, 'fabric', 'fabrics');
+  add(addresses, 'address', 'addresses');
+  const objects = objectsOf(sdn);
+  const pending = objects.filter((o) => o.pending !== 'applied').length;
+  if (complete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
+    return `SDN is not in use: ${counts.join(', ')}`;
+  const faults = sdn.zones === undefined ? '' : faultText(inventory);
+  const applied = objects.length === 0 || faults !== '' ? '' : '; no pending changes';
+  const state = pending === 0 ? applied : `; pending changes to ${counted(pending, 'object')}`;
+  return `SDN: ${counts.join(', ')}${complete ? '' : ' visible'}${state}${faults}`;
+}
+
+/** Describes SDN problems on online nodes: outdated configuration, and unhealthy zones and fabrics. */
+function faultText(inventory: Inventory | undefined): string {
+  if (inventory === undefined) return '';
+  const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
+  const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
+  const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
+  const named = faulty.map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
+  return [
+    waiting.length === 0
+      ? ''
+      : `; latest configuration not loaded on ${waiting.length > 4 ? `${waiting.length} nodes` : waiting.join(', ')}`,
+    faulty.length === 0 ? '' : `; errors in ${shortList(named)}`,
+  ].join('');
+}
+
+function notesFor(sdn: Sdn, wanted: ReadonlySet<SdnSection>): string[] {
+  return [
+    ...(sdn.vnetsLeft === 0 ? [] : [`The subnets of ${sdn.vnetsLeft} more VNets were not read.`]),
+    ...(wanted.has('fabrics') && sdn.fabricsKnown === false ? ['Fabrics need Proxmox VE 9.0.'] : []),
+  ];
+}

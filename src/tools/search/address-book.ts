@@ -1,0 +1,306 @@
+import { isIP } from 'node:net';
+import { holdsVlan } from '../../pve/guests/guest-nics.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { isLocal, type LiveInterfaces } from '../../pve/guests/read-guest-network.ts';
+import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
+import type { AddressSources, VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+/** What an address search looks for. */
+export type AddressQuery =
+  | { readonly kind: 'ip'; readonly range: IpRange }
+  /** Hexadecimal digits of a MAC address, or of its beginning or end. */
+  | { readonly kind: 'mac'; readonly hex: string }
+  | { readonly kind: 'vlan'; readonly vlan: number };
+
+const VLAN = /^(?:vlan|vid|tag)(?:[\s_-]?(?:id|tag))?[\s:=-]*(\d{1,4})$/i;
+/** Matches a partial IPv4 address, such as `10.20.0`, `10.20.` or `10.20.0.x`. */
+const ADDRESS_PREFIX = /^(\d{1,3}\.\d{1,3})(?:\.|(?:\.[*x]){1,2}|(\.\d{1,3})(?:\.[*x]?)?)$/i;
+const WITH_NETMASK = /^([\d.]+)(?:\/|\s+(?:(?:net)?mask\s+)?)(255\.\d+\.\d+\.\d+)$/i;
+
+/**
+ * Parses a search string as an IP address, a network with its prefix length or netmask, a range, an IP prefix (`10.20.0`), a MAC
+ * address or a part of one, or `vlan 20`. Undefined for anything else.
+ */
+export function parseAddressQuery(text: string): AddressQuery | undefined {
+  const given = text.trim();
+  const vlan = VLAN.exec(given)?.[1];
+  if (vlan !== undefined) return Number(vlan) >= 1 && Number(vlan) <= 4094 ? { kind: 'vlan', vlan: Number(vlan) } : undefined;
+  const hex = macDigitsOf(given);
+  if (hex !== undefined) return { kind: 'mac', hex };
+  const range = parseIpRange(given.replace(WITH_NETMASK, (_, ip: string, mask: string) => `${ip}/${prefixLengthOf(mask)}`));
+  if (range !== undefined) return { kind: 'ip', range };
+  const prefixMatch = ADDRESS_PREFIX.exec(given);
+  if (prefixMatch === null) return undefined;
+  const [, two = '', third] = prefixMatch;
+  const subnet = parseIpRange(third === undefined ? `${two}.0.0/16` : `${two}${third}.0/24`);
+  return subnet === undefined ? undefined : { kind: 'ip', range: subnet };
+}
+
+/** Undefined for a mask whose ones aren't in one row. */
+function prefixLengthOf(mask: string): number | undefined {
+  return /^(1*)0*$/.exec(parseIpRange(mask)?.low.toString(2) ?? '?')?.[1]?.length;
+}
+
+/** `x` stands for a hexadecimal digit. */
+const MAC_FORMS: readonly RegExp[] = [
+  // Linux and Windows; three pairs are a vendor's prefix, or the end that people quote.
+  'xx(?:[:-]xx){2,5}',
+  // Cisco, Huawei, HP, and those without separators or with other ones.
+  'xxxx[.:-]xxxx[.:-]xxxx',
+  'xxxxxx[:-]?xxxxxx',
+  'xx(?:[. ]xx){5}',
+].map((form) => new RegExp(`^${form.replaceAll('x', '[0-9a-f]')}$`, 'i'));
+
+/** The digits of a MAC address in any notation. Undefined for anything else. */
+export function macDigitsOf(text: string): string | undefined {
+  if (MAC_FORMS.some((form) => form.test(text))) return hexOf(text);
+  // macOS and BSD leave out leading zeros.
+  if (/^[0-9a-f]{1,2}(?::[0-9a-f]{1,2}){5}$/i.test(text)) return hexOf(text.replace(/\b\w\b/g, '0$&'));
+  // A DHCP server's client ID is the address after 01.
+  return /^01(?:[:.-]?[0-9a-f]{2}){6}$/i.test(text) ? hexOf(text).slice(2) : undefined;
+}
+
+/** @param digits those of a whole address, or of its beginning or end */
+export function isMacOf(mac: string, digits: string): boolean {
+  return hexOf(mac).startsWith(digits) || hexOf(mac).endsWith(digits);
+}
+
+function hexOf(text: string): string {
+  return text.toLowerCase().replace(/[^0-9a-f]/g, '');
+}
+
+/** The source of an address, as shown in answers. */
+type AddressOrigin =
+  'agent' | 'container' | 'cloud-init' | 'config' | 'SDN' | 'SDN IPAM' | 'node network' | 'cluster membership' | 'cluster link';
+
+/** An address, together with its owner and the source that reported it. */
+export interface AddressEntry {
+  readonly holder: Holder;
+  readonly what: 'ip' | 'mac' | 'vlan';
+  /** An address such as `192.0.2.10/24` or `BC:24:11:00:00:01`, or VLAN IDs such as `20` or `10;20-30`. */
+  readonly value: string;
+  /** Interface: `net0`, `eth0`, `vmbr0`. */
+  readonly at: string | undefined;
+  /** The key of the guest's interface, such as `net0`, if its configuration is the source. */
+  readonly nic?: string;
+  readonly origin: AddressOrigin;
+  /**
+   * False for values that guests can legitimately share: VLAN IDs, subnet gateways, and the addresses of guest-internal interfaces
+   * such as `docker0`.
+   */
+  readonly unique: boolean;
+}
+
+/** The owner of an address. */
+type Holder =
+  | { readonly kind: 'guest'; readonly vmid: number }
+  | { readonly kind: 'node'; readonly node: string }
+  | { readonly kind: 'network'; readonly id: string };
+
+/** Extracts MAC addresses, static addresses and VLANs (including VNet VLANs) from a guest's configuration. */
+export function entriesOfConfig(vmid: number, config: GuestConfig, vnets: readonly VlanOfVnet[] = []): readonly AddressEntry[] {
+  const holder: Holder = { kind: 'guest', vmid };
+  const entries: AddressEntry[] = [];
+  for (const nic of config.nics) {
+    const at = nic.key;
+    if (nic.mac !== undefined)
+      entries.push({ holder, what: 'mac', value: nic.mac, at: place(at, nic.bridge), nic: at, origin: 'config', unique: true });
+    for (const ip of [nic.ip, nic.ip6]) {
+      if (ip === undefined || isIP(bare(ip)) === 0) continue;
+      entries.push({
+        holder,
+        what: 'ip',
+        value: ip,
+        at,
+        nic: at,
+        origin: config.type === 'qemu' ? 'cloud-init' : 'config',
+        unique: true,
+      });
+    }
+    const vlan = (value: string, where: string) =>
+      entries.push({ holder, what: 'vlan', value, at: where, nic: at, origin: 'config', unique: false });
+    if (nic.vlan !== undefined) vlan(String(nic.vlan), place(at, nic.bridge));
+    if (nic.trunks !== undefined) vlan(nic.trunks, `${place(at, nic.bridge)}, trunk`);
+    for (const vnet of vnets) if (vnet.vnet === nic.bridge) vlan(String(vnet.vlan), `${at} on VNet ${vnet.vnet}`);
+  }
+  return entries;
+}
+
+function place(nic: string, bridge: string | undefined): string {
+  return bridge === undefined ? nic : `${nic} on ${bridge}`;
+}
+
+/**
+ * Extracts the addresses reported by the guest, except loopback and link-local ones. Interfaces that aren't in the configuration
+ * were created inside the guest, so their addresses may recur in other guests.
+ *
+ * @param config undefined if it could not be read; an interface's origin is then guessed from its name
+ */
+export function entriesOfLive(vmid: number, config: GuestConfig | undefined, live: LiveInterfaces): readonly AddressEntry[] {
+  const holder: Holder = { kind: 'guest', vmid };
+  const origin: AddressOrigin = live.source === 'agent' ? 'agent' : 'container';
+  return live.interfaces.flatMap(({ name, mac, addresses }): AddressEntry[] => {
+    if (name === 'lo') return [];
+    const nic = config?.nics.find((n) => (mac !== undefined && n.mac === mac) || (n.name !== undefined && n.name === name));
+    // If the configuration couldn't be read, assume that `eth*`, `ens*` and `enp*` are the guest's configured NICs.
+    const unique = nic !== undefined || (config === undefined && /^(?:eth|ens|enp)\d/.test(name));
+    const known = addresses
+      .map(({ ip, prefix }) => ({ ip: ip.replace(/%.*$/, ''), prefix }))
+      .filter(({ ip }) => isIP(ip) !== 0 && !isLocal(ip));
+    return [
+      ...known.map(({ ip, prefix }) => ({
+        holder,
+        what: 'ip' as const,
+        value: prefix === undefined ? ip : `${ip}/${prefix}`,
+        at: nic === undefined ? name : `${name} (${nic.key})`,
+        origin,
+        unique,
+      })),
+      ...(mac === undefined || mac === '00:00:00:00:00:00'
+        ? []
+        : [{ holder, what: 'mac' as const, value: mac, at: name, origin, unique }]),
+    ];
+  });
+}
+
+/** Collects the addresses from nodes, VNets and the built-in IPAM. */
+export function entriesOfSources(sources: AddressSources): readonly AddressEntry[] {
+  const entries: AddressEntry[] = [];
+  for (const { node, address, at, source } of sources.nodes)
+    entries.push({ holder: { kind: 'node', node }, what: 'ip', value: address, at, origin: source, unique: true });
+  for (const { node, at, vlan } of sources.nodeVlans)
+    entries.push({
+      holder: { kind: 'node', node },
+      what: 'vlan',
+      value: String(vlan),
+      at,
+      origin: 'node network',
+      unique: false,
+    });
+  for (const { vnet, zone, vlan } of sources.vnets)
+    entries.push({
+      holder: { kind: 'network', id: vnet },
+      what: 'vlan',
+      value: String(vlan),
+      at: zone === undefined ? undefined : `zone ${zone}`,
+      origin: 'SDN',
+      unique: false,
+    });
+  for (const { ip, mac, vmid, vnet, gateway } of sources.ipam) {
+    const origin = 'SDN IPAM';
+    const holder: Holder = vmid !== undefined && !gateway ? { kind: 'guest', vmid } : { kind: 'network', id: vnet ?? 'SDN IPAM' };
+    const at = [vnet, gateway ? 'gateway' : undefined].filter((part) => part !== undefined).join(', ') || undefined;
+    entries.push({ holder, what: 'ip', value: ip, at, origin, unique: !gateway });
+    if (mac !== undefined) entries.push({ holder, what: 'mac', value: mac, at, origin, unique: !gateway });
+  }
+  return entries;
+}
+
+/** The entries that match an address query. */
+export function matchEntries(entries: readonly AddressEntry[], query: AddressQuery): readonly AddressEntry[] {
+  return entries.filter((entry) => isMatch(entry, query));
+}
+
+function isMatch(entry: AddressEntry, query: AddressQuery): boolean {
+  if (query.kind === 'ip') {
+    const range = entry.what === 'ip' ? parseIpRange(bare(entry.value)) : undefined;
+    return range !== undefined && relationOf(range, query.range) === 'inside';
+  }
+  if (query.kind === 'mac') return entry.what === 'mac' && isMacOf(entry.value, query.hex);
+  return entry.what === 'vlan' && holdsVlan(entry.value, query.vlan);
+}
+
+/** Maximum number of addresses shown per owner; the rest are only counted. */
+const MAX_VALUES = 6;
+
+/** Formats one owner's addresses with their sources: `192.0.2.10/24: cloud-init net0, agent eth0 (net0)`. */
+export function describeEntries(entries: readonly AddressEntry[]): readonly string[] {
+  const values = new Map<string, { shown: string; sources: string[] }>();
+  for (const entry of entries) {
+    const key = canonical(entry);
+    const group = values.get(key) ?? { shown: shownValue(entry), sources: [] };
+    // If an address is reported both with and without a prefix length, show the form that includes the length.
+    const shown = group.shown.includes('/') ? group.shown : shownValue(entry);
+    const source = entry.at === undefined ? entry.origin : `${entry.origin} ${entry.at}`;
+    values.set(key, { shown, sources: group.sources.includes(source) ? group.sources : [...group.sources, source] });
+  }
+  const words = [...values.values()].map(({ shown, sources }) => `${shown}: ${sources.join(', ')}`);
+  return words.length <= MAX_VALUES ? words : [...words.slice(0, MAX_VALUES), `${words.length - MAX_VALUES} more addresses`];
+}
+
+function shownValue({ what, value }: AddressEntry): string {
+  return what === 'vlan' ? `VLAN ${value}` : value;
+}
+
+/** Returns a key that is the same for all notations of an address. */
+function canonical({ what, value }: AddressEntry): string {
+  if (what === 'mac') return `mac ${hexOf(value)}`;
+  if (what !== 'ip') return `${what} ${value.toLowerCase()}`;
+  const range = parseIpRange(bare(value));
+  return range === undefined ? `ip ${value}` : `ip ${range.family} ${range.low}`;
+}
+
+/** An address with more than one owner. */
+export interface Duplicate {
+  readonly what: 'ip' | 'mac';
+  readonly value: string;
+  readonly holders: readonly { readonly holder: Holder; readonly sources: readonly string[] }[];
+}
+
+/**
+ * Finds addresses with more than one owner. It is up to the user to decide whether each is a conflict or a shared virtual address.
+ */
+export function duplicatesOf(entries: readonly AddressEntry[]): readonly Duplicate[] {
+  const addresses = entries.filter(({ unique, what }) => unique && (what === 'ip' || what === 'mac'));
+  return [...groupBy(addresses, canonical)]
+    .sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0))
+    .flatMap(([, group]): Duplicate[] => {
+      const [first] = group;
+      const holders = new Map<string, { holder: Holder; sources: string[] }>();
+      for (const { holder, origin, at } of group) {
+        const name = holderName(holder);
+        const known = holders.get(name) ?? { holder, sources: [] };
+        const source = at === undefined ? origin : `${origin} ${at}`;
+        holders.set(name, { holder, sources: [...new Set([...known.sources, source])] });
+      }
+      // Several sources may report the same address for one guest, so count distinct owners.
+      if (holders.size < 2 || (first.what !== 'ip' && first.what !== 'mac')) return [];
+      const value = first.what === 'ip' ? bare(first.value) : first.value;
+      return [{ what: first.what, value, holders: [...holders.values()] }];
+    });
+}
+
+/** Text such as `guest 100`, `node pve1` or `network labnet`. */
+function holderName(holder: Holder): string {
+  if (holder.kind === 'guest') return `guest ${holder.vmid}`;
+  return holder.kind === 'node' ? `node ${holder.node}` : `network ${holder.id}`;
+}
+
+/** Maximum number of duplicates listed; the rest are only counted. */
+const MAX_DUPLICATES = 6;
+
+/** Describes each duplicate in a sentence. */
+export function describeDuplicates(duplicates: readonly Duplicate[]): readonly string[] {
+  const words = duplicates.slice(0, MAX_DUPLICATES).map(
+    ({ value, holders }) =>
+      `${value} used by ${holders
+        .slice(0, 6)
+        .map(({ holder, sources }) => `${holderName(holder)} (${sources.join(', ')})`)
+        .join(' and ')}${holders.length > 6 ? ` and ${holders.length - 6} more` : ''}`,
+  );
+  if (words.length === 0) return [];
+  const rest = duplicates.length > MAX_DUPLICATES ? `; and ${duplicates.length - MAX_DUPLICATES} more addresses` : '';
+  const shared = duplicates.some((d) => d.what === 'ip') ? ' A virtual IP that moves between guests looks the same.' : '';
+  return [`Duplicate addresses: ${words.join('; ')}${rest}.${shared}`];
+}
+
+/** Whether any interface has no address in the configuration, because it uses DHCP or is set up inside the guest. */
+export function hasUnknownAddresses(config: GuestConfig): boolean {
+  return config.nics.some((nic) => ![nic.ip, nic.ip6].some((ip) => ip !== undefined && isIP(bare(ip)) !== 0));
+}
+
+/** Strips the prefix length and converts to lower case. */
+function bare(ip: string): string {
+  return (ip.split('/')[0] ?? '').toLowerCase();
+}

@@ -1,0 +1,149 @@
+import type { Paged, SortKey } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { dependentGuest } from '../../models/placement/dependent-guests.ts';
+import { type Dependent, dependentObjects, impactNext, impactNotes } from '../../models/placement/impact.ts';
+import { describeLostStorages } from '../../models/placement/loss-text.ts';
+import { configuredGuests } from '../../models/placement/model.ts';
+import {
+  candidateGuests,
+  type DependencyTarget,
+  type ImpactFacts,
+  parseTarget,
+  readImpactFacts,
+} from '../../models/placement/read-impact-facts.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Words } from '../../util/words/phrase.ts';
+import { speltAs } from '../../util/words/spelt-as.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+
+/** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, as cursor paging requires. */
+const RUNNING = 1;
+const NOT_RUNNING = 2;
+const OBJECTS = 3;
+
+/** The objects that depend on a target, with the headline and notes for the answer. */
+export interface Dependents {
+  readonly headline: string;
+  readonly rows: Paged<ReturnType<typeof toRow>>;
+  readonly gaps: Gaps;
+  readonly notes: readonly string[];
+  readonly next: readonly Words[];
+}
+
+/**
+ * Finds the dependents of a node, storage, bridge, VNet, VLAN or mapping. Sends one request per candidate guest, running guests
+ * first. If time runs out, returns a cursor for the rest.
+ */
+export async function dependentsOf(call: Call, text: string, page: PageRequest): Promise<Dependents> {
+  const typed = parseTarget(text);
+  const inventory = await readInventory(call);
+  const nodes = inventory.nodes.map(({ node }) => node);
+  const target = typed.kind === 'node' ? { ...typed, id: speltAs(typed.id, nodes) } : typed;
+  const facts = await readImpactFacts(call, target, inventory);
+  const candidates = candidateGuests(facts.data);
+  const readable = new Set(readableGuests(inventory).map((g) => g.vmid));
+  const rows: { key: SortKey; dependent: Dependent }[] = [];
+  const gaps: Gaps[] = [facts];
+  let unfinished: Paged<object>['unfinished'];
+  const read: ConfigScan['configs'][number][] = [];
+  for (const at of [RUNNING, NOT_RUNNING]) {
+    const here = candidates.filter((g) => isActive(g) === (at === RUNNING));
+    const rest = remainingGuests(here, page.after, at);
+    if (unfinished !== undefined || rest === undefined) continue;
+    const asked = rest.filter((g) => readable.has(g.vmid));
+    // The model of a node's loss has read the configurations already.
+    const model = facts.data.loss?.model;
+    const scan =
+      model === undefined
+        ? await scanGuestConfigs(call, asked, { current: true })
+        : { configs: configuredGuests(model, asked), gaps: NO_GAPS, stoppedAfter: undefined };
+    gaps.push(scan.gaps);
+    read.push(...scan.configs);
+    const configs = new Map(scan.configs.map(({ guest, config }) => [guest.vmid, config]));
+    for (const guest of rest) {
+      const dependent = dependentGuest(facts.data, guest, configs.get(guest.vmid));
+      if (dependent !== undefined) rows.push({ key: [at, guest.vmid], dependent });
+    }
+    unfinished = resumePoint(at, scan.stoppedAfter, 'time ran out before every guest configuration was read');
+  }
+  for (const dependent of dependentObjects(facts.data)) rows.push({ key: [OBJECTS, dependent.kind, dependent.id], dependent });
+  const all = mergeGaps(NO_GAPS, ...gaps);
+  return {
+    headline: `${headlineOf(
+      target,
+      rows.map((r) => r.dependent),
+      read.length,
+      all,
+      page.after !== undefined,
+      unfinished,
+    )}${fallout(facts.data)}`,
+    rows: paged(rows, unfinished),
+    gaps: all,
+    notes: impactNotes(facts.data, read),
+    next: impactNext(facts.data),
+  };
+}
+
+function paged(
+  rows: readonly { readonly key: SortKey; readonly dependent: Dependent }[],
+  unfinished: Paged<object>['unfinished'],
+) {
+  const keys = new Map<object, SortKey>();
+  const shown = rows.map(({ key, dependent }) => {
+    const row = toRow(dependent);
+    keys.set(row, key);
+    return row;
+  });
+  return { rows: shown, key: (row: object) => keys.get(row) ?? [9], unfinished };
+}
+
+function toRow({ kind, id, name, node, status, why, effect }: Dependent) {
+  return { status, kind, id, name, node: kind === 'node' ? undefined : node, why, effect };
+}
+
+/** What falls with an online node, beyond its own guests. */
+function fallout({ loss }: ImpactFacts): string {
+  if (loss === undefined || loss.model.hosts.get(loss.node)?.status !== 'online') return '';
+  const parts = [
+    ...(loss.quorum === 'lost' ? ['the cluster would LOSE QUORUM'] : []),
+    ...(loss.ceph?.isCertain === true ? ['CEPH WOULD STOP'] : []),
+  ];
+  const storages = loss.lostStorages.length === 0 ? '' : `; ${describeLostStorages(loss.lostStorages)}`;
+  return parts.length === 0 ? storages : `${storages}; without it ${parts.join(' and ')}`;
+}
+
+/** Builds the headline. It says "nothing depends on it" only if every guest was checked. */
+function headlineOf(
+  target: DependencyTarget,
+  dependents: readonly Dependent[],
+  read: number,
+  gaps: Gaps,
+  continued: boolean,
+  unfinished: Paged<object>['unfinished'],
+): string {
+  const guests = dependents.filter((d) => d.kind === 'guest');
+  const running = runningText(guests.filter((d) => d.status !== 'template'));
+  const others = dependents.length - guests.length;
+  const scope = `${counted(read, 'guest configuration')} checked`;
+  const title = `${target.kind} ${target.id}`;
+  const word = `${continued ? 'further ' : ''}${visiblePrefix(gaps)}`;
+  if (dependents.length === 0) {
+    const sure = gaps.coverage === 'complete' && !continued && unfinished === undefined;
+    return `${title}: ${sure ? 'nothing depends on it' : `no ${word}dependents found`} (${scope})`;
+  }
+  const objects = others === 0 || unfinished !== undefined ? '' : counted(others, 'other object');
+  if (guests.length === 0) {
+    const noGuests = continued ? 'no further dependent guests found' : 'no dependent guests found';
+    const verb = others === 1 ? 'depends' : 'depend';
+    return `${title}: ${objects === '' ? noGuests : `${noGuests}; ${objects} ${verb} on it`} (${scope})`;
+  }
+  const found = `${counted(guests.length, `${word}guest`)} (${running})`;
+  const subject = objects === '' ? found : `${found} and ${objects}`;
+  const verb = guests.length === 1 && objects === '' ? 'depends' : 'depend';
+  return `${title}: ${subject} ${verb} on it (${scope})`;
+}

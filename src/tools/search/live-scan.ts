@@ -1,0 +1,125 @@
+import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
+import type { Call } from '../../pve/api/call.ts';
+import {
+  agentPrivilege,
+  canQueryAgent,
+  type OsInfo,
+  readAgentHostName,
+  readAgentInterfaces,
+  readOsInfo,
+} from '../../pve/guests/read-agent.ts';
+import { agentEnabled, type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type LiveInterfaces, parseLxcInterfaces } from '../../pve/guests/read-guest-network.ts';
+import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+
+/** The data to request from the guests. */
+export interface LiveQuery {
+  readonly interfaces: boolean;
+  readonly hostNames: boolean;
+  readonly os?: boolean;
+}
+
+/** The live data reported by one running guest. */
+export interface LiveAnswer {
+  readonly guest: Guest;
+  /** Undefined if the configuration could not be read (containers report their addresses anyway). */
+  readonly config: GuestConfig | undefined;
+  /** Undefined if the search doesn't need interfaces, or if the guest has no agent. */
+  readonly live: LiveInterfaces | undefined;
+  readonly hostName: string | undefined;
+  readonly os?: OsInfo | undefined;
+  /** False if the guest is a VM without an enabled agent. */
+  readonly asked: boolean;
+}
+
+export interface LiveScan {
+  readonly answers: readonly LiveAnswer[];
+  readonly gaps: Gaps;
+  /** Set if time ran out: only guests up to and including this vmid were queried. */
+  readonly stoppedAfter: number | undefined;
+}
+
+/** If there are no more than this many VMs, query their agents without checking the token's privileges first. */
+const FEW = 24;
+/** Number of guests to query per batch. Kept close to the concurrency limit, so that results arrive roughly in order. */
+const CHUNK = 16;
+
+/** Returns the running guests that can be queried. Containers report their interfaces but not their host names. */
+export function queryableGuests(guests: readonly Guest[], query: LiveQuery): readonly Guest[] {
+  return guests.filter((g) => g.status === 'running' && (g.type === 'qemu' || query.interfaces));
+}
+
+/**
+ * Queries running guests for their addresses, host names or OS: containers through their node, VMs through their agent if it is
+ * enabled. An unresponsive agent takes seconds to time out, so this scan runs last, stops at the deadline, and can be resumed.
+ *
+ * @param guests the result of `queryableGuests`, sorted by vmid
+ * @param configs configurations already read (undefined if the read failed); others are read on demand
+ *
+ * Source: GET /nodes/{node}/lxc/{vmid}/interfaces (8.1+, VM.Audit), .../qemu/{vmid}/agent/{network-get-interfaces,get-host-name,get-osinfo}
+ * (VM.GuestAgent.Audit, or VM.Monitor up to 8.4), .../qemu/{vmid}/config.
+ */
+export async function scanLive(
+  call: Call,
+  guests: readonly Guest[],
+  configs: ReadonlyMap<number, GuestConfig | undefined>,
+  query: LiveQuery,
+): Promise<LiveScan> {
+  const release = await call.release();
+  const few = guests.filter((g) => g.type === 'qemu').length <= FEW;
+  const right = few ? undefined : await agentPrivilege(call);
+  const refused = right?.held === false;
+  const containers = atLeast(release, '8.1');
+  const asked = guests.filter((g) => (g.type === 'qemu' ? !refused : containers));
+  const scan = await readByGuest(call, asked, (guest) => ask(call, guest, configs, query), { chunk: CHUNK });
+  const agents: Gaps = refused
+    ? {
+        problems: [],
+        coverage: 'partial',
+        hidden: [{ what: 'what guest agents report', privilege: right.privilege, path: '/vms' }],
+      }
+    : NO_GAPS;
+  const old: Gaps =
+    !containers && guests.some((g) => g.type === 'lxc')
+      ? { ...NO_GAPS, coverage: 'unknown', why: ['addresses of containers (needs Proxmox VE 8.1 or later)'] }
+      : NO_GAPS;
+  return {
+    answers: scan.results.map(({ data }) => data),
+    gaps: mergeGaps(scan.gaps, agents, old),
+    stoppedAfter: scan.stoppedAfter,
+  };
+}
+
+async function ask(
+  call: Call,
+  guest: Guest,
+  configs: ReadonlyMap<number, GuestConfig | undefined>,
+  query: LiveQuery,
+): Promise<LiveAnswer> {
+  const where = { node: guest.node, vmid: guest.vmid };
+  const readConfig = () => readGuestConfig(call, guest, { current: true });
+  if (guest.type === 'lxc') {
+    const { data } = await call.get('/nodes/{node}/lxc/{vmid}/interfaces', where);
+    // The API returns null for a container that has stopped in the meantime.
+    const live = { source: 'container' as const, interfaces: data === null ? [] : parseLxcInterfaces(data) };
+    // The configuration is only needed to match live interfaces to configured NICs. Ignore read errors here, because the
+    // configuration scan reports them.
+    const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : (await attempt(where, readConfig)).data;
+    return { guest, config, live, hostName: undefined, asked: true };
+  }
+  const config = configs.has(guest.vmid) ? configs.get(guest.vmid) : await readConfig();
+  const none = { guest, config, live: undefined, hostName: undefined };
+  // Skip VMs whose configuration doesn't enable the agent.
+  if (!canQueryAgent(guest, agentEnabled(config?.values.get('agent')))) return { ...none, asked: false };
+  const interfaces = query.interfaces ? await readAgentInterfaces(call, guest) : undefined;
+  const hostName = query.hostNames ? await readAgentHostName(call, guest) : undefined;
+  return {
+    ...none,
+    live: interfaces === undefined ? undefined : { source: 'agent', interfaces },
+    hostName,
+    os: query.os === true ? await readOsInfo(call, guest) : undefined,
+    asked: true,
+  };
+}

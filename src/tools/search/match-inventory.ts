@@ -1,0 +1,252 @@
+import { byText } from '../../api/lenient.ts';
+import { defaultValues } from '../../pve/guests/config-defaults.ts';
+import { guestOs } from '../../pve/guests/guest-os.ts';
+import type { OsInfo } from '../../pve/guests/read-agent.ts';
+import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
+import { statusOf } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+import { scrubFreeText } from '../../redact/text/scrub-text.ts';
+import { isMacOf } from './address-book.ts';
+import { hasPart, hasValue, isKey, isListed, LISTED, type Setting, type SettingLine, valueNamed } from './match-settings.ts';
+import { type Search, wordsOfOs } from './parse-search.ts';
+
+/** A search result, with the same shape whatever its source (inventory, configurations or addresses). */
+export interface Finding {
+  readonly kind: 'guest' | 'node' | 'storage' | 'pool' | 'network';
+  /** vmid, or the object's name. */
+  readonly id: string;
+  readonly name: string | undefined;
+  readonly node: string | undefined;
+  readonly status: string | undefined;
+  readonly pool: string | undefined;
+  readonly tags: readonly string[];
+  /** What matched: `name`, `vmid`, `tag db`, `net0: ...`. */
+  readonly match: readonly string[];
+  /** Order in the answer: 0 for an exact match, 1 for a prefix match, 2 for any other. */
+  readonly rank: 0 | 1 | 2;
+}
+
+type Candidate = Omit<Finding, 'match' | 'rank'>;
+type Fields = readonly (readonly [what: string, value: string | undefined])[];
+
+const NO_GUEST_FIELDS = { name: undefined, pool: undefined, tags: [] };
+
+/** Builds a guest's row, regardless of how the guest was found. */
+export function foundGuest(guest: Guest): Candidate {
+  const { vmid, name, node, pool, tags } = guest;
+  return { kind: 'guest', id: String(vmid), name, node, status: statusOf(guest), pool, tags };
+}
+
+/** Searches the cluster resource list by name, ID, tag and pool. */
+export function searchInventory(inventory: Inventory, search: Search): readonly Finding[] {
+  const findings: Finding[] = search.setting === undefined ? [] : [...guestsListedWith(inventory, search.setting)];
+  const add = (base: Candidate, fields: Fields) => findings.push(...matchFields(base, fields, search));
+  for (const g of inventory.guests) {
+    add(foundGuest(g), [
+      ['name', g.name],
+      ['vmid', String(g.vmid)],
+      ['pool', g.pool],
+      ...g.tags.map((tag) => [`tag ${tag}`, tag] as const),
+    ]);
+  }
+  for (const n of inventory.nodes)
+    add({ ...NO_GUEST_FIELDS, kind: 'node', id: n.node, node: undefined, status: n.status }, [['name', n.node]]);
+  for (const s of mergedStorages(inventory))
+    add({ ...NO_GUEST_FIELDS, kind: 'storage', id: s.storage, node: s.nodes, status: s.status }, [['name', s.storage]]);
+  for (const pool of inventory.pools)
+    add({ ...NO_GUEST_FIELDS, kind: 'pool', id: pool, node: undefined, status: undefined }, [['name', pool]]);
+  for (const [id, network] of mergedNetworks(inventory))
+    add({ ...NO_GUEST_FIELDS, kind: 'network', id, node: network.nodes, status: network.status }, [['name', id]]);
+  return findings;
+}
+
+function guestsListedWith({ guests }: Inventory, setting: Setting): readonly Finding[] {
+  return guests.flatMap((guest): Finding[] => {
+    const values = [LISTED.get(setting.name)?.(guest) ?? []].flat().filter((value) => hasValue(value, setting));
+    return values.length === 0
+      ? []
+      : [{ ...foundGuest(guest), match: values.map((value) => `${setting.name} ${value}`), rank: 1 }];
+  });
+}
+
+/** Finds what the inventory omits: a storage's server, and the disabled storages. */
+export function searchStorageDefinitions(
+  definitions: readonly StorageDefinition[],
+  inventory: Inventory,
+  search: Search,
+): readonly Finding[] {
+  const listed = mergedStorages(inventory);
+  return definitions.flatMap(({ storage: id, enabled, server, externalMonitors }) => {
+    const { nodes, status } = listed.find(({ storage }) => storage === id) ?? {};
+    const base: Candidate = { ...NO_GUEST_FIELDS, kind: 'storage', id, node: nodes, status: enabled ? status : 'disabled' };
+    const servers = [server ?? [], externalMonitors?.split(/[\s,;]+/) ?? []].flat();
+    const fields = servers
+      .filter((host) => matches(host.replace(/^([\d.]+):\d+$/, '$1'), search))
+      .map((host) => [`server ${host}`, host] as const);
+    return matchFields(base, enabled ? fields : [['name', id], ...fields], search);
+  });
+}
+
+/** Returns the candidate as a finding if any of its fields contains the text, or the text refers to it by its name or VMID. */
+function matchFields(base: Candidate, fields: Fields, { text, names, setting }: Search): readonly Finding[] {
+  const meant = setting?.name === base.kind ? [...names, setting.value] : names;
+  const isMeant = ([what, value = '']: Fields[number]): boolean =>
+    (what === 'name' || what === 'vmid') && meant.includes(value.toLowerCase());
+  const hits = fields.filter((field) => isMeant(field) || field[1]?.toLowerCase().includes(text) === true);
+  if (hits.length === 0) return [];
+  const ranks = hits.map((field) => (isMeant(field) ? 0 : rankOf(field[1] ?? '', text)));
+  return [{ ...base, match: hits.map(([what]) => what), rank: ranks.includes(0) ? 0 : ranks.includes(1) ? 1 : 2 }];
+}
+
+function rankOf(value: string, text: string): 0 | 1 | 2 {
+  const lower = value.toLowerCase();
+  return lower === text ? 0 : lower.startsWith(text) ? 1 : 2;
+}
+
+/** One row per storage, however many nodes have it. */
+function mergedStorages(inventory: Inventory): readonly { storage: string; nodes: string; status: string }[] {
+  const groups = new Map<string, { nodes: Set<string>; states: Set<string> }>();
+  for (const row of inventory.storages) {
+    const group = groups.get(row.storage) ?? { nodes: new Set(), states: new Set() };
+    group.nodes.add(row.node);
+    group.states.add(row.status);
+    groups.set(row.storage, group);
+  }
+  return [...groups].map(([storage, { nodes, states }]) => ({
+    storage,
+    nodes: [...nodes].join(', '),
+    status: states.size === 1 ? [...states].join() : 'differs by node',
+  }));
+}
+
+function mergedNetworks(inventory: Inventory): ReadonlyMap<string, { nodes: string; status: string }> {
+  const groups = new Map<string, { nodes: string[]; states: Set<string> }>();
+  for (const row of inventory.networks) {
+    const group = groups.get(row.id) ?? { nodes: [], states: new Set() };
+    group.nodes.push(row.node);
+    group.states.add(row.status);
+    groups.set(row.id, group);
+  }
+  return new Map(
+    [...groups].map(([id, { nodes, states }]) => [
+      id,
+      { nodes: nodes.join(', '), status: states.size === 1 ? [...states].join() : 'differs by node' },
+    ]),
+  );
+}
+
+/** Keys that the inventory search already covers, and internal ones. */
+const SKIPPED: ReadonlySet<string> = new Set(['name', 'hostname', 'tags', 'meta', 'lock', 'parent']);
+/** Maximum number of matches shown per guest; the rest are only counted. */
+const MAX_MATCHES = 4;
+const MAX_VALUE_CHARS = 120;
+
+/**
+ * Returns the matching parts of a guest's configuration, such as `net0: virtio=BC:24:11:..,bridge=vmbr0`. A match in the guest's
+ * notes is shown as `notes`, without the text.
+ */
+export function searchConfig(config: GuestConfig, search: Search, reported?: OsInfo): readonly ConfigHit[] {
+  const hits: ConfigHit[] = linesOf(config, search)
+    .filter((line) => matchesLine(line, config, search))
+    .map(({ key, value, isDefault }) => ({ key, text: `${key}: ${matchingPart(value, search)}${isDefault ? ' (not set)' : ''}` }))
+    .sort((a, b) => byText(a.text, b.text));
+  const { setting } = search;
+  if (setting?.value === 'not set' && !isListed(setting) && valuesOf(config, { ...setting, value: '' }).length === 0)
+    hits.push({ text: `${setting.name}: not set` });
+  const isOsShown = reported?.name === undefined && hits.some(({ key }) => key === 'ostype');
+  if (!isOsShown) hits.unshift(...osMatches(config, reported, search).map((text) => ({ text })));
+  if (config.notes !== undefined && matchesNotes(scrubFreeText(config.notes).text, search)) hits.push({ text: 'notes' });
+  return hits.length <= MAX_MATCHES ? hits : [...hits.slice(0, MAX_MATCHES), { text: `${hits.length - MAX_MATCHES} more` }];
+}
+
+interface ConfigHit {
+  readonly key?: string;
+  readonly text: string;
+}
+
+/** Secrets were redacted when the configuration was read, so no match can rest on one. */
+function linesOf(config: GuestConfig, { setting }: Pick<Search, 'setting'>): readonly SettingLine[] {
+  const lines = [...[...config.values].map(([key, value]) => ({ key, value })), ...config.rawLines];
+  if (setting === undefined || isListed(setting)) return lines.filter(({ key }) => !SKIPPED.has(key));
+  // `onboot=` asks who has that line.
+  if (setting.value === '') return lines;
+  const defaults = [...defaultValues(config), ['cpus', summarizeConfig(config).cpus?.toString()] as const];
+  return [...lines, ...defaults.flatMap(([key, value]) => (value === undefined ? [] : { key, value, isDefault: true }))];
+}
+
+/** The values that a guest has for a setting, whatever the query's own value is. */
+export function valuesOf(config: GuestConfig, setting: Setting): readonly string[] {
+  return linesOf(config, { setting }).flatMap((line) => valueNamed(setting.name, line, config) ?? []);
+}
+
+function matchesLine(line: SettingLine, config: GuestConfig, search: Search): boolean {
+  const { setting, text, matchesKeys } = search;
+  if (!matchesKeys) return matches(line.value, search);
+  if (setting === undefined) return isKey(text, line.key) || matches(line.value, search) || matchesPair(line, text);
+  const value = valueNamed(setting.name, line, config);
+  // Raw lines and QEMU's arguments have settings of their own inside, and a line's options may be pasted together.
+  const isInside =
+    (value === undefined || text.includes(',')) && line.value.includes('=') && hasPart(line.value.toLowerCase(), text);
+  return isInside || (value !== undefined && hasValue(value, setting));
+}
+
+/** `cpu:host` and `cpu host` can be a setting as well as a volume or two words. */
+function matchesPair({ key, value }: SettingLine, text: string): boolean {
+  const [, name, wanted] = /^(\w+)[: ](.+)$/.exec(text) ?? [];
+  return name !== undefined && wanted !== undefined && isKey(name, key) && hasValue(value, { name, value: wanted });
+}
+
+function matchesNotes(notes: string, search: Search): boolean {
+  return search.setting?.name === 'description' ? notes.toLowerCase().includes(search.setting.value) : matches(notes, search);
+}
+
+/** The guest's OS, if it is the one that is searched for. */
+export function osMatches(
+  config: GuestConfig | undefined,
+  reported: OsInfo | undefined,
+  { os: wanted }: Search,
+): readonly string[] {
+  const os = guestOs(config, reported);
+  if (wanted === undefined || os === undefined) return [];
+  // Most distributions leave Linux out of their name, and an OS type of Windows stands for its servers too.
+  const isLinux = os.source === 'reported' && !/windows|bsd|solaris/i.test(os.name);
+  const words = [...wordsOfOs(os.name), ...(isLinux ? ['linux'] : []), ...(os.source === 'configured' ? ['server'] : [])];
+  const isNamed = wanted.every((word) => words.some((own) => (/^\d/.test(word) ? own === word : own.includes(word))));
+  return isNamed ? [`OS ${os.name}: ${os.source}`] : [];
+}
+
+/** Of a long list of options, only the first and those that match are shown. */
+function matchingPart(value: string, search: Search): string {
+  if (value.length <= MAX_VALUE_CHARS) return oneLine(value, MAX_VALUE_CHARS);
+  const [first = '', ...options] = value.split(/,| (?=-)/);
+  const matching = options.filter((option) => matches(option, search) || option.startsWith(`${search.setting?.name}=`));
+  if (matching.length === 0) return oneLine(value, MAX_VALUE_CHARS);
+  return oneLine([oneLine(first, MAX_VALUE_CHARS / 3), '…', ...matching].join(','), MAX_VALUE_CHARS);
+}
+
+function matches(value: string, search: Search): boolean {
+  const lower = value.toLowerCase();
+  if (search.ip) return asWhole(lower, search.text);
+  const { mac, volume, text } = search;
+  if (mac !== undefined) {
+    const found = lower.match(/\b[0-9a-f]{2}(?:[:-][0-9a-f]{2}){5}\b/g) ?? [];
+    // Digits without colons can also be a serial number or a date.
+    return found.some((address) => isMacOf(address, mac)) || (!text.includes(':') && lower.includes(text));
+  }
+  const isOnStorage = volume?.storage === undefined || lower.startsWith(`${volume.storage}:`);
+  return lower.includes(text) || (volume !== undefined && isOnStorage && lower.includes(volume.name));
+}
+
+/** Whether `text` contains `address` other than as part of a longer address. A trailing prefix length is allowed. */
+function asWhole(text: string, address: string): boolean {
+  let at = text.indexOf(address);
+  while (at >= 0) {
+    const before = text.charAt(at - 1);
+    const after = text.slice(at + address.length);
+    if (!/[0-9a-f.:]/.test(before) && !/^[0-9a-f:]|^\.\d/.test(after)) return true;
+    at = text.indexOf(address, at + 1);
+  }
+  return false;
+}

@@ -1,0 +1,375 @@
+import type { Paged, SortKey } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { attemptReading, type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import {
+  type Guest,
+  guestCoverage,
+  type Inventory,
+  readInventory,
+  reportGaps,
+  storageCoverage,
+} from '../../pve/inventory/read-inventory.ts';
+import { namelessNote } from '../../pve/inventory/resolve.ts';
+import { type AddressSources, externalIpamNote, readAddressSources } from '../../pve/sdn/read-address-sources.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import type { PageRequest } from '../common/define-tool.ts';
+import {
+  type AddressEntry,
+  type AddressQuery,
+  describeDuplicates,
+  describeEntries,
+  duplicatesOf,
+  entriesOfConfig,
+  entriesOfLive,
+  entriesOfSources,
+  hasUnknownAddresses,
+  matchEntries,
+  parseAddressQuery,
+} from './address-book.ts';
+import { type LiveAnswer, type LiveQuery, type LiveScan, queryableGuests, scanLive } from './live-scan.ts';
+import {
+  type Finding,
+  foundGuest,
+  osMatches,
+  searchConfig,
+  searchInventory,
+  searchStorageDefinitions,
+} from './match-inventory.ts';
+import { isListed } from './match-settings.ts';
+import { parseSearch, type Search } from './parse-search.ts';
+import { searchNotes } from './search-notes.ts';
+
+/**
+ * The search stage that found a row, which also determines its position in the answer: 0 for sources that need no per-guest
+ * request, 1 for guest configurations, 2 for live data from running guests. Rows of stages 1 and 2 are in scan order, so that a
+ * cursor can resume the scan.
+ */
+type Stage = 0 | 1 | 2;
+
+interface Found {
+  readonly stage: Stage;
+  readonly finding: Finding;
+}
+
+/** The search terms and search depth. */
+interface Plan {
+  readonly text: string;
+  readonly search: Search;
+  readonly address: AddressQuery | undefined;
+  /** Whether to read guest configurations. Set for deep searches, and for addresses and settings, which the inventory lacks. */
+  readonly configs: boolean;
+  /** The data to request from running guests; undefined to skip querying them. */
+  readonly live: LiveQuery | undefined;
+}
+
+const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
+
+function planOf(text: string, deep: boolean, seesSettings: boolean): Plan {
+  const search = parseSearch(text, seesSettings);
+  const address = parseAddressQuery(search.text);
+  const live: LiveQuery = {
+    interfaces: address?.kind === 'ip' || address?.kind === 'mac',
+    hostNames: address === undefined && !search.inConfigs && HOST_NAME.test(search.text),
+    os: search.os !== undefined,
+  };
+  const needsSettings = deep || (search.setting !== undefined && !isListed(search.setting));
+  return {
+    text,
+    search,
+    address,
+    configs: address !== undefined || needsSettings,
+    live: deep && (live.interfaces || live.hostNames || live.os) ? live : undefined,
+  };
+}
+
+/** The rows of a text search, with notes on how to interpret them. */
+export interface SearchResults {
+  readonly headline: string;
+  readonly rows: Paged<ReturnType<typeof toRow>>;
+  readonly gaps: Gaps;
+  readonly notes: readonly string[];
+  readonly next: readonly Words[];
+}
+
+/**
+ * Searches the inventory. A search for a setting also covers guest configurations, and one for an address or VLAN covers those, SDN and
+ * the nodes. With `deep`, configurations are searched for any text, and running guests are queried for their addresses, host names or OS.
+ */
+export async function searchCluster(call: Call, text: string, deep: boolean, page: PageRequest): Promise<SearchResults> {
+  const plan = planOf(text, deep, call.guestSettings);
+  const { search, address } = plan;
+  const [inventory, guests, storages] = await Promise.all([readInventory(call), guestCoverage(call), storageCoverage(call)]);
+  const sources =
+    address === undefined
+      ? undefined
+      : await readAddressSources(call, inventory, { addresses: address.kind !== 'vlan', vnets: address.kind === 'vlan' });
+  const readable = readableGuests(inventory);
+  const toScan = plan.configs ? remainingGuests(readable, page.after, 1) : undefined;
+  // Address searches use the running configuration, because pending addresses aren't in use yet.
+  const scan = toScan === undefined ? undefined : await scanGuestConfigs(call, toScan, { current: address !== undefined });
+  // Configurations that could not be read stay undefined, so that the next stage doesn't try again.
+  const configs = new Map<number, GuestConfig | undefined>(toScan?.map(({ vmid }) => [vmid, undefined]));
+  for (const { guest, config } of scan?.configs ?? []) configs.set(guest.vmid, config);
+  const asked =
+    plan.live !== undefined && scan?.stoppedAfter === undefined
+      ? await scanLive(call, remainingGuests(queryableGuests(readable, plan.live), page.after, 2) ?? [], configs, plan.live)
+      : undefined;
+
+  const matched: AddressEntry[] = [];
+  const match = (entries: readonly AddressEntry[]): readonly AddressEntry[] => {
+    const hits = address === undefined ? [] : matchEntries(entries, address);
+    matched.push(...hits);
+    return hits;
+  };
+  const listed = searchInventory(inventory, search);
+  // Reading the storages' definitions costs a round trip, so skip it if the search is clearly for something else.
+  const mayBeStorage = (address === undefined || search.ip) && (listed.length === 0 || listed.some((f) => f.kind === 'storage'));
+  const defined = mayBeStorage ? await attemptReading(() => readStorageDefinitions(call)) : undefined;
+  const first = [
+    ...listed,
+    ...searchStorageDefinitions(defined?.data ?? [], inventory, search),
+    ...(sources === undefined ? [] : sourceFindings(match(entriesOfSources(sources.data)), inventory)),
+  ];
+  const named = new Set(first.map((f) => (f.kind === 'guest' ? f.id : '')));
+  const vnets = sources?.data.vnets ?? [];
+  const scanned = scannedFindings(plan, scan, asked, match, vnets);
+  // A guest that the inventory has matched keeps that one row.
+  const isNamed = ({ finding }: Found): boolean => address === undefined && named.has(finding.id);
+  const merged = mergeSame([...first, ...scanned.filter(isNamed).map(({ finding }) => finding)]);
+  const second = scanned.filter((found) => !isNamed(found));
+  // Cluster-wide results come first, so skip them if the cursor has already reached the per-guest results.
+  const further = page.after !== undefined && page.after[0] !== 0;
+  const rows: Found[] = [...(further ? [] : merged.map((finding) => ({ stage: 0 as const, finding }))), ...second];
+  const nameless = address === undefined ? namelessNote(inventory) : undefined;
+  const unfinished =
+    resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
+    resumePoint(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
+  return {
+    headline: headlineOf(
+      plan,
+      `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`,
+      rows.length,
+      scan,
+      asked,
+    ),
+    rows: paged(rows, unfinished),
+    gaps: mergeGaps(
+      guests,
+      storages,
+      defined ?? NO_GAPS,
+      // Guests on offline nodes have no name or state in the inventory, and their configurations and live data can't be read.
+      readable.length < inventory.guests.length ? reportGaps(inventory) : NO_GAPS,
+      sources ?? NO_GAPS,
+      scan?.gaps ?? NO_GAPS,
+      asked?.gaps ?? NO_GAPS,
+      unknownAddressGaps(plan, scan, asked),
+    ),
+    notes: [
+      ...describeDuplicates(duplicatesOf(matched)),
+      ...(nameless === undefined ? [] : [nameless]),
+      ...externalIpamNotes(address, sources?.data),
+      ...searchNotes({ ...plan, scan, asked, hasServers: defined?.data !== undefined }, rows.length),
+    ],
+    next: unfinished === undefined ? nextStep(plan, rows.length, readable, scan) : [],
+  };
+}
+
+/** Sorts cluster-wide results (stage 0) first, by relevance, followed by per-guest results in scan order. */
+function paged(rows: readonly Found[], unfinished: Paged<object>['unfinished']): SearchResults['rows'] {
+  const keys = new Map<object, SortKey>();
+  const shown = rows.map(({ stage, finding }) => {
+    const row = toRow(finding);
+    keys.set(row, keyOf(stage, finding));
+    return row;
+  });
+  return { rows: shown, key: (row) => keys.get(row) ?? [9], unfinished };
+}
+
+const KINDS: readonly Finding['kind'][] = ['guest', 'node', 'storage', 'pool', 'network'];
+
+function keyOf(stage: Stage, f: Finding): readonly (string | number)[] {
+  return stage === 0 ? [0, f.rank, KINDS.indexOf(f.kind), f.kind === 'guest' ? Number(f.id) : f.id] : [stage, Number(f.id)];
+}
+
+function toRow(f: Finding) {
+  return {
+    ...f,
+    tags: nonEmpty(f.tags),
+  };
+}
+
+function guestFinding(guest: Guest, match: readonly string[], rank: Finding['rank']): Finding {
+  return { ...foundGuest(guest), match, rank };
+}
+
+/** Builds one row per address owner. A guest that isn't in the inventory gets a row with only its vmid. */
+function sourceFindings(entries: readonly AddressEntry[], inventory: Inventory): readonly Finding[] {
+  const groups = groupBy(entries, ({ holder }) => JSON.stringify(holder));
+  return [...groups.values()].flatMap((group): Finding[] => {
+    const [{ holder }] = group;
+    const match = describeEntries(group);
+    const bare = { name: undefined, node: undefined, status: undefined, pool: undefined, tags: [], match, rank: 0 as const };
+    if (holder.kind === 'network') return [{ ...bare, kind: 'network', id: holder.id }];
+    if (holder.kind === 'node')
+      return [
+        {
+          ...bare,
+          kind: 'node',
+          id: holder.node,
+          status: inventory.nodes.find((n) => n.node === holder.node)?.status ?? 'unknown',
+        },
+      ];
+    const guest = inventory.guests.find((g) => g.vmid === holder.vmid);
+    return [guest === undefined ? { ...bare, kind: 'guest', id: String(holder.vmid) } : guestFinding(guest, match, 0)];
+  });
+}
+
+/** Merges findings for the same object into one row. */
+function mergeSame(findings: readonly Finding[]): readonly Finding[] {
+  const groups = new Map<string, Finding>();
+  for (const f of findings) {
+    const key = `${f.kind} ${f.id}`;
+    const known = groups.get(key);
+    groups.set(
+      key,
+      known === undefined ? f : { ...known, match: [...known.match, ...f.match], rank: better(known.rank, f.rank) },
+    );
+  }
+  return [...groups.values()];
+}
+
+/** Returns the better rank. Math.min would widen the type to `number`. */
+function better(a: Finding['rank'], b: Finding['rank']): Finding['rank'] {
+  return b < a ? b : a;
+}
+
+/**
+ * Returns the guests that match by configuration, followed by those that match only by live data. Skips guests that were shown on
+ * an earlier page.
+ */
+function scannedFindings(
+  plan: Plan,
+  scan: ConfigScan | undefined,
+  asked: LiveScan | undefined,
+  match: (entries: readonly AddressEntry[]) => readonly AddressEntry[],
+  vnets: AddressSources['vnets'],
+): readonly Found[] {
+  const answers = new Map(asked?.answers.map((answer) => [answer.guest.vmid, answer]));
+  const rows: Found[] = [];
+  for (const { guest, config } of scan?.configs ?? []) {
+    const own = match(entriesOfConfig(guest.vmid, config, vnets));
+    if (own.length === 0 && searchConfig(config, plan.search).length === 0) continue;
+    const answer = answers.get(guest.vmid);
+    const texts = searchConfig(config, plan.search, answer?.os).flatMap(({ key, text }) =>
+      own.some((entry) => repeats(key, entry)) ? [] : text,
+    );
+    // Its agent can report another OS than its configuration suggests.
+    if (own.length === 0 && texts.length === 0) continue;
+    const live = answer === undefined ? [] : match(liveEntries(plan, answer));
+    rows.push({ stage: 1, finding: guestFinding(guest, [...describeEntries([...own, ...live]), ...texts], 2) });
+    answers.delete(guest.vmid);
+  }
+  for (const answer of answers.values()) {
+    const { guest, config, hostName } = answer;
+    const hits =
+      plan.address === undefined
+        ? [...hostNameHits(guest, hostName, plan.search), ...osMatches(undefined, answer.os, plan.search)]
+        : describeEntries(match(liveEntries(plan, answer)));
+    if (hits.length === 0 || (config !== undefined && matchesByConfig(plan, guest.vmid, config, vnets))) continue;
+    rows.push({ stage: 2, finding: guestFinding(guest, hits, 2) });
+  }
+  return rows;
+}
+
+function matchesByConfig(
+  plan: Plan,
+  vmid: number,
+  config: NonNullable<LiveAnswer['config']>,
+  vnets: AddressSources['vnets'],
+): boolean {
+  const { address } = plan;
+  const hit = address !== undefined && matchEntries(entriesOfConfig(vmid, config, vnets), address).length > 0;
+  return hit || searchConfig(config, plan.search).length > 0;
+}
+
+/** Whether this configuration key describes an interface that is already listed as an address match. */
+function repeats(key: string | undefined, { nic }: AddressEntry): boolean {
+  return nic !== undefined && (key === nic || key === nic.replace('net', 'ipconfig'));
+}
+
+function liveEntries(plan: Plan, { guest, config, live }: LiveAnswer): readonly AddressEntry[] {
+  return live === undefined || plan.address === undefined ? [] : entriesOfLive(guest.vmid, config, live);
+}
+
+/** Matches the host name reported by the agent, unless the guest's own name has the text. */
+function hostNameHits({ name }: Guest, hostName: string | undefined, { text, names }: Search): readonly string[] {
+  if (name?.toLowerCase().includes(text)) return [];
+  const lower = hostName?.toLowerCase();
+  return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
+}
+
+function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | undefined, asked: LiveScan | undefined): string {
+  const read = [
+    scan === undefined ? undefined : `${counted(scan.configs.length, 'guest configuration')} checked`,
+    asked === undefined ? undefined : `${counted(asked.answers.filter((a) => a.asked).length, 'running guest')} queried`,
+  ].filter((part) => part !== undefined);
+  return `${counted(count, word)} for ${JSON.stringify(plan.text)}${read.length === 0 ? '' : ` (${read.join(', ')})`}`;
+}
+
+/**
+ * Reports guests with unknown addresses (neither configured nor reported by the guest), because one of them may have the
+ * address being searched for. VMs without an agent never report addresses.
+ */
+function unknownAddressGaps(plan: Plan, scan: ConfigScan | undefined, asked: LiveScan | undefined): Gaps {
+  if (plan.address?.kind !== 'ip' || scan === undefined) return NO_GAPS;
+  const answered = new Set(asked?.answers.filter((a) => a.asked).map((a) => a.guest.vmid));
+  const open = scan.configs.filter(
+    ({ guest, config }) => !guest.template && !answered.has(guest.vmid) && hasUnknownAddresses(config),
+  );
+  if (open.length === 0) return NO_GAPS;
+  const end = asked?.stoppedAfter ?? Number.POSITIVE_INFINITY;
+  const silent = open.filter(({ guest }) => guest.status !== 'running' || guest.vmid <= end);
+  if (asked !== undefined && silent.length === 0) return NO_GAPS;
+  const why =
+    asked === undefined
+      ? `${counted(open.length, 'guest')} may have addresses that are not in their configuration (DHCP, or set inside the guest)`
+      : `addresses of ${counted(silent.length, 'guest')} are unknown (guest not running, or no agent response)`;
+  return { ...NO_GAPS, coverage: 'unknown', why: [why] };
+}
+
+function externalIpamNotes(address: AddressQuery | undefined, sources: AddressSources | undefined): readonly string[] {
+  if (address?.kind !== 'ip' || sources === undefined || sources.foreignIpams.length === 0) return [];
+  return [externalIpamNote(sources.foreignIpams)];
+}
+
+/** Suggests a deep search, and says how many guests it would query. */
+function nextStep(plan: Plan, count: number, readable: readonly Guest[], scan: ConfigScan | undefined): readonly Words[] {
+  const deep = (cost: string): Words => see('search_inventory', `query=${JSON.stringify(plan.text)} deep=true (${cost})`);
+  if (plan.live !== undefined || plan.search.setting !== undefined || readable.length === 0) return [];
+  if (scan === undefined) {
+    const { inConfigs, os, text } = plan.search;
+    if (count > 0 && !inConfigs && os === undefined) return [];
+    const asks = os === undefined ? HOST_NAME.test(text) && !inConfigs && 'host names' : 'OS';
+    const machines = asks === false ? '' : `, then queries running VMs for their ${asks}`;
+    return [deep(`reads ${readable.length} guest configurations${machines}`)];
+  }
+  // The MAC addresses that a guest reports are usually already in its configuration, so for a MAC search, only suggest querying the
+  // guests if nothing has matched.
+  if (plan.address === undefined || plan.address.kind === 'vlan' || (plan.address.kind === 'mac' && count > 0)) return [];
+  const running = scan.configs.filter(({ guest }) => guest.status === 'running');
+  const agents = running.filter(({ config }) => config.type === 'qemu' && agentEnabled(config.values.get('agent'))).length;
+  const containers = readable.filter((g) => g.type === 'lxc' && g.status === 'running').length;
+  if (agents + containers === 0) return [];
+  return [
+    deep(
+      `also queries ${counted(agents, 'guest agent')} and ${counted(containers, 'container')}; may take a few seconds if one doesn't respond`,
+    ),
+  ];
+}

@@ -1,0 +1,62 @@
+import { z } from 'zod';
+import { list, table, text } from '../../answer/spec.ts';
+import { ApiError } from '../../api/errors.ts';
+import { TARGET_KINDS } from '../../models/placement/read-impact-facts.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { query } from '../common/params.ts';
+import { dependentsOf } from './dependents-of.ts';
+import { searchCluster } from './search-cluster.ts';
+
+export const searchInventoryTool = defineTool({
+  name: 'search_inventory',
+  title: 'Find by name or address',
+  toolset: 'cluster',
+  description:
+    'Which VM has this IP, MAC address or VLAN? Finds guests, nodes, storages, pools and networks by name, vmid, tag or setting. deep=true also searches OS, disks, notes and what guest agents report. depends_on= shows which guests use or depend on a node, storage or bridge, and what breaks without it.',
+  searchHint: 'find locate where lookup which vm has ip mac address vlan disk image depends uses impact breaks node down',
+  params: {
+    query: query.describe('Name, address, VLAN, vmid, tag or setting (cpu=host)').optional(),
+    deep: z.boolean().optional(),
+    depends_on: z
+      .string()
+      .min(3)
+      .max(120)
+      .describe(`kind:id, where kind is one of ${TARGET_KINDS.join(', ')}`)
+      .optional(),
+  },
+  paged: true,
+  output: {
+    found: table({
+      kind: text(),
+      id: text(),
+      name: text(),
+      node: text(),
+      status: text(),
+      pool: text(),
+      tags: list(),
+      match: list('what matched; for addresses, with their source'),
+    }),
+    dependents: table({
+      status: text(),
+      kind: text(),
+      id: text(),
+      name: text(),
+      node: text(),
+      why: list('how it depends on the object'),
+      effect: text('what happens without it'),
+    }),
+  },
+  async run(args, call, page) {
+    if ((args.query === undefined) === (args.depends_on === undefined)) {
+      throw new ApiError('bad-argument', 'Give query (what to find) or depends_on (what to list dependents of).', {
+        hint: 'search_inventory query="10.20.0.5", or depends_on="storage:local-lvm".',
+      });
+    }
+    if (args.depends_on !== undefined) {
+      const { headline, rows, gaps, notes, next } = await dependentsOf(call, args.depends_on, page);
+      return { headline, sections: { dependents: rows }, gaps, notes, next };
+    }
+    const { headline, rows, gaps, notes, next } = await searchCluster(call, args.query ?? '', args.deep === true, page);
+    return { headline, sections: { found: rows }, gaps, notes, next };
+  },
+});

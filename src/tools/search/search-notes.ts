@@ -1,0 +1,81 @@
+/** Says what a search compared, so that "0 results" isn't taken for "there is none". */
+
+import { counted, shortList } from '../../answer/units.ts';
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import { REDACTED } from '../../redact/marker.ts';
+import { oneLine } from '../../redact/plain-text.ts';
+import { unique } from '../../util/collections/unique.ts';
+import type { AddressQuery } from './address-book.ts';
+import type { LiveQuery, LiveScan } from './live-scan.ts';
+import { valuesOf } from './match-inventory.ts';
+import { isListed, type Setting } from './match-settings.ts';
+import type { Search } from './parse-search.ts';
+
+interface Searched {
+  readonly search: Search;
+  readonly address: AddressQuery | undefined;
+  readonly live: LiveQuery | undefined;
+  readonly scan: ConfigScan | undefined;
+  readonly asked: LiveScan | undefined;
+  /** Whether the storages' servers were compared. */
+  readonly hasServers: boolean;
+}
+
+const ADDRESS_KINDS = { ip: 'an IP address or network', mac: 'a MAC address', vlan: 'a VLAN' };
+const NO_SETTINGS = "Searching by a setting's name or by OS needs the guests toolset.";
+const MAX_VALUES = 6;
+const VALUE_CHARS = 40;
+
+export function searchNotes(searched: Searched, count: number): readonly string[] {
+  const { search, scan } = searched;
+  const { setting, os, inConfigs } = search;
+  if (setting !== undefined) return count === 0 ? [settingNote(setting, scan)] : [];
+  if (!search.matchesKeys && count === 0) return [comparedNote(searched), NO_SETTINGS];
+  const isShallow = scan === undefined && (inConfigs || os !== undefined);
+  return [...(count === 0 || isShallow ? [comparedNote(searched)] : []), ...(os === undefined ? [] : osNotes(searched))];
+}
+
+function comparedNote({ search, address, live, scan, asked, hasServers }: Searched): string {
+  const hasSettings = scan !== undefined;
+  const kind = address === undefined ? (search.os === undefined ? 'text' : 'text and as an OS') : ADDRESS_KINDS[address.kind];
+  const answered = asked?.answers.filter((one) => one.asked).length ?? 0;
+  const reported = [live?.interfaces && 'addresses', live?.hostNames && 'host names', live?.os && 'OS'].filter(Boolean);
+  const compared = [
+    'names, VMIDs, tags and pools',
+    hasServers && "storages' servers",
+    address !== undefined && 'the configured networks of guests, nodes and SDN',
+    hasSettings && "guests' settings and notes",
+    answered > 0 && `the ${reported.join(' and ')} that ${counted(answered, 'running guest')} reported`,
+  ];
+  const left = [
+    hasSettings ? 'hidden values' : "guests' settings, volumes, OS and notes",
+    ...(answered === 0 ? ['what guests report'] : []),
+    'snapshots',
+    'files on storages',
+  ];
+  return `Compared as ${kind} with ${compared.filter(Boolean).join('; ')}. Not compared: ${left.join('; ')}.`;
+}
+
+/** The values that do occur show whether the query was only spelt differently. */
+function settingNote(setting: Setting, scan: ConfigScan | undefined): string {
+  const { name } = setting;
+  if (scan === undefined || isListed(setting))
+    return `Compared with each guest's ${name}, as a whole; a * at the end finds a part.`;
+  const all = scan.configs.flatMap(({ config }) => valuesOf(config, setting));
+  const values = unique(all.map((value) => oneLine(value, VALUE_CHARS))).toSorted();
+  const found =
+    values.length === 0
+      ? 'no configuration that was read has it, so it has its default or is not a setting'
+      : `its values are ${shortList(values, MAX_VALUES)}`;
+  const hidden = all.some((value) => value.includes(REDACTED)) ? ' Hidden values are not compared.' : '';
+  return `Compared with the setting or option ${name} of each guest: ${found}.${hidden} Notes were compared as text.`;
+}
+
+function osNotes({ scan, asked }: Searched): readonly string[] {
+  const reported = new Set(asked?.answers.filter(({ os }) => os?.name !== undefined).map(({ guest }) => guest.vmid));
+  const others = scan?.configs.filter(({ guest }) => !reported.has(guest.vmid)) ?? [];
+  if (others.length === 0) return [];
+  return [
+    `Of ${counted(others.length, 'guest')}, only the configured OS type was compared. It can be wrong, and names neither a VM's distribution nor a container's release.`,
+  ];
+}

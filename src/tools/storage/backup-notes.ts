@@ -1,0 +1,48 @@
+/** Why the backups on a storage take the space that they do. */
+
+import { formatBytes, shortList, sum } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { backupJobTitle, readVisibleJobs, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { keepsAll, retentionOf } from '../../pve/backups/retention.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import type { Volume } from '../../pve/storage/read-storage-content.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+/** Fewer rows speak for themselves. */
+const MANY_BACKUPS = 20;
+
+export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[] {
+  const backups = volumes.filter(({ content, vmid }) => content === 'backup' && vmid !== undefined);
+  const guests = [...groupBy(backups, ({ vmid }) => vmid)].map(([vmid, own]) => ({
+    vmid,
+    count: own.length,
+    size: sum(own.map(({ size = 0 }) => size)),
+  }));
+  if (backups.length < MANY_BACKUPS || guests.length < 2) return [];
+  const largestFirst = guests.toSorted((a, b) => b.size - a.size || b.count - a.count);
+  const amounts = largestFirst.map(
+    ({ vmid, count, size }) => `${vmid} has ${count}${size === 0 ? '' : ` (${formatBytes(size)})`}`,
+  );
+  return [`Backups by guest: ${shortList(amounts)}.`];
+}
+
+/** A job's retention overrides its storage's, so nothing is said to a token that can't see the jobs. */
+export async function readRetentionNote(
+  call: Call,
+  { storage, content = 'backup' }: Partial<Record<'storage' | 'content', string | undefined>>,
+): Promise<Reading<readonly string[]>> {
+  if (storage === undefined || content !== 'backup') return withGaps([]);
+  const definition = (await readStorageDefinitions(call)).data.find((one) => one.storage === storage);
+  if (definition?.content.includes('backup') !== true) return withGaps([]);
+  if (!(await call.rights.has('Sys.Audit', '/'))) return withGaps([]);
+  const { data: jobs = [], ...gaps } = await readVisibleJobs(call, await readInventory(call));
+  const writers = jobs.filter((job) => job.enabled && targetsOf(job).includes(storage));
+  const otherPruner = definition.plugin === 'pbs' ? 'the backup server' : '/etc/vzdump.conf';
+  const rules = [...groupBy(writers, (job) => retentionOf(job, storage, [definition]))].map(([retention, same]) => {
+    const rule = keepsAll(retention) ? `keeps every backup, unless ${otherPruner} prunes them` : `has ${retention}`;
+    return `job ${shortList(same.map(backupJobTitle))} ${rule}`;
+  });
+  return withGaps(rules.length === 0 ? [] : [`Retention: ${rules.join('; ')}.`], gaps);
+}

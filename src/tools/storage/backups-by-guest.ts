@@ -1,0 +1,46 @@
+import { bytes, int, list, type RowOf, text, time } from '../../answer/spec.ts';
+import { isoTime } from '../../answer/units.ts';
+import { flawOf } from '../../models/backups/backup-flaws.ts';
+import type { BackupCopy } from '../../models/backups/copy.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+
+export const backupColumns = {
+  vmid: int(),
+  guest: text(),
+  backups: int(),
+  newest: time(),
+  newest_size: bytes(),
+  storages: list(),
+  issues: list('problems with individual backups, with their dates'),
+};
+
+/**
+ * Condenses what may be hundreds of backups into one row per guest; those of an earlier guest with the same VMID get a row of their
+ * own. Guests with a flawed backup come first.
+ *
+ * @param now seconds since the epoch
+ */
+export function backupsByGuest(
+  volumes: readonly { readonly backup: BackupCopy | undefined; readonly guest: string | undefined }[],
+  now: number,
+): readonly RowOf<typeof backupColumns>[] {
+  const rows = [...groupBy(volumes, ({ backup, guest }) => `${backup?.vmid}\n${guest}`).values()].map((group) => {
+    const all = group.flatMap(({ backup }) => backup ?? []).sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+    const flaws = all.flatMap((backup) => {
+      const flaw = flawOf(backup, now);
+      return flaw === undefined ? [] : [`${flaw} (${backup.storage}, ${isoTime(backup.time ?? 0)?.slice(0, 10)})`];
+    });
+    const finished = all.filter(({ unfinished }) => unfinished !== true);
+    return {
+      vmid: all[0]?.vmid,
+      guest: group[0].guest,
+      backups: finished.length,
+      newest: finished[0]?.time,
+      newest_size: finished[0]?.size,
+      storages: [...new Set(all.map(({ storage }) => storage))].sort(),
+      issues: nonEmpty(flaws),
+    };
+  });
+  return rows.sort((a, b) => Number(b.issues !== undefined) - Number(a.issues !== undefined) || (a.vmid ?? 0) - (b.vmid ?? 0));
+}

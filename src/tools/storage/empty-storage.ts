@@ -1,0 +1,30 @@
+/** A directory whose disk isn't mounted is listed as empty, with no error. */
+
+import { inSentence } from '../../answer/units.ts';
+import type { Node } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+
+/** The installer puts this directory on the root file system. */
+const DEFAULT_DIRECTORY = '/var/lib/vz';
+
+export interface MountDoubt {
+  readonly text: string;
+  readonly next: Words;
+}
+
+/** For a storage on which nothing was found. Undefined unless it has the figures of the root file system. */
+export function mountDoubt(storage: Storage, all: readonly Storage[], nodes: readonly Node[]): MountDoubt | undefined {
+  const { storage: id, place = DEFAULT_DIRECTORY } = storage;
+  const onRoot = nodesWithItOnRoot(storage, nodes);
+  const [node] = onRoot;
+  if (node === undefined || place === DEFAULT_DIRECTORY) return undefined;
+  const pools = all.flatMap((one) => zfsPoolOf(one) ?? []);
+  const isLikely = nodesWithoutMount(storage, pools, nodes).length > 0;
+  const verdict = isLikely ? 'it is probably not mounted' : 'if it has a disk or pool of its own, that is not mounted';
+  return {
+    text: `${place} has the figures of the root file system of ${inSentence(onRoot)}: ${verdict}`,
+    next: see('get_metrics', `storage=${id} node=${node} timeframe=month shows whether it used to be on another file system`),
+  };
+}

@@ -1,0 +1,272 @@
+import { z } from 'zod';
+import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
+import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { examineStorages } from '../../health/subject/examine-storages.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import { isAbout } from '../../health/subject/subject.ts';
+import { type JudgedDependency, WRITE_STOPS } from '../../health/subject/write-stops.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
+import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
+import type { Dependency } from '../../pve/needs/dependencies.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
+import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
+import {
+  mergeStorages,
+  notableOptions,
+  readStorageDefinitions,
+  type Storage,
+  storageLabel,
+  storagesOf,
+} from '../../pve/storage/read-storage.ts';
+import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { optionalSteps } from '../common/facts-step.ts';
+import { asSentence, firstLine } from '../common/first-line.ts';
+import { node } from '../common/params.ts';
+import {
+  dependencyColumns,
+  findingClauses,
+  findingSections,
+  findingsTable,
+  infoNotes,
+  stepToAdvice,
+  stepToFacts,
+  worstFinding,
+} from '../common/show-findings.ts';
+import { copiesNotes, withinCeph } from './storage-on-ceph.ts';
+
+const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
+
+export const listStorage = defineTool({
+  name: 'list_storage',
+  title: 'Storage usage',
+  toolset: 'storage',
+  description:
+    'How much free space is left on each storage (local, local-lvm, NFS, PBS), and which datastore is almost full, offline or not mounted?',
+  searchHint:
+    'disk space free full usage datastore datastores storages nfs smb cifs ceph lvm local-lvm zfs local offline inactive mounted capacity',
+  params: {
+    node: node.optional(),
+    // `none` is what an iSCSI storage holds if only LVM uses it: accepted, but too rare to list.
+    content: z
+      .enum([...CONTENT_KINDS, 'none'])
+      .meta({ enum: [...CONTENT_KINDS] })
+      .optional(),
+    state: z
+      .enum([...STATES, ...WRITE_STOPS])
+      .meta({ enum: [...STATES] })
+      .optional(),
+  },
+  paged: true,
+  output: {
+    storages: table({
+      storage: text(),
+      type: text(),
+      nodes: list('its nodes; "shared" means all'),
+      state: text("inactive: enabled, but its node can't reach it; unwritable, impaired: all or some writes fail"),
+      used: percent(),
+      free: bytes('some of the unused space may be reserved'),
+      total: bytes(),
+      content: list(),
+      options: list('settings for mounting and writing'),
+      retention: extra(text('backup retention')),
+      unreachable_from: list("online nodes that can't reach it"),
+      location: text('server, path or pool'),
+    }),
+    findings: findingsTable,
+    depends_on: table(dependencyColumns, 'what the storages with a finding lie on'),
+    journal: prose('lines of the last day about the storages that are away'),
+  },
+  async run(args, call, page) {
+    const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
+    const { node } = args;
+    if (node !== undefined) requireNode(inventory, node);
+    const all = mergeStorages(inventory, definitions.data);
+    const here = node === undefined ? all : storagesOf(node, all);
+    const reported = here.filter((s) => args.content === undefined || s.content.includes(args.content));
+    // In a search for storages that are out of order, free space doesn't count, and local storages would cost a request per node.
+    const wanted = args.state === 'unwritable' || args.state === 'impaired' ? 'available' : args.state;
+    const wantsSpace = wanted === undefined || wanted === 'available';
+    const defined = wantsSpace ? definitions.data.filter(({ storage }) => reported.some((s) => s.storage === storage)) : [];
+    const [live, ceph] = await Promise.all([
+      readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory),
+      readCephStorages(call, inventory, defined),
+    ]);
+    const { silent } = live.data;
+    const matching = reported.map((s) => withLiveState(s, silent));
+    const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
+    const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: candidates, silent, node });
+    const stateOf = (storage: Storage): string => writeStopOf(storage, examined.stopped) ?? storage.state;
+    const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
+    const free = new Map(
+      [...withinCeph(live.data.free, ceph.data, defined)].map(([s, left]) => [s, stateOf(s) === 'unwritable' ? 0 : left]),
+    );
+    const unsure =
+      args.state === undefined || args.state === 'disabled'
+        ? []
+        : matching.filter((s) => s.state === 'unknown' && !found.includes(s));
+    const asked = new Set(node === undefined ? found.flatMap((s) => (s.shared ? [] : s.nodes)) : [node]);
+    const everyNode = inventory.nodes.length;
+    const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
+    const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
+    const away = found.filter((s) => hasState(s, 'inactive'));
+    const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
+    const journal = await readStorageLines(call, away, lost, examined);
+    const gaps = mergeGaps(definitions, live, ceph, reportGaps(inventory, asked), unexamined, journal);
+    const worst = worstFinding(examined);
+    const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
+    const space = room(found, free);
+    // The inventory goes on calling a storage available for five minutes after it has stopped answering.
+    const isConfirmed = live.problems.length === 0 && live.why === undefined;
+    const states = args.state === undefined ? counts(found, stateOf, isInDoubt || !isConfirmed) : ` (state: ${args.state})`;
+    const opening = `${amount(found, all, definitions)}${states}${isConfirmed ? '' : "; some states couldn't be confirmed"}`;
+    const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
+    const shown = examinedSections(examined, lost);
+    const rows = found.map((s) => ({
+      ...s,
+      type: s.plugin,
+      state: stateOf(s),
+      nodes: s.shared && s.nodes.length === everyNode ? ['shared'] : s.nodes,
+      used: shareOf(s.used, s.total),
+      free: free.get(s),
+      location: s.namespace === undefined ? s.place : `${s.place ?? ''} namespace ${s.namespace}`.trim(),
+      options: nonEmpty(definitions.data.find(({ storage }) => storage === s.storage)?.options ?? []),
+      unreachable_from: nonEmpty(s.unreachableFrom),
+    }));
+    const briefRows = rows.map((row) => ({
+      ...row,
+      options: nonEmpty(notableOptions(row.options)),
+    }));
+    return {
+      headline: line.headline,
+      sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data },
+      inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
+      gaps,
+      next: [
+        ...stepToFacts(worst, 'list_storage'),
+        ...outageStep(lost),
+        ...(worst === undefined ? disksStep(found) : stepToAdvice(worst)),
+        ...optionalSteps(examined.findings),
+      ],
+      notes: [
+        ...line.notes,
+        ...copiesNotes(ceph.data, defined),
+        ...(worst === undefined ? [] : space.map(asSentence)),
+        ...infoNotes(examined),
+        ...(sharing.length === 0
+          ? []
+          : [`These storages share a file system, so their free space is counted once: ${sharing.join('; ')}.`]),
+        ...(onRoot.length === 0
+          ? []
+          : [`Filling up ${inSentence(onRoot.map(storageLabel), 'or')} would also fill the node's root file system.`]),
+        ...(unsure.length === 0
+          ? []
+          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),
+      ],
+    };
+  },
+});
+
+/** A shared storage can be available on some nodes, and inactive on others. */
+function hasState(storage: Storage, state: Storage['state']): boolean {
+  return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
+}
+
+/** A shared storage has one row, which shows the worst that any of its nodes has. */
+function writeStopOf({ storage, nodes }: Storage, stopped: readonly JudgedDependency[]): string | undefined {
+  const own = stopped.filter(({ name, node = '' }) => name === storage && nodes.includes(node));
+  return WRITE_STOPS.find((state) => own.some(({ writeStop }) => writeStop === state));
+}
+
+/** Sort order of storage states. Within a state, the fullest storage comes first. */
+const ORDER: readonly string[] = ['inactive', ...WRITE_STOPS, 'available', 'unknown', 'disabled'];
+
+interface Sortable {
+  readonly state?: string | null | undefined;
+  readonly used?: number | null | undefined;
+  readonly storage?: string | null | undefined;
+  readonly nodes?: readonly string[] | null | undefined;
+}
+
+function sortKey(row: Sortable): SortKey {
+  return [ORDER.indexOf(row.state ?? ''), -(row.used ?? 0), row.storage ?? '', (row.nodes ?? []).join()];
+}
+
+/** The table has a storage's figures. One that is away gets a row that says where it is, and how it is mounted. */
+function examinedSections(examined: Examined, lost: readonly Dependency[]) {
+  const dependencies = examined.dependencies.flatMap((one) => {
+    if (one.kind === 'storage') return lost.includes(one) ? [{ ...one, figures: undefined }] : [];
+    return one.kind === 'interface' && lost.length === 0 ? [] : [one];
+  });
+  return findingSections({ ...examined, dependencies });
+}
+
+/** The disks under the pools weren't read. */
+function disksStep(storages: readonly Storage[]): readonly Words[] {
+  const isOnPool = storages.some(({ plugin }) => ['zfspool', 'lvm', 'lvmthin', 'rbd', 'cephfs'].includes(plugin ?? ''));
+  return isOnPool ? [see('check_health', 'checks the disks under them.')] : [];
+}
+
+/** A task that has failed on a storage often says why it is away. */
+function outageStep([first]: readonly Dependency[]): readonly Words[] {
+  return first === undefined ? [] : [see('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
+}
+
+/** What the nodes have logged about the storages that they can't reach, and about the pools, disks and links under those. */
+async function readStorageLines(
+  call: Call,
+  away: readonly Storage[],
+  lost: readonly Dependency[],
+  { dependencies, findings }: Examined,
+): Promise<Reading<string | undefined>> {
+  const below = dependencies.filter(
+    (one) => one.kind !== 'storage' && (one.isMissing === true || findings.some((found) => isAbout(found, one))),
+  );
+  const servers = away.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
+  const names = [...[...lost, ...below].map(({ name }) => name), ...servers];
+  const nodes = lost.flatMap(({ node }) => node ?? []);
+  const lines = await readLinesAbout(call, nodes, { names, hardware: away.every(({ shared }) => shared) ? 'network' : 'disk' });
+  return withGaps(pickedText(lines.data, call.now()), lines);
+}
+
+/** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */
+function names(storages: readonly Storage[]): number {
+  return new Set(storages.map((s) => s.storage)).size;
+}
+
+/** For example, `2 of 9 storages`. */
+function amount(found: readonly Storage[], all: readonly Storage[], definitions: Gaps): string {
+  const total = counted(names(all), `${visiblePrefix(definitions)}storage`);
+  return found.length === all.length ? total : `${names(found)} of ${total}`;
+}
+
+/** The free space, with each file system counted once; nothing if there is none or it is unknown. */
+function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>): readonly string[] {
+  const sum = (of: readonly Storage[]): number => byFileSystem(of).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
+  const left = sum(storages);
+  if (left === 0) return [];
+  const forBackups = sum(storages.filter((s) => s.content.includes('backup')));
+  const least = storages.some((s) => s.state === 'available' && !free.has(s)) ? 'at least ' : '';
+  const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
+  return [`${least}${formatBytes(left)} free in total${backups}`];
+}
+
+/** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
+function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isInDoubt: boolean): string {
+  const parts: string[] = ['inactive', ...WRITE_STOPS, 'disabled', 'unknown'].flatMap((state) => {
+    const n = names(storages.filter((s) => stateOf(s) === state));
+    return n === 0 ? [] : [`${n} ${state}`];
+  });
+  const halfway = storages.filter((s) => s.unreachableFrom.length > 0).length;
+  if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
+  if (storages.length === 0) return '';
+  if (parts.length > 0) return `: ${parts.join(', ')}`;
+  if (isInDoubt) return '';
+  return names(storages) === 1 ? ', available' : ', all available';
+}

@@ -1,0 +1,89 @@
+/** The table of volumes in list_storage_content, which says whose each backup is and who uses each disk. */
+
+import { bool, bytes, detail, int, list, type RowOf, type SortKey, text, time } from '../../answer/spec.ts';
+import { counted, formatBytes } from '../../answer/units.ts';
+import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { isCopyOf } from '../../models/backups/copy.ts';
+import { REUSED } from '../../models/backups/orphans.ts';
+import { readCreationTimes } from '../../models/backups/read-creation-times.ts';
+import { isOrphan, useText, type VolumeUse } from '../../models/placement/volume-use.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { ABSENCE_LABELS, absenceOf } from '../../pve/inventory/resolve.ts';
+import type { Volume } from '../../pve/storage/read-storage-content.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { readVolumeUses } from './read-volume-uses.ts';
+
+export const volumeColumns = {
+  volid: text(),
+  node: text('for a local storage, if several are shown'),
+  content: text(),
+  vmid: int(),
+  guest: text("its name; if it isn't visible, whether it was deleted"),
+  size: bytes(),
+  time: time(),
+  format: detail(text()),
+  verified: text('PBS: ok, failed or none'),
+  encrypted: bool(),
+  flags: list(),
+  notes: text(),
+};
+
+/** @param home the node of the volumes, if they are all on one local storage */
+export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], inventory: Inventory, home?: string) {
+  const guests = new Map(inventory.guests.map((g) => [g.vmid, g]));
+  const unseen = volumes.flatMap(({ vmid: of }) => (of === undefined || guests.has(of) ? [] : [of]));
+  const absence = await absenceOf(call, unseen, unseen.length === 0 ? NO_GAPS : await guestCoverage(call));
+  const backups = volumes.flatMap(({ backup }) => backup ?? []);
+  const owners = [...new Set(backups.flatMap(({ vmid: of }) => guests.get(of ?? 0) ?? []))];
+  const disks = new Map(
+    volumes
+      .filter(({ content, vmid: of }) => of !== undefined && (content === 'images' || content === 'rootdir'))
+      .map((v) => [v, { ...v, node: v.node ?? home }]),
+  );
+  const [{ data: creationTimes, ...birthGaps }, uses] = await Promise.all([
+    readCreationTimes(call, inventory, owners, backups),
+    readVolumeUses(call, [...disks.values()], inventory),
+  ]);
+  const useOf = (v: PlacedVolume): VolumeUse => {
+    const disk = disks.get(v);
+    return (disk === undefined ? undefined : uses.data.get(disk)) ?? { kind: 'unknown' };
+  };
+  const nameOf = ({ vmid: of, backup }: Volume): string | undefined => {
+    const guest = guests.get(of ?? 0);
+    if (guest === undefined) return of === undefined ? undefined : ABSENCE_LABELS[absence(of)];
+    return backup === undefined || isCopyOf(backup, guest, creationTimes) ? guest.name : REUSED;
+  };
+  return {
+    gaps: mergeGaps(birthGaps, uses),
+    orphans: volumes.filter((v) => isOrphan(useOf(v))),
+    rows: volumes.map((v) => toRow(v, nameOf(v), useOf(v))),
+    key: (row: RowOf<typeof volumeColumns>): SortKey => [row.content ?? '', -(row.time ?? 0), row.volid ?? '', row.node ?? ''],
+  };
+}
+
+export function orphansClause(orphans: readonly Volume[]): string {
+  const size = formatBytes(orphans.reduce((sum, v) => sum + (v.size ?? 0), 0));
+  return orphans.length === 0 ? '' : `; ${counted(orphans.length, 'orphaned disk')} (${size})`;
+}
+
+export type PlacedVolume = Volume & { readonly node?: string | undefined };
+
+function toRow(v: Volume, guest: string | undefined, use: VolumeUse) {
+  const used = useText(use, v);
+  const flags = [
+    ...(used === undefined ? [] : [isOrphan(use) ? `orphaned: ${used}` : used]),
+    ...(v.backup?.unfinished === true ? ['unfinished'] : []),
+    ...(v.backup?.mayBeUnfinished === true ? ['may be unfinished'] : []),
+    ...(v.backup?.protected === true ? ['protected'] : []),
+    ...(v.parent === undefined ? [] : [`clone of ${v.parent}`]),
+  ];
+  return {
+    ...v,
+    guest,
+    verified: v.backup?.verification,
+    encrypted: v.backup?.encrypted,
+    flags: nonEmpty(flags),
+    notes: v.backup?.notes,
+  };
+}

@@ -1,0 +1,59 @@
+/** What the health checks find now about what a task needed, whether or not its log names it. */
+
+import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { exactly } from '../../pve/related-lines/guest-patterns.ts';
+import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
+import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { backupOutcomes } from '../../pve/tasks/task-failure.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+
+/** Tasks that bring a guest's network up. */
+const USES_NETWORK = ['start', 'reboot', 'migrate', 'resume', 'ha-start', 'ha-migrate'] as const;
+
+export async function examineTask(
+  call: Call,
+  inventory: Inventory,
+  { node, type }: Pick<Task, 'node' | 'type'>,
+  { guests, storages, candidates, target }: Involved,
+  log: string,
+): Promise<Reading<Examined>> {
+  const nodes = target === undefined ? [node] : [node, target];
+  const { data: definitions = [], ...defined } = await attemptReading(() => readStorageDefinitions(call));
+  const placed = definitions.filter(
+    (one) => candidates.some(({ storage }) => storage === one.storage) && (mentionsPlace(log, one) || mentionsServer(log, one)),
+  );
+  const named = [...storages, ...placed].map(({ storage }) => storage);
+  const operations: Operation[] = [
+    { node, storages: named },
+    ...guests.flatMap((guest) => nodes.map((name) => ({ node: name, guest, usesNetwork: does({ type }, ...USES_NETWORK) }))),
+  ];
+  const examined = await examineOperations(call, inventory, operations, { home: node });
+  return withGaps(examined.data, defined, examined);
+}
+
+/** The same for a task whose log isn't at hand. */
+export async function examineListedTask(call: Call, inventory: Inventory, task: Task): Promise<Reading<Examined>> {
+  const log = await attempt({ node: task.node }, () => readTaskLogForSearch(call, task.node, task.upid));
+  const lines = log.data?.lines ?? [];
+  const text = [task.status, ...lines.map((line) => line.text)].join('\n');
+  const involved = involvedIn(task.node, vmidsOfTask(task, backupOutcomes(lines)), text, inventory);
+  const examined = await examineTask(call, inventory, task, involved, text);
+  return withGaps(examined.data, log, examined);
+}
+
+/** A short host name can be any word, so only an address or a full name counts. */
+export function mentionsServer(log: string, { server = '' }: Pick<StorageDefinition, 'server'>): boolean {
+  return /[.:]/.test(server) && new RegExp(exactly(server)).test(log);
+}
+
+/** True if the log names something in the storage's directory, dataset or volume group, as the programs under a task do. */
+function mentionsPlace(log: string, { plugin, path, place, vgname }: StorageDefinition): boolean {
+  const parents = [path, plugin === 'zfspool' ? place : undefined, vgname].filter((parent) => parent !== undefined);
+  return parents.some((parent) => new RegExp(`(?:^|[\\s'"(=]|/dev/(?:zvol/)?)${escapedForPattern(parent)}/\\w`, 'm').test(log));
+}

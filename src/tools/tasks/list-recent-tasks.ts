@@ -1,0 +1,321 @@
+import { z } from 'zod';
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
+import { counted, formatDuration } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import {
+  errorOf,
+  type Gaps,
+  mergeGaps,
+  NOT_ASKED,
+  type Reading,
+  truncationGaps,
+  visiblePrefix,
+  withGaps,
+} from '../../api/reading.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
+import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readPeriod } from '../../pve/inventory/read-zone.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
+import {
+  FAILURES,
+  JOBS_NAME_NO_GUEST,
+  nameOfTask,
+  newestTaskFirst,
+  ranSince,
+  readTasks,
+  startTicks,
+  type Task,
+  type TaskList,
+  type TaskState,
+  taskVmid,
+} from '../../pve/tasks/read-tasks.ts';
+import { foldRoutine } from '../../pve/tasks/routine.ts';
+import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { noSuch } from '../../toolkit/no-such.ts';
+import { DAY, HOUR } from '../../util/time/durations.ts';
+import { type MissingTools, phrase, see, textFor } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { node, since, until, vmid } from '../common/params.ts';
+import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
+import { examineListedTask } from './examine-task.ts';
+import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
+
+/** How far back to look for consecutive failures, in seconds. */
+const ROW_SPAN = 30 * DAY;
+/** Maximum number of logs that are read for one answer. */
+const MAX_CAUSES = 10;
+/** An older task's log may be gone, in seconds. */
+const LOG_KEPT = 7 * DAY;
+const STATES = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;
+
+/** The words before and after "tasks" in the headline. */
+const STATE_WORDS: Readonly<Record<(typeof STATES)[number], readonly [string, string]>> = {
+  running: ['running ', ''],
+  ok: ['successful ', ''],
+  warning: ['', ' with warnings'],
+  failed: ['failed ', ''],
+  unknown: ['', ' with an unknown result'],
+  problem: ['', ' with problems'],
+};
+
+export const listRecentTasks = defineTool({
+  name: 'list_recent_tasks',
+  title: 'Recent tasks',
+  toolset: 'tasks',
+  description:
+    'What failed last night? Which jobs are running now? Who started or stopped a VM? History of recent activity on all nodes, newest first. state=problem shows only failures; get_task shows why.',
+  searchHint: 'jobs activity history failed running who started stopped migration migrated log events user errors last night',
+  params: {
+    node: node.optional(),
+    state: z.enum(STATES).describe('"problem" means failed or unknown').optional(),
+    type: z.string().max(40).describe('backup, migrate, qmstart, ...').optional(),
+    user: z.string().max(80).optional(),
+    vmid: vmid.optional(),
+    since: since.optional(),
+    until: until.optional(),
+  },
+  paged: true,
+  output: {
+    tasks: table({
+      start: time(),
+      took: duration(),
+      node: text(),
+      type: text(),
+      id: text("the task's subject: a vmid for guest tasks"),
+      guest: text(),
+      user: text(),
+      state: text(),
+      status: text('only when it is not OK'),
+      why: text('from the log of the newest run'),
+      times: int('consecutive failures, or successful runs of a recurring task'),
+      since: time('when the first of them began'),
+      succeeded_later: time('the next run of a failed task, if it succeeded'),
+      upid: text(),
+    }),
+    depends_on: table(dependencyColumns, 'what the newest failed task needed, if that has a problem now'),
+    log_excerpt: prose('of the newest task that failed or warned'),
+  },
+  nodeOf: (args) => args.node,
+  async run(args, call, page) {
+    const inventory = await readInventory(call);
+    if (args.node !== undefined) requireOnlineNode(inventory, args.node);
+    const { from, to, notes: ofPeriod } = await readPeriod(call, args, page.asked);
+    // Look further back for problems, because a run of failures may have begun before the requested time span.
+    const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
+    // Without a period, the answer is about all that the nodes have kept.
+    const period = { since, until: to, completeSince: args.state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0) };
+    // A lower limit wouldn't be faster, because a node scans its whole list anyway.
+    const reading = await readTasks(call, inventory, { node: args.node, ...period, perNode: ALL_TASKS });
+    if (reading.data.answered === 0) throw noneAnswered(reading, inventory);
+    const { state, ...others } = args;
+    const alike = reading.data.tasks.filter(filterOf(others));
+    const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
+    const tasks = alike.filter(filterOf(args)).filter(isInSpan);
+    const isSurvey = [state, args.type, args.vmid].every((filter) => filter === undefined);
+    const streaks = isTrouble(state) ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
+    // These logs are read for every page, so that all pages join the same rows.
+    const ofJobs = joinable(streaks).map(({ last }) => last);
+    const known = await readCauses(call, ofJobs, inventory.guests, MAX_CAUSES);
+    const rows = isTrouble(state)
+      ? joinByCause(streaks, known.data, alike)
+      : foldRoutine(tasks, isSurvey && from !== undefined ? (to ?? page.asked) - from : 0);
+    const keyed = rows.map((row) => ({ ...row, ...row.last })).sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
+    const { after, limit } = page;
+    const shown = keyed.filter((row) => after === undefined || compareSortKeys(sortKey(row), after) > 0).slice(0, limit);
+    const open = shown.filter(({ upid }) => !known.data.has(upid));
+    const quote = after === undefined && page.fields === undefined ? toQuote(shown, state) : undefined;
+    const evidence = await readEvidence(call, inventory.guests, { explain: open, max: MAX_CAUSES, quote });
+    const { causes, excerpt } = evidence.data;
+    const isUnresolved = quote !== undefined && FAILURES.includes(quote.state) && quote.recovery === undefined;
+    const examined = isUnresolved && !isSurvey ? await examineListedTask(call, inventory, quote) : NOT_ASKED;
+    const lockHolder = isUnresolved ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
+    const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
+    const hung = state === 'failed' || state === 'problem' ? alike.filter((task) => runsSince(task, hungSince)) : [];
+    // Without an excerpt, the log has no more than the row, or is gone.
+    const toOpen = hung[0] ?? (excerpt !== undefined || !call.logExcerpts ? quote : undefined);
+    const isOfOneKind = args.type !== undefined || args.vmid !== undefined;
+    const newest =
+      isOfOneKind && (toOpen ?? quote) === undefined ? shown.find((task) => ranSince(task, page.asked - LOG_KEPT)) : undefined;
+    const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
+    const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
+    const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
+    const total = counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`);
+    const caveat = reading.problems.length === 0 ? '' : ' (from the nodes that responded)';
+    const hasDropped =
+      state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
+    const reach = hasDropped ? '; the oldest tasks of this period are no longer listed' : '';
+    const byState = state === undefined || state === 'problem' ? summary(tasks) : '';
+    const stuck = hung.length === 0 ? '' : `; ${counted(hung.length, 'running task')} may be stuck`;
+    const nearMiss = tasks.length === 0 ? nearMissClause(args, reading.data.tasks.filter(isInSpan), inventory) : '';
+    const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
+      ...t,
+      took: t.end === undefined || t.start === undefined ? undefined : t.end - t.start,
+      guest: names.get(taskVmid(t) ?? -1),
+      status: t.state === 'ok' || t.state === 'running' ? undefined : t.status,
+      why: known.data.get(t.upid) ?? causes.get(t.upid),
+      succeeded_later: recovery?.start,
+      ...(count === 1 ? {} : { times: count, since }),
+    });
+    const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
+    const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
+    return {
+      headline: `${total}${rest}${caveat}${byState}${nearMiss}${reach}${stuck}${lockHolder.data ?? ''}`,
+      sections: {
+        tasks: { rows: keyed.map(rowOf), key: sortKey },
+        depends_on: examined.data && faultRows(examined.data, args.node),
+        log_excerpt: excerpt,
+      },
+      // Who started a task doesn't tell why it failed, and its upid has the user.
+      inText:
+        isTrouble(state) && page.fields === undefined
+          ? { tasks: { rows: keyed.map((row) => ({ ...rowOf(row), user: undefined })), key: sortKey } }
+          : undefined,
+      inExport: { tasks: { rows: everyRun, key: sortKey } },
+      gaps: mergeGaps(
+        reading,
+        known,
+        evidence,
+        examined,
+        lockHolder,
+        truncationGaps(reading.data.more, `only the newest ${ALL_TASKS} tasks of each node were read`),
+      ),
+      notes: [
+        ...ofPeriod,
+        ...hung.map(
+          (task) =>
+            `${nameOfTask(task)} may be stuck: running for ${formatDuration(page.asked - (task.start ?? 0))} (${task.upid}).`,
+        ),
+        ...(quote === undefined || excerpt === undefined ? [] : [`log_excerpt is from ${quote.upid}`]),
+        ...unmatched(args, reading, call.missing),
+        ...(isSurvey && rows.length < tasks.length
+          ? ['Recurring tasks come last, one row for each result; type= lists every run.']
+          : []),
+        ...(args.vmid === undefined || !matchesType('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
+        ...(unread === 0
+          ? []
+          : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
+      ],
+      next: [
+        ...(await readServerSideSteps(
+          call,
+          shown.filter(({ recovery }) => recovery === undefined),
+        )),
+        ...(toOpen === undefined ? [] : [see('get_task', `upid=${toOpen.upid} shows its log and what it needed.`)]),
+        ...(newest === undefined ? [] : [see('get_task', `upid=${newest.upid} shows the newest log.`)]),
+        ...stepToFacts(examined.data && urgentFault(examined.data), 'list_recent_tasks'),
+        ...(args.node === undefined ? stepToAbsentNode(inventory) : []),
+      ],
+    };
+  },
+});
+
+/** The newest task that failed or warned. A list of all tasks doesn't dwell on a failure that is over. */
+function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Task & Streak) | undefined {
+  const troubled = rows.filter((row) => isTroubled(row) && (isTrouble(state) || row.recovery === undefined));
+  return troubled.toSorted(newestTaskFirst)[0];
+}
+
+/** The failures that the filters leave out, but that "0 failed tasks" would seem to deny. */
+function nearMissClause(filters: Filters, tasks: readonly Task[], { guests }: Inventory): string {
+  if (filters.state !== 'failed' && filters.state !== 'problem') return '';
+  const died = tasks.filter(filterOf({ ...filters, state: 'unknown' }));
+  if (died.length > 0) return `, but ${died.length} ended without a result (state=problem)`;
+  const host = guests.find(({ vmid }) => vmid === filters.vmid)?.node;
+  const failed = tasks.filter(filterOf({ ...filters, vmid: undefined }));
+  const jobs = failed.filter((task) => task.node === host && does(task, 'backup') && taskVmid(task) === undefined);
+  return jobs.length === 0 ? '' : ` of its own, but ${counted(jobs.length, 'backup run')} for several guests failed on ${host}`;
+}
+
+function runsSince(task: Task, time: number): boolean {
+  return task.state === 'running' && !does(task, 'console') && (task.start ?? time) < time;
+}
+
+/** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
+function noneAnswered({ problems, why }: Gaps, { nodes }: Inventory): ApiError {
+  const problem = problems.find((p) => nodes.some((n) => n.status === 'online' && n.node === p.where.node)) ?? problems[0];
+  if (problem !== undefined)
+    return errorOf(problem, problem.where.node === undefined ? undefined : `The tasks of ${problem.where.node}`);
+  return new ApiError('timeout', `No node returned its tasks${why === undefined ? '' : `: ${why}`}.`);
+}
+
+interface Sortable {
+  readonly isRoutine?: boolean;
+  readonly state?: string | null | undefined;
+  readonly start?: number | null | undefined;
+  readonly upid?: string | null | undefined;
+}
+
+/** What people did comes first, then routine that went wrong, then routine that succeeded. */
+function sortKey({ isRoutine, state, start, upid }: Sortable): SortKey {
+  const rank = isRoutine ? 1 + Number(state === 'ok') : 0;
+  return [rank, -(start ?? 0), -startTicks(upid), upid ?? ''];
+}
+
+interface Filters {
+  readonly state?: (typeof STATES)[number] | undefined;
+  readonly type?: string | undefined;
+  readonly user?: string | undefined;
+  readonly vmid?: number | undefined;
+}
+
+/** Filters locally, because the API's filters don't support token names and drop running tasks. */
+function filterOf({ state, type, user, vmid }: Filters): (task: Task) => boolean {
+  const states = statesOf(state);
+  return (task) =>
+    (states === undefined || states.includes(task.state)) &&
+    matchesType(task.type, type) &&
+    (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true) &&
+    (vmid === undefined || taskVmid(task) === vmid);
+}
+
+function statesOf(state: Filters['state']): readonly TaskState[] | undefined {
+  return state === 'problem' ? FAILURES : state && [state];
+}
+
+function isTrouble(state: Filters['state']): boolean {
+  return state !== undefined && state !== 'running' && state !== 'ok';
+}
+
+/** Reports a type or user filter that matches no tasks at all, because it may be a typo. */
+function unmatched({ type, user }: Filters, reading: Reading<TaskList>, missing: MissingTools | undefined): readonly string[] {
+  const { tasks } = reading.data;
+  const wanted = [
+    ['task of type', type, { type }, tasks.map((t) => t.type)],
+    ['task started by', user, { user }, tasks.flatMap((t) => t.user ?? [])],
+  ] as const;
+  return wanted.flatMap(([what, given, filter, known]) => {
+    if (given === undefined || tasks.some(filterOf(filter))) return [];
+    const { message, hint } = noSuch(what, given, known, reading);
+    return [textFor(missing, phrase`${message} ${hint ?? ''}`)];
+  });
+}
+
+/** Whether a filter value matches a task type: `start` matches qmstart and vzstart, `migrate` matches qmigrate and vzmigrate. */
+function matchesType(type: string, word: string | undefined): boolean {
+  if (word === undefined) return true;
+  return word === 'backup' ? type === 'vzdump' : ['', 'qm', 'vz', 'q'].some((prefix) => type === `${prefix}${word}`);
+}
+
+function summary(tasks: readonly Task[]): string {
+  const count = (state: TaskState): number => tasks.filter((t) => t.state === state).length;
+  const parts = (['running', 'failed', 'warning', 'unknown'] as const).flatMap((s) =>
+    count(s) === 0 ? [] : [`${count(s)} ${s === 'warning' ? 'with warnings' : s}`],
+  );
+  return parts.length === 0 ? '' : `: ${parts.join(', ')}`;
+}
+
+/** Names the task that held the lock which a failed one met. */
+async function readLockHolderClause(call: Call, task: Task, listed: readonly Task[]): Promise<Reading<string | undefined>> {
+  if (task.start === undefined || !metLock(task.status)) return NOT_ASKED;
+  const failed = { ...task, start: task.start };
+  const ofNode = listed.filter(({ node }) => node === task.node);
+  const { data: lockHolder, ...gaps } = await readLockHolder(call, failed, ofNode);
+  return withGaps(lockHolder && `; when the failed ${nameOfTask(task)} began, ${lockHolderText(lockHolder, failed)}`, gaps);
+}

@@ -1,0 +1,26 @@
+/** What came before a failed task on its node: another task on its guest. It need not be the cause. */
+
+import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readTasks, type Task, type TaskList } from '../../pve/tasks/read-tasks.ts';
+import { DAY } from '../../util/time/durations.ts';
+import { type FailedTask, readLockHolder } from './read-lock-holder.ts';
+
+const TASKS_SEARCHED = 200;
+
+interface BeforeTask {
+  /** Its node's tasks, up to itself. */
+  readonly listed: TaskList | undefined;
+  readonly lockHolder: Task | undefined;
+}
+
+/** Source: GET /nodes/{node}/tasks. */
+export async function readBeforeTask(call: Call, inventory: Inventory, task: FailedTask): Promise<Reading<BeforeTask>> {
+  const { node, start } = task;
+  const query = { node, since: start - 7 * DAY, until: start + 1, perNode: TASKS_SEARCHED };
+  const listed = await attemptReading(() => readTasks(call, inventory, query), { node });
+  const tasks = listed.data?.tasks;
+  const lockHolder = tasks === undefined ? NOT_ASKED : await readLockHolder(call, task, tasks);
+  return withGaps({ listed: listed.data, lockHolder: lockHolder.data }, deniedAsHidden(listed, 'earlier tasks'), lockHolder);
+}

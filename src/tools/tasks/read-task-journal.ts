@@ -1,0 +1,65 @@
+/** What the journal says about a task's guests and their node while it ran. QEMU's own errors are there, and not in the task's log. */
+
+import { NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Digest, LineGroup } from '../../logs/digest.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
+import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/node-lines.ts';
+import { pickedText, pickLines } from '../../pve/related-lines/read-lines-about.ts';
+import type { Involved } from '../../pve/tasks/involved.ts';
+import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { FailedTask } from './read-lock-holder.ts';
+
+/**
+ * Undefined if there are no such lines, or the task is older than a day, or the caller may not read the journal.
+ *
+ * @param config that of the task's only guest
+ * @param listed its node's tasks, up to itself
+ */
+export async function readTaskJournal(
+  call: Call,
+  inventory: Inventory,
+  { upid, node, start }: FailedTask,
+  { guests, target = node }: Involved,
+  config: GuestConfig | undefined,
+  listed: TaskList | undefined,
+): Promise<Reading<string | undefined>> {
+  if (call.journal !== 'allowed' || guests.length === 0 || start < call.now() / 1000 - DAY) return NOT_ASKED;
+  const nodes = [...new Set([target, node])].filter((name) => isOnline(inventory.nodes, name));
+  const digests = await readLastDayDigests(call, nodes);
+  // Most failures are explained without the journal, so a token that lacks it isn't told so at each of them.
+  if (digests.data.length === 0) return digests.hidden.length > 0 ? NOT_ASKED : withGaps(undefined, digests);
+
+  // Only the list of tasks says when one ended.
+  const task = listed?.tasks.find((each) => each.upid === upid);
+  if (listed === undefined || task?.end === undefined)
+    return withGaps(undefined, truncationGaps(true, "the journal wasn't searched, because the task's end isn't known"));
+  const subjects = guests.map(({ vmid }) => ({ vmid, config }));
+  const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, listed));
+  return withGaps(pickedText(lines, call.now()), digests);
+}
+
+/** @param listed its node's tasks, up to itself */
+export function linesOfTask(
+  digest: Digest,
+  task: Task,
+  guests: readonly LoggedGuest[],
+  listed: Pick<TaskList, 'tasks' | 'more'>,
+): readonly LineGroup[] {
+  const period = timeOfTask(task);
+  const about = guests.map((guest) => linesAboutGuest(digest, guest));
+  const during = about.flatMap(({ own }) => own).filter((group) => !group.isProvoked && cameIn(group, period));
+  const ofNode = linesAtTheTime(about[0]?.ofNode ?? [], [period]);
+  const boot = does(task, 'start') ? digest.boots.findLast(({ time }) => time <= period.from)?.time : undefined;
+  const earlier = listed.tasks.filter(({ id }) => id === task.id);
+  // A start that worked can be missing from a list that was cut.
+  const knownSince = listed.more ? reachesBackTo(listed.tasks) : 0;
+  const starts = boot === undefined || boot < knownSince ? undefined : failedStartsSince(boot, earlier);
+  const ofBoot = boot === undefined || starts === undefined ? [] : linesOfBoot(digest, boot, starts);
+  return [...during, ...ofBoot, ...ofNode].filter((group) => !echoes(group, [task]));
+}

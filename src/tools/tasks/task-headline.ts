@@ -1,0 +1,80 @@
+/** The first line of get_task's answer: how the task ended, in its own words. */
+
+import { counted } from '../../answer/units.ts';
+import type { Gaps } from '../../api/reading.ts';
+import { shortenError } from '../../logs/error-line.ts';
+import { labelled } from '../../pve/inventory/guest-names.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
+import type { TaskState, TaskStatus } from '../../pve/tasks/read-tasks.ts';
+import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { actionName } from '../../pve/tasks/task-types.ts';
+import { FIRST_LINE_CHARS, type FirstLine, firstLine } from '../common/first-line.ts';
+
+interface TaskFacts {
+  readonly type: string;
+  readonly id: string;
+  readonly node: string;
+  readonly status: TaskStatus;
+  /** What its log adds to its status. */
+  readonly cause: string | undefined;
+  /** Those of a task that succeeded, most severe first. */
+  readonly errors: readonly SurvivedError[];
+  readonly guests: readonly Guest[];
+  readonly isOfHa?: boolean;
+  /** Set for a request that HA was handed. */
+  readonly outcome?: RequestOutcome | undefined;
+}
+
+const ENDINGS: Readonly<Record<TaskState, string>> = {
+  running: 'is running',
+  ok: 'succeeded',
+  warning: 'ended with warnings',
+  failed: 'failed',
+  unknown: 'ended with an unknown result',
+  closed: 'ended when its console was closed',
+};
+
+/** These end with OK whatever became of the tasks that they started, and don't log it. */
+export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
+
+/** The sections have the whole of a quote that is shortened. */
+const QUOTED_CHARS = [FIRST_LINE_CHARS, 200, 170, 140, 100];
+
+export function taskHeadline(task: TaskFacts, gaps: Gaps): FirstLine {
+  const { type, id, node, isOfHa, outcome } = task;
+  const { ending, quote } = outcome === undefined ? resultOf(task) : resultOfRequest(outcome);
+  const wordings = quote === undefined ? [] : QUOTED_CHARS.map((chars) => shortenError(quote, chars));
+  return firstLine(
+    `Task ${type}${id === '' ? '' : ` ${id}`} on ${node}${isOfHa ? ', run by HA,' : ''} ${ending}`,
+    [wordings],
+    gaps,
+    ': ',
+  );
+}
+
+function resultOfRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {
+  if (task === undefined)
+    return { ending: 'only passed a request to HA, and no task was seen to carry it out', quote: undefined };
+  const ending = `only passed a request to HA, whose ${actionName(task)} on ${task.node} ${ENDINGS[task.state]}`;
+  return { ending, quote: task.state === 'ok' ? undefined : (cause ?? task.status) };
+}
+
+function resultOf({ type, status, cause, errors, guests }: TaskFacts): { ending: string; quote: string | undefined } {
+  const { state, exitStatus = '' } = status;
+  const warnings = state === 'warning' ? /^WARNINGS: (\d+)$/.exec(exitStatus)?.[1] : undefined;
+  const ending = warnings === undefined ? ENDINGS[state] : `ended with ${counted(Number(warnings), 'warning')}`;
+  const [worst] = errors;
+  // A harmless error matters less than the warning that the status counts.
+  if (worst !== undefined && (cause === undefined || isHarmful(worst))) {
+    const whose = worst.vmid === undefined ? '' : `${labelled(worst.vmid, guests)}: `;
+    return {
+      ending: `${state === 'ok' ? 'ended OK' : ending}, but logged ${counted(errors.length, 'error')}`,
+      quote: `${whose}${describeError(worst)}`,
+    };
+  }
+  if (state === 'ok' && IGNORES_RESULTS.has(type))
+    return { ending: "finished; each guest's own task has its result", quote: cause };
+  const saysMore = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
+  return { ending, quote: cause ?? (saysMore ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
+}

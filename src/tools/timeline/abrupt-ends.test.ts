@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { digestOfRows } from '../../../test/support/digest.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
+
+function end(lastSeen: number, node = 'n1', after: 'abrupt' | 'clean' = 'abrupt'): TimelineEvent {
+  return { time: lastSeen + 200, lastSeen, source: 'boot', grade: 'error', node, vmid: undefined, what: '', after };
+}
+
+function task(start: number, more: Partial<Task> = {}): Task {
+  return {
+    upid: `${start}`,
+    node: 'n1',
+    type: 'qmstart',
+    id: '140',
+    user: 'a@pve',
+    start,
+    end: start + 2,
+    state: 'ok',
+    status: 'OK',
+    ...more,
+  };
+}
+
+test("an abrupt end names the tasks of its node's last minutes, and no others", () => {
+  const isNamed = (one: Task, boot = end(10_000)) => withTasksBefore(boot, [one]).what.includes('140');
+  expect([task(9_700), task(2_000, { type: 'vzdump', end: 9_990 })].map((one) => isNamed(one))).toEqual([true, true]);
+  const others = [task(2_000), task(10_300), task(9_700, { node: 'n2' }), task(9_700, { type: 'vncproxy' })];
+  expect(others.filter((one) => isNamed(one))).toEqual([]);
+  expect(isNamed(task(9_700), end(10_000, 'n1', 'clean'))).toBe(false);
+});
+
+test('a task is common to the ends if it came before most, and seldom otherwise', () => {
+  const ends = [end(10_000), end(30_000)];
+  expect(commonToEnds(ends, [task(29_800), task(9_700)])).toEqual([expect.stringContaining('140')]);
+  expect(commonToEnds(ends, [task(29_800), task(9_700, { id: '141' })])).toEqual([]);
+  expect(commonToEnds([...ends, end(50_000), end(70_000)], [task(29_800), task(9_700)])).toEqual([]);
+  expect(
+    commonToEnds(
+      ends,
+      Array.from({ length: 60 }, (_, at) => task(at * 600)),
+    ),
+  ).toEqual([]);
+});
+
+test("a task's runs on other nodes don't make it a constant one", () => {
+  const backups = ['n1', 'n2', 'n3', 'n4'].flatMap((node) => [29_800, 9_700].map((start) => task(start, { node })));
+  expect(commonToEnds([end(10_000), end(30_000)], backups)).toHaveLength(1);
+});
+
+test('nodes that went down together show no pattern in their tasks', () => {
+  const together = [end(10_000), end(10_020, 'n2')];
+  expect(commonToEnds(together, [task(9_700), task(9_700, { node: 'n2' })])).toEqual(commonToEnds(together, []));
+});
+
+test('nodes are named together only if they went down together', () => {
+  expect(commonToEnds([end(10_000), end(10_020, 'n2')], [])).toEqual([expect.stringMatching(/n1.*n2/)]);
+  expect(commonToEnds([end(10_000), end(20_000, 'n2')], [])).toEqual([]);
+  const unlogged = [end(10_000), end(10_020, 'n2')].map((boot) => ({ ...boot, lastSeen: undefined }));
+  expect(commonToEnds(unlogged, [])).toEqual([expect.not.stringContaining('down')]);
+});
+
+test('the watchdog is named only if it expired on that node, at that time', () => {
+  const clauses = (line: string, node: string, later: number) => {
+    const [lines] = digestOfRows([[900, `watchdog-mux[2]: client watchdog ${line}`]]).news;
+    if (lines === undefined) throw new Error('The line is no news.');
+    const logged = { time: lines.first, source: 'journal', grade: 'error', node, vmid: undefined, what: '', lines } as const;
+    return commonToEnds([logged, end(lines.first + later)], []).length;
+  };
+  expect(clauses('expired', 'n1', 5)).toBe(1);
+  expect([clauses('expired', 'n2', 5), clauses('expired', 'n1', 600), clauses('is about to expire', 'n1', 5)]).toEqual([0, 0, 0]);
+});

@@ -1,0 +1,99 @@
+/** Turns the boots of nodes and guests into events. */
+
+import { shortList } from '../../answer/units.ts';
+import { byText } from '../../api/lenient.ts';
+import type { Boot } from '../../logs/digest.ts';
+import { bootText } from '../../logs/digest-lines.ts';
+import { troubleName } from '../../logs/faults.ts';
+import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
+import { SAME_BOOT } from '../../pve/tasks/read-crashes.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+
+const BOOT_GRADES: Readonly<Record<Boot['after'], Grade>> = { clean: 'info', abrupt: 'error', unknown: 'warning' };
+
+export interface KnownBoots {
+  /** From the node's journal. */
+  readonly logged: readonly Boot[];
+  /** The times of the boots that no shutdown task preceded. */
+  readonly crashes: readonly number[];
+}
+
+/**
+ * The journal knows most about a boot. Where it wasn't read, the tasks tell a crash, and the uptime tells the last boot.
+ *
+ * @param readAt when the uptime was read, by the cluster's clock, in seconds since the epoch
+ */
+export function nodeBootEvents({ node, status, uptime }: Node, known: KnownBoots, readAt: number): readonly TimelineEvent[] {
+  const events: TimelineEvent[] = [];
+  const add = (time: number, after: Boot['after'], words: string, logged?: Boot): void => {
+    const { wasQuiet, lastSeen, askedBy } = logged ?? {};
+    const isForced = askedBy !== undefined && (askedBy.fault !== undefined || askedBy.family === 'power');
+    const name = isForced ? troubleName(askedBy) : undefined;
+    const what = `node ${node} ${words}`;
+    events.push({
+      time,
+      source: 'boot',
+      grade: BOOT_GRADES[after],
+      node,
+      vmid: undefined,
+      what,
+      name,
+      after,
+      wasQuiet,
+      lastSeen,
+    });
+  };
+  const isNew = (time: number): boolean => events.every((event) => Math.abs(event.time - time) > SAME_BOOT);
+  const hasCrashed = ({ time }: Boot): boolean => known.crashes.some((crash) => Math.abs(crash - time) <= SAME_BOOT);
+  // A journal that is kept in memory has nothing from before a boot.
+  for (const boot of known.logged)
+    if (boot.lastSeen !== undefined || !hasCrashed(boot)) add(boot.time, boot.after, bootText(boot), boot);
+  for (const time of known.crashes.filter(isNew)) add(time, 'abrupt', 'started, with no shutdown task before');
+  const last = status === 'online' && uptime !== undefined ? Math.round(readAt - uptime) : undefined;
+  if (last !== undefined && isNew(last)) add(last, 'unknown', 'started');
+  return events;
+}
+
+/** Guests that start on the same node within this many seconds of each other are reported as one event. */
+const MERGE_WINDOW_S = 120;
+
+/** The last start of each running guest, from its uptime. A live migration resets that too, but is no boot. */
+export function guestBootEvents(guests: readonly Guest[], readAt: number, tasks: readonly Task[] = []): readonly TimelineEvent[] {
+  const events: TimelineEvent[] = [];
+  const starts = guests
+    .flatMap((g) => (g.status === 'running' && g.uptime !== undefined ? [{ guest: g, time: Math.round(readAt - g.uptime) }] : []))
+    .filter(({ guest, time }) => !cameLive(guest, time, tasks))
+    .sort((a, b) => byText(a.guest.node, b.guest.node) || a.time - b.time || a.guest.vmid - b.guest.vmid);
+  const groups: { time: number; guests: Guest[] }[] = [];
+  for (const { guest, time } of starts) {
+    const group = groups.at(-1);
+    if (group !== undefined && group.guests[0]?.node === guest.node && time - group.time <= MERGE_WINDOW_S)
+      group.guests.push(guest);
+    else groups.push({ time, guests: [guest] });
+  }
+  for (const { time, guests: together } of groups) {
+    const [first] = together;
+    if (first === undefined) continue;
+    const names = shortList(together.map(labelInSentence), 6);
+    events.push({
+      time,
+      source: 'boot',
+      grade: 'info',
+      node: first.node,
+      vmid: together.length === 1 ? first.vmid : undefined,
+      what: together.length === 1 ? `guest ${names} started` : `${together.length} guests started: ${names}`,
+    });
+  }
+  return events;
+}
+
+/** @param time of the guest's start, going by its uptime */
+function cameLive({ vmid }: Guest, time: number, tasks: readonly Task[]): boolean {
+  const start = tasks.find((task) => does(task, 'start') && taskVmid(task) === vmid && hasSucceeded(task));
+  if (start === undefined || Math.abs(time - (start.end ?? time)) > SAME_BOOT) return false;
+  return migrationBehind(start, tasks)?.type === 'qmigrate';
+}

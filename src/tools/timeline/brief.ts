@@ -1,0 +1,133 @@
+/** Chooses the rows of a timeline's text: every incident gets one before any gets a second. The data has all events. */
+
+import { shortenedTo } from '../../answer/render.ts';
+import { counted, shortList } from '../../answer/units.ts';
+import { inTurns } from '../../logs/incidents.ts';
+import { foldNodes } from '../../models/incidents/echoes.ts';
+import { type Incident, incidentByEvent } from '../../models/incidents/incidents.ts';
+import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
+import { minuteOf } from '../../models/metrics/observation-text.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { devicesIn, guestsIn, incidentText, kindOf } from './incident-words.ts';
+import { output, paged, type Timeline } from './timeline-tables.ts';
+
+/** The text stays under 4,000 characters, with the line about redactions that comes later. Only its incidents may take more. */
+const CHARS = { usual: 3_850, most: 9_000 };
+/** More rows never fit. */
+const MAX_ROWS = 70;
+/** This many are shown even if the lines about what couldn't be read have used up the room. */
+const FEWEST_ROWS = 5;
+/** However many incidents are worse, so many of the latest get their row, and so many boots. */
+const ALWAYS = 5;
+const MAX_NAMES = 6;
+
+interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
+  readonly shown: readonly TimelineEvent[];
+}
+
+/** @param incidents most telling first */
+export function briefOf(
+  answer: Timeline,
+  events: readonly TimelineEvent[],
+  incidents: readonly Incident[],
+  nowMs: number,
+): Brief {
+  const order = rowOrder(events, incidents).slice(0, MAX_ROWS);
+
+  function withRows(count: number): Brief {
+    const kept = new Set(order.slice(0, count));
+    const shown = events.filter((event) => kept.has(event));
+    const firstRows = new Map(incidents.map((incident) => [firstEventOf(incident), incident]));
+    const rows = foldNodes(shown.map((event) => rowOf(event, firstRows.get(event), kept)));
+    const leftOut = leftOutNote(
+      events.filter((event) => !kept.has(event)),
+      incidents.filter((incident) => !kept.has(firstEventOf(incident))),
+    );
+    const folded =
+      rows.length === shown.length ? [] : [`The rows stand for ${shown.length} events, as some were on several nodes.`];
+    return { shown, inText: { events: paged(rows) }, notes: [...folded, ...leftOut, ...(answer.notes ?? [])] };
+  }
+
+  /** How many rows, from `most` down to `fewest`, fit into `chars`. */
+  function rowsWithin(chars: number, most: number, fewest: number): number {
+    const forms = order.slice(fewest, most).map((_, less) => ({ sections: answer.sections, ...withRows(most - less - 1) }));
+    const { inText } = shortenedTo(chars, output, { ...answer, ...withRows(most), shorter: () => forms }, nowMs);
+    return most - 1 - forms.findIndex((form) => form.inText === inText);
+  }
+
+  const usual = rowsWithin(CHARS.usual, order.length, FEWEST_ROWS);
+  const needed = Math.min(incidents.length, order.length);
+  return withRows(usual >= needed ? usual : rowsWithin(CHARS.most, needed, usual));
+}
+
+function firstEventOf({ boot, lead }: Incident): TimelineEvent {
+  return boot ?? lead;
+}
+
+function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
+  return incident.events.filter((event) => event !== firstEventOf(incident));
+}
+
+function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
+  const newestFirst = incidents.toSorted((a, b) => b.to - a.to);
+  const boots = newestFirst.filter(({ boot }) => boot !== undefined).slice(0, ALWAYS);
+  const leading = incidents.slice(0, 1);
+  // If not all fit, the sources take turns, so that a noisy one can't push out the others.
+  const byRank = newestFirst.toSorted((a, b) => a.rank - b.rank);
+  const bySource = [...groupBy(byRank, ({ lead }) => lead.source).values()];
+  const firsts = [...leading, ...newestFirst.slice(0, ALWAYS), ...boots, ...inTurns(bySource)];
+
+  const infos = events.filter(({ grade }) => grade === 'info').reverse();
+  const incidentOf = incidentByEvent(infos, incidents);
+  const context = inTurns([...leading, ...boots].map((incident) => infos.filter((info) => incidentOf.get(info) === incident)));
+  const unusual = infos.filter(({ place }) => place !== undefined).sort((a, b) => (a.place ?? 0) - (b.place ?? 0));
+  const others = infos.filter(({ place }) => place === undefined);
+  const updates = infos.filter(({ source }) => source === 'update');
+  const order = new Set([
+    ...firsts.map(firstEventOf),
+    ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
+    ...inTurns([unusual, others]).filter(({ isRoutine }) => !isRoutine),
+    ...infos,
+  ]);
+  return [...order];
+}
+
+/** An incident's first row also says when it came back, and stands for those of its events that have no row. */
+function rowOf(event: TimelineEvent, incident: Incident | undefined, shown: ReadonlySet<TimelineEvent>): TimelineEvent {
+  if (incident === undefined) return event;
+  const { lead, events, episodes, grade } = incident;
+  const what = withGuestName(incidentText(incident), event);
+  const leftOut = events.filter((one) => one !== lead && !shown.has(one));
+  const guests = guestsIn(leftOut).filter((vmid) => vmid !== event.vmid);
+  const kinds = unique(leftOut.flatMap((one) => kindOf(one) ?? [])).filter((kind) => kind !== kindOf(lead));
+  const names = [...kinds, ...guests.map((vmid) => `guest ${vmid}`), ...devicesIn(leftOut)].filter(
+    (name) => !what.includes(name),
+  );
+  const about = names.length === 0 ? '' : `: ${shortList(names, MAX_NAMES)}`;
+  // A task's own words say when it last ran.
+  const returns = lead.lines === undefined ? [] : episodes.slice(1).map(({ from }) => from);
+  const often = returns.length > 1 ? `${returns.length} times, last ` : '';
+  const remarks = [
+    ...returns.slice(-1).map((last) => `came back ${often}at ${minuteOf(last)}`),
+    ...(leftOut.length === 0 ? [] : [`${counted(leftOut.length, 'more event')}${about}`]),
+  ];
+  const whole = remarks.length === 0 ? what : `${what} [${remarks.join('; ')}]`;
+  return { ...event, what: whole, grade: leftOut.length === 0 ? event.grade : grade };
+}
+
+function withGuestName(what: string, { guestName }: TimelineEvent): string {
+  return guestName === undefined || what.includes(guestName) ? what : `${guestName}: ${what}`;
+}
+
+function leftOutNote(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly string[] {
+  if (events.length === 0) return [];
+  const trouble = (['error', 'warning'] as const).flatMap((grade) => {
+    const { length } = events.filter((event) => event.grade === grade);
+    return length === 0 ? [] : [counted(length, grade)];
+  });
+  const among = trouble.length === 0 ? '' : `, ${trouble.join(' and ')} among them`;
+  const note = `The text leaves out ${counted(events.length, 'event')}${among}: limit=1000 lists all.`;
+  if (incidents.length > 0) return [`${note} ${counted(incidents.length, 'incident has', 'incidents have')} no row.`];
+  return [trouble.length === 0 ? note : `${note} Every incident has a row.`];
+}

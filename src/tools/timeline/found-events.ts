@@ -1,0 +1,113 @@
+/** Folds the lines that a search has found. They fold by what is shown of them, so a count says nothing about what is cut. */
+
+import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
+import { FAULTS, faultIn, type NamedFault } from '../../logs/faults.ts';
+import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
+import { isTrouble, toneOf, WARNING_PRIORITY } from '../../logs/tone.ts';
+import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { FoundLine } from '../../pve/logs/find-lines.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+
+/** With more rows than fill a page, lines that differ only in their numbers are folded too. */
+const FEW_ROWS = 60;
+/** So many pauses of about the same length make a rhythm. */
+const FEWEST_PAUSES = 3;
+/** One occasion, such as a log-in, logs several lines within so many seconds. */
+const SHORTEST_PAUSE_S = 5;
+
+type Lines = readonly [FoundLine, ...FoundLine[]];
+
+export interface FoundEvent extends Omit<TimelineEvent, 'grade'> {
+  readonly severity: Grade;
+  readonly node: string;
+  /** The line that stands for the others. */
+  readonly first: FoundLine;
+  /** The time of the oldest line. */
+  readonly from: number;
+  readonly count: number;
+  readonly place: number;
+}
+
+/** @param lines in the order in which they are listed */
+export function foundEvents(node: string, lines: readonly FoundLine[]): readonly FoundEvent[] {
+  const same = groupBy(lines, (line) => keyOf(line, wordsOf(line)));
+  if (same.size <= FEW_ROWS) return eventsOf(node, same);
+  // A number can make a fault of a line, as in `active with 1 out of 2 mirrors`.
+  const faults = new Set([...same.values()].filter(([line]) => faultOf(line) !== undefined).flat());
+  return eventsOf(
+    node,
+    groupBy(lines, (line) => keyOf(line, `${faults.has(line)} ${line.kind}`)),
+  );
+}
+
+function eventsOf(node: string, groups: ReadonlyMap<string, Lines>): readonly FoundEvent[] {
+  return [...groups.values()].map((group, place) => {
+    const [first] = group;
+    return {
+      time: first.time,
+      source: first.family === 'kernel' ? 'kernel' : 'journal',
+      severity: gradeOf(first),
+      node,
+      vmid: guestNamedIn(first.text ?? ''),
+      what: textOf(group),
+      first,
+      from: Math.min(first.time, endOf(group)),
+      count: group.length,
+      place,
+    };
+  });
+}
+
+function wordsOf({ text }: FoundLine): string | undefined {
+  return text && withoutStamps(text);
+}
+
+function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
+  return family && faultIn(family, text);
+}
+
+function keyOf({ boot, program, priority }: FoundLine, text: string | undefined): string {
+  return JSON.stringify([boot, program, priority, text]);
+}
+
+/** As in the digest, but words don't make an error of a line that was logged as less than a warning: a boot has many such. */
+export function gradeOf(line: FoundLine): Grade {
+  const { priority, family, text = '' } = line;
+  const fault = faultOf(line);
+  if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
+  const tone = toneOf(line, family, text);
+  if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
+  if (tone === 'error' && (priority ?? WARNING_PRIORITY) === WARNING_PRIORITY) return 'error';
+  return fault !== undefined || isTrouble(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
+}
+
+function endOf(lines: Lines): number {
+  return (lines.at(-1) ?? lines[0]).time;
+}
+
+function textOf(lines: Lines): string {
+  const [{ program, text, time }] = lines;
+  const end = endOf(lines);
+  const words = wordsOf(lines[0]);
+  const lastValue = end > time ? changedValue(text, lines.at(-1)?.text) : undefined;
+  const span = Math.abs(end - time);
+  const remarks = [
+    ...(text === undefined || lines.length === 1 ? [] : [`${lines.length} times`]),
+    ...(lines.some((line) => wordsOf(line) !== words) ? ['with other numbers'] : []),
+    ...(lastValue === undefined ? [] : [`last ${lastValue}`]),
+    ...rhythmOf(lines, span),
+    ...(span < 1 ? [] : [`${end > time ? 'last' : 'first'} at ${isoTime(end)}`]),
+  ];
+  const line = `${program}: ${text ?? `${counted(lines.length, 'line')}, not quoted`}`;
+  return remarks.length === 0 ? line : `${line} (${remarks.join(', ')})`;
+}
+
+/** Names the usual pause between the lines, if such pauses fill most of their span. */
+function rhythmOf(lines: Lines, span: number): readonly string[] {
+  const pauses = lines
+    .map(({ time }, at) => Math.abs(time - (lines[at - 1]?.time ?? time)))
+    .filter((pause) => pause >= SHORTEST_PAUSE_S);
+  const usual = pauses.toSorted((a, b) => a - b)[Math.floor(pauses.length / 2)] ?? 0;
+  const regular = pauses.filter((pause) => Math.abs(pause - usual) <= usual / 10);
+  return regular.length >= FEWEST_PAUSES && sum(regular) > span * 0.75 ? [`about every ${formatDuration(usual)}`] : [];
+}

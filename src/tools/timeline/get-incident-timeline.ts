@@ -1,0 +1,236 @@
+import { z } from 'zod';
+import { shortList } from '../../answer/units.ts';
+import { ApiError } from '../../api/errors.ts';
+import { mergeGaps } from '../../api/reading.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import { chronicText } from '../../logs/digest-lines.ts';
+import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
+import { isEchoOfTask } from '../../models/incidents/echoes.ts';
+import { fencingEvent } from '../../models/incidents/fencing-events.ts';
+import { type Incident, incidentsIn, leadOf } from '../../models/incidents/incidents.ts';
+import { withNames } from '../../models/incidents/shared-parts.ts';
+import { GRADES, mergeEvents, type TimelineEvent } from '../../models/incidents/timeline.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readPeriod } from '../../pve/inventory/read-zone.ts';
+import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { linesAroundStep, searchStep } from '../../pve/logs/search-steps.ts';
+import { restartsIn } from '../../pve/tasks/repeats.ts';
+import { ownWord } from '../../util/words/own-command.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { defineTool } from '../common/define-tool.ts';
+import { grep, node, service, since, until, vmid } from '../common/params.ts';
+import { unquotedStep } from '../common/unquoted-step.ts';
+import { timeArguments } from '../metrics/metrics-period.ts';
+import { commonToEnds, withTasksBefore } from './abrupt-ends.ts';
+import { jobBackupEvents } from './backup-events.ts';
+import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
+import { briefOf } from './brief.ts';
+import { haEvents, haNow } from './ha-events.ts';
+import { historyEvents, peakToCompare } from './history-events.ts';
+import { chronicLines, type FocusedDigest, journalEvents } from './journal-events.ts';
+import { logEvents } from './log-events.ts';
+import { deathEvents, hangEvent } from './outage-events.ts';
+import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
+import { searchAnswer } from './search-answer.ts';
+import { replicationEvents, taskEvents } from './task-events.ts';
+import { type OtherTrouble, timelineHeadline } from './timeline-headline.ts';
+import { output, type Timeline, tablesOf } from './timeline-tables.ts';
+import { updateEvent } from './update-events.ts';
+import { whatWasRead } from './what-was-read.ts';
+
+const DEFAULT_SPAN = '6h';
+export const getIncidentTimeline = defineTool({
+  name: 'get_incident_timeline',
+  title: 'Incident timeline',
+  toolset: 'tasks',
+  description:
+    'What happened at 3 am? Why did a server crash or reboot, or a VM go down? Lists unusual journal lines, tasks, reboots, HA, peaks. grep= searches the journal.',
+  searchHint: 'outage crash crashed reboot rebooted down sequence events happened night am before why',
+  params: {
+    since: since.describe(`ISO or relative time; default ${DEFAULT_SPAN}`).optional(),
+    until: until.optional(),
+    node: node.optional(),
+    vmid: vmid.optional(),
+    grep: grep.describe('Words or regex; * for all').optional(),
+    service: service.optional(),
+    severity: z.enum(GRADES).describe('Minimum severity').optional(),
+  },
+  paged: true,
+  output,
+  nodeOf: (args) => args.node,
+  async run(args, call, { asked, after, limit }) {
+    const {
+      from = asked,
+      to: until,
+      notes: ofPeriod,
+    } = await readPeriod(call, { ...args, since: args.since ?? DEFAULT_SPAN }, asked);
+    if (from >= (until ?? asked)) throw new ApiError('bad-argument', 'since must be in the past.');
+    const inventory = await readInventory(call);
+    // If the cluster's clock is ahead of ours, its newest events appear to be in the future.
+    const to = until ?? Math.ceil(asked + Math.max(0, inventory.clockAhead));
+    if (args.node !== undefined) requireNode(inventory, args.node);
+    const guest = args.vmid === undefined ? undefined : (await resolveGuest(call, { vmid: args.vmid })).guest;
+    const query = { from, to, node: args.node, guest };
+    if (args.grep !== undefined || args.service !== undefined)
+      return searchAnswer(call, inventory, { ...args, ...query, isNewestFirst: until === undefined }, ofPeriod);
+    const { data, ...unread } = await readTimelineSources(call, inventory, query);
+    const only = args.node ?? guest?.node;
+    const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
+    const all = eventsIn(data, inventory, query, call);
+    const otherTrouble = otherTroubleOf(data, query);
+    const restarts = restartsIn(data.tasks ?? []);
+    const ofEnds = commonToEnds(all, data.tasks ?? []);
+    const ofOtherTrouble = otherTrouble && [
+      see('get_incident_timeline', `node=${otherTrouble.node} ${periodText(args)} shows the node's other lines.`),
+    ];
+    const incidents = incidentsIn(all);
+    const hasJournal = data.digests.length > 0;
+    const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
+    const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
+    const listed = new Set(all.map(({ upid }) => upid));
+    const tasks = [...(data.tasks ?? []), ...data.jobBackups.flatMap(({ task, result }) => (result === 'ok' ? [] : [task]))];
+    const toServer = await readServerSideSteps(
+      call,
+      tasks.filter(({ upid }) => listed.has(upid)),
+    );
+    const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
+      ...(ofOtherTrouble ?? []),
+      ...leadStep(leadOf(incidents), data, query),
+      ...taskStep(incidents[0]),
+      ...toServer,
+      ...wholeLinesStep(shown, data),
+      ...peakStep(data, query),
+    ];
+    const notes = notesOf(data, query);
+    const first: Timeline = {
+      headline: timelineHeadline(all, query, { incidents, gaps, hasJournal, lacksHistory, otherTrouble, restarts, ofEnds }),
+      sections: { ...tables, log_excerpt: data.excerpt },
+      gaps,
+      notes: [...ofPeriod, ...notes],
+      next: nextFor(all),
+    };
+    const answer =
+      after === undefined
+        ? { ...first, inView: whatWasRead(data, inventory, query, gaps, notes) }
+        : { ...first, sections: tables };
+    if (args.severity !== undefined || limit !== undefined) return answer;
+    // Every page is shortened as the first one is, so that they show the same events.
+    const { shown, ...brief } = briefOf(first, all, incidents, asked * 1000);
+    return { ...answer, ...brief, next: nextFor(shown) };
+  },
+});
+
+function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQuery, call: Call): readonly TimelineEvent[] {
+  const { guest } = query;
+  const { tasks = [], digests, crashes } = data;
+  const nodeBoots = inventory.nodes
+    .flatMap((one) => {
+      const boots = digests.find(({ node }) => node === one.node)?.boots ?? [];
+      return nodeBootEvents(one, { logged: boots, crashes: crashes.get(one.node) ?? [] }, inventory.readAt);
+    })
+    .filter((boot) => guest === undefined || wentDownWith(boot, data))
+    .map((boot) => withTasksBefore(boot, tasks));
+  const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
+  const others = [
+    ...taskEvents(tasks, query, data.causes, data.origins),
+    ...jobBackupEvents(data.jobBackups, query),
+    ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt, [
+      ...tasks,
+      ...data.origins.migrations,
+    ]),
+    ...deathEvents(data.deaths),
+    ...data.hangs.map((hang) => hangEvent(hang, query, inventory)),
+    ...replicationEvents(data.replication ?? [], query),
+    ...(data.ha === undefined ? [] : haEvents(data.ha, inventory.nodes, call.now() / 1000)),
+  ];
+  const ofSubject = others.filter(({ vmid }) => guest === undefined || vmid === guest.vmid);
+  return mergeEvents(
+    query,
+    ofSubject,
+    logged,
+    nodeBoots,
+    data.fencings.map(fencingEvent),
+    data.updates.map(updateEvent),
+    logEvents(data.log ?? [], tasks, call.journal === 'allowed'),
+    ...data.metrics.map((history) => historyEvents(history, query, { tasks, nodeBoots, logged, deaths: data.deaths })),
+  )
+    .filter(({ node }) => query.node === undefined || node === query.node)
+    .map((event) => withNames(event, inventory));
+}
+
+/** HA can have recovered a guest by the time that its node boots. */
+function wentDownWith({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fencings }: TimelineSources): boolean {
+  return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
+}
+
+function otherTroubleOf(data: TimelineSources, { guest }: TimelineQuery): OtherTrouble | undefined {
+  const troubled = data.digests.filter(({ otherTrouble = [] }) => otherTrouble.length > 0);
+  const digest = troubled.find(({ node }) => node === guest?.node) ?? troubled[0];
+  const [first, ...others] = digest?.otherTrouble ?? [];
+  return digest && first && { node: digest.node, lines: [first, ...others] };
+}
+
+/** The digest leaves out ordinary lines, and one of them can be the cause. */
+function leadStep(lead: TimelineEvent | undefined, { digests }: TimelineSources, query: TimelineQuery): readonly Words[] {
+  if (digests.length === 0) return [];
+  if (lead === undefined)
+    return [searchStep({ ...query, vmid: query.guest?.vmid, grep: '*' }, "lists the journal's ordinary lines too")];
+  return digests.filter(({ node }) => node === lead.node).map(({ node }) => linesAroundStep(node, lead.time));
+}
+
+function taskStep(first: Incident | undefined): readonly Words[] {
+  const upid = first?.events.find((event) => event.upid !== undefined)?.upid;
+  return upid === undefined ? [] : [see('get_task', `upid=${upid} shows that task's log.`)];
+}
+
+/** Only for a line that has a row. */
+function wholeLinesStep(shown: readonly TimelineEvent[], { digests }: TimelineSources): readonly Words[] {
+  const isShown = (group: LineGroup): boolean => shown.some(({ lines }) => lines === group);
+  return digests.flatMap(({ node, news }) => unquotedStep(node, news.filter(isShown))).slice(0, 1);
+}
+
+function peakStep({ metrics, tasks = [] }: TimelineSources, query: TimelineQuery): readonly Words[] {
+  const peak = peakToCompare(metrics, query, tasks);
+  if (peak === undefined) return [];
+  return [see('get_metrics', `node=${peak.node} ${timeArguments(peak.period)} names the guests that were busy then.`)];
+}
+
+function periodText({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'until', string | undefined>>): string {
+  const start = `since=${ownWord(since)}`;
+  return until === undefined ? start : `${start} until=${ownWord(until)}`;
+}
+
+function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[] {
+  const { guest, node } = query;
+  const troubled = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
+  return [
+    ...journalNotes(data, query),
+    ...(troubled.length > 0 ? [`HA keeps no history. Current states: ${shortList(troubled, 8)}.`] : []),
+    ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
+    ...(guest === undefined
+      ? []
+      : [
+          "Backup jobs are shown only for this guest's current node. Omit vmid= to include the cluster log and all of the node's lines.",
+        ]),
+  ];
+}
+
+function journalNotes({ digests }: TimelineSources, { guest }: TimelineQuery): readonly string[] {
+  if (digests.length === 0)
+    return [
+      'The journal would add kills for lack of memory, errors of disks, network and services, earlier boots, and the last lines before a crash.',
+    ];
+  const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasOrdinaryDays ? digest.chronic : []))));
+  return [...comparisonNote(digests, guest !== undefined), ...(chronic === undefined ? [] : [`${chronic}.`])];
+}
+
+function comparisonNote(digests: readonly FocusedDigest[], isOfGuest: boolean): readonly string[] {
+  const withNews = digests.filter(({ news }) => news.length > 0);
+  const uncompared = withNews.filter(({ hasOrdinaryDays }) => !hasOrdinaryDays).map(({ node }) => node);
+  if (uncompared.length > 0)
+    return [`No earlier days of ${shortList(uncompared)} were read to compare with, so the journal's lines may be ordinary.`];
+  if (withNews.length > 0 || digests.some(({ boots }) => boots.length > 0)) return [];
+  const read = digests.every(({ isWhole }) => isWhole) ? 'the journal' : 'what was read of the journal';
+  return [`Nothing unusual${isOfGuest ? ' about this guest' : ''} in ${read}.`];
+}

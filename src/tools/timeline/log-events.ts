@@ -1,0 +1,68 @@
+/** Turns the cluster log into events. */
+
+import { formatDuration } from '../../answer/units.ts';
+import { troubleName } from '../../logs/faults.ts';
+import { quotablePartOf } from '../../logs/quoted-programs.ts';
+import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
+import { type ClusterLogEntry, cleanLine } from '../../pve/logs/read-node-log.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+
+/** Identical messages that are at most this many seconds apart are merged into one event. */
+const REPEAT_S = 600;
+const SAME_ENTRY = ['node', 'tag', 'user', 'message'] as const;
+
+const UNQUOTED: Readonly<Record<Grade, string>> = {
+  error: 'logged an error',
+  warning: 'logged a warning',
+  info: 'logged a message',
+};
+
+/**
+ * Converts cluster log entries to events. Task entries are skipped unless they report a failure that is missing from `tasks`.
+ *
+ * @param quotes false gives only an entry's severity, in place of its text
+ */
+export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly Task[], quotes = true): readonly TimelineEvent[] {
+  const known = new Set(tasks.map(({ upid }) => upid));
+  const isNews = ({ message, priority }: ClusterLogEntry): boolean => {
+    const upid = /\bUPID:\S+/.exec(message)?.[0];
+    return upid === undefined || (gradeOf(priority) === 'error' && !known.has(upid));
+  };
+  const relevant = entries
+    .filter((e) => e.time !== undefined && isNews(e))
+    .map((e) => ({
+      ...e,
+      time: e.time ?? 0,
+      message: quotes ? cleanLine(quotablePartOf('proxmox', e.message)) : UNQUOTED[gradeOf(e.priority)],
+    }))
+    .sort((a, b) => a.time - b.time);
+  const events: { time: number; last: number; count: number; entry: (typeof relevant)[number] }[] = [];
+  for (const entry of relevant) {
+    const same = events.findLast((e) => SAME_ENTRY.every((field) => e.entry[field] === entry[field]));
+    if (same !== undefined && entry.time - same.last <= REPEAT_S) {
+      same.count += 1;
+      same.last = entry.time;
+    } else events.push({ time: entry.time, last: entry.time, count: 1, entry });
+  }
+  return events.map(({ time, last, count, entry }) => ({
+    time,
+    source: 'log' as const,
+    grade: gradeOf(entry.priority),
+    node: entry.node,
+    vmid: undefined,
+    name: nameOf(entry),
+    isRoutine: gradeOf(entry.priority) === 'info',
+    what: `${entry.tag ?? 'log'}${entry.user === undefined ? '' : ` (${entry.user})`}: ${entry.message}${count === 1 ? '' : ` (${count} times in ${formatDuration(last - time)})`}`,
+  }));
+}
+
+function nameOf({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
+  if (message.startsWith('authentication failure')) return 'failed logins';
+  return gradeOf(priority) === 'info' ? undefined : troubleName({ fault: undefined, family: 'proxmox', program: tag });
+}
+
+/** The severity of a syslog priority: 3 (error) and lower are errors, 4 is a warning. */
+function gradeOf(priority: number | undefined): Grade {
+  if (priority === undefined) return 'info';
+  return priority <= 3 ? 'error' : priority === 4 ? 'warning' : 'info';
+}

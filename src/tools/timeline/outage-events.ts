@@ -1,0 +1,57 @@
+/** Turns the guests that went down or hang into events. */
+
+import { shareOf, wholePercent } from '../../answer/units.ts';
+import type { TimelineEvent } from '../../models/incidents/timeline.ts';
+import { minuteOf } from '../../models/metrics/observation-text.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { Period } from '../../util/time/period.ts';
+import type { Death } from './read-deaths.ts';
+import type { Hang } from './read-hangs.ts';
+
+/** A guest's deaths on one node stand once, at the first. They are warnings, because a shutdown from inside looks the same. */
+export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] {
+  return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((own) => {
+    const [{ guest, node, time }] = own;
+    const often = own.length === 1 ? '' : ` ${own.length} times, last at ${minuteOf(own.at(-1)?.time ?? time)}`;
+    const now = guest.status === 'stopped' ? '; it is stopped now' : '';
+    const reason = `no task stopped it: it was shut down from inside, crashed or was killed${now}`;
+    return {
+      time,
+      source: 'guest',
+      grade: 'warning',
+      node,
+      vmid: guest.vmid,
+      what: `guest ${labelInSentence(guest)} went down${often}; ${reason}`,
+      name: 'went down',
+      reason,
+      outage: 'down',
+      episodes: own.map((death) => ({ from: death.time, to: death.time })),
+    };
+  });
+}
+
+/** It stands at the VM's last sign of life or, without one, at the present. */
+export function hangEvent({ guest, found, since, storages }: Hang, span: Period, inventory: Inventory): TimelineEvent {
+  const { check, finding, severity } = found;
+  const rows = inventory.storages.filter(({ node, storage }) => node === guest.node && storages.includes(storage));
+  const usage = rows.flatMap(({ storage, used, total }) => {
+    const share = shareOf(used, total);
+    return share === undefined || guest.status !== 'io-error' ? [] : [`storage ${storage} is ${wholePercent(share)} used`];
+  });
+  const when = since === undefined ? "it isn't known since when" : `its last sign of life was at ${minuteOf(since)}`;
+  const reason = [finding.evidence, ...usage, when].join('; ');
+  return {
+    time: Math.max(since ?? Math.floor(inventory.readAt), span.from),
+    source: 'guest',
+    grade: severity === 'critical' ? 'error' : 'warning',
+    node: guest.node,
+    vmid: guest.vmid,
+    what: `guest ${labelInSentence(guest)}: ${check.what}: ${reason}`,
+    name: check.what,
+    reason,
+    outage: 'hung',
+    storages: rows.map((row) => ({ ...row, isOnlyNeeded: guest.status !== 'io-error' || rows.length > 1 })),
+  };
+}

@@ -1,0 +1,122 @@
+/** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
+
+import { fanOut } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import { byRisk, FULLY_CHECKED } from '../../health/engine/budget.ts';
+import { readHealthBase } from '../../health/engine/read-facts.ts';
+import { examine } from '../../health/run/examine.ts';
+import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import { type Call, impatient } from '../../pve/api/call.ts';
+import { withLiveGuests } from '../../pve/guests/live-guests.ts';
+import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { silenceOf } from '../../pve/guests/signs-of-life.ts';
+import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { needsOfGuest } from '../../pve/needs/needs.ts';
+import { readLastActivity } from './read-last-activity.ts';
+
+/** The map of storages changes no verdict of theirs, and listing a node's pools can block just when a VM hangs on one. */
+const CHECKS = healthChecks
+  .filter(({ id }) => ['PVE-G02', 'PVE-G40', 'PVE-G41'].includes(id))
+  .map((check) => ({ ...check, uses: check.uses.filter((name) => name !== 'storageMap') }));
+/** Each VM that shows a sign of hanging costs a few requests, and a silent agent three seconds. */
+const MAX_SUSPECTS = 8;
+/** Someone, or a backup, may have put a VM into these states, so the other suspects go first. */
+const MAY_BE_MEANT = ['paused', 'prelaunch', 'suspended'];
+/** What only a working guest causes. Its CPU can spin, and broadcasts still reach it. */
+const TRAFFIC = ['diskread', 'diskwrite', 'netout'];
+
+export interface Hang {
+  readonly guest: Guest;
+  readonly found: Judged;
+  /** Its last sign of life. Undefined if none was found. */
+  readonly since: number | undefined;
+  readonly storages: readonly string[];
+}
+
+interface Statuses extends Reading<ReadonlyMap<number, GuestStatus>> {
+  readonly isCut: boolean;
+}
+
+/** Source: GET /nodes/{node}/qemu/{vmid}/status/current, and what the checks read about the VMs that seem to hang. */
+export async function readHangs(
+  wholeCall: Call,
+  inventory: Inventory,
+  guests: readonly Guest[],
+  from: number,
+): Promise<Reading<readonly Hang[]>> {
+  const call = impatient(wholeCall);
+  const vms = guests.filter((guest) => guest.type === 'qemu' && isActive(guest)).sort(byRisk);
+  const statuses = await readStatuses(call, vms.slice(0, FULLY_CHECKED));
+  const live = withLiveGuests(inventory, statuses.data);
+  const inScope = new Set(vms.map(({ vmid }) => vmid));
+  const suspects = live.guests
+    .filter((guest) => inScope.has(guest.vmid) && seemsToHang(guest, inventory.clockAhead))
+    .sort((a, b) => Number(MAY_BE_MEANT.includes(a.status)) - Number(MAY_BE_MEANT.includes(b.status)));
+  const examined = suspects.slice(0, MAX_SUSPECTS);
+  const readings = await Promise.all(
+    examined.map((guest) => attemptReading(() => readHang(call, live, guest, from), { node: guest.node })),
+  );
+  const calm = [...statuses.data.keys()].filter((vmid) => !suspects.some((guest) => guest.vmid === vmid));
+  const unchecked = vms.length - calm.length - examined.length;
+  const why = `${unchecked} of ${vms.length} running VMs weren't checked for hanging (use node= or vmid=)`;
+  return withGaps(
+    readings.flatMap(({ data }) => data ?? []),
+    deniedAsHidden(statuses, 'live states of VMs'),
+    ...readings,
+    truncationGaps(unchecked > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut), why),
+  );
+}
+
+/** A silent monitor holds a worker of pvedaemon for 3 s, so no more VMs are asked once there are enough of those to examine. */
+async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses> {
+  const data = new Map<number, GuestStatus>();
+  const gaps: Gaps[] = [];
+  const unasked = [...vms];
+  while (unasked.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
+    const asked = await fanOut(
+      call,
+      unasked.splice(0, MAX_SUSPECTS),
+      ({ node, vmid }) => ({ node, vmid }),
+      (guest) => readGuestStatus(call, guest),
+    );
+    for (const result of asked.results) data.set(result.item.vmid, result.data);
+    gaps.push(asked.gaps);
+  }
+  return { ...withGaps(data, ...gaps), isCut: unasked.length > 0 };
+}
+
+/** Only decides which VMs are worth the checks' requests. */
+function seemsToHang(guest: Guest, clockAhead: number): boolean {
+  return HALTED.has(guest.status) || guest.vitals?.isMonitorSilent === true || silenceOf(guest, clockAhead) !== undefined;
+}
+
+async function readHang(call: Call, inventory: Inventory, guest: Guest, from: number): Promise<Reading<Hang | undefined>> {
+  const { node, vmid } = guest;
+  const base = { ...(await readHealthBase(call)), inventory };
+  const { verdict, facts } = await examine(call, base, { checks: CHECKS, vmid, host: node, deep: true, isAboutAll: false });
+  const unchecked = uncheckedGaps(verdict.unchecked, NO_GAPS);
+  const found = verdict.findings.find(({ severity }) => severity !== 'info');
+  if (found === undefined) return withGaps(undefined, unchecked);
+  const { storages } = needsOfGuest(guest, facts.details.data?.get(vmid)?.config);
+  const since = await attempt({ node, vmid }, () => readLastSignOfLife(call, guest, from, inventory));
+  return withGaps({ guest, found, since: since.data, storages }, unchecked, deniedAsHidden(since, 'metrics'));
+}
+
+/** The balloon driver's last report or, if QEMU has none, the end of the last traffic in the VM's history. */
+async function readLastSignOfLife(call: Call, guest: Guest, from: number, inventory: Inventory): Promise<number | undefined> {
+  if (silenceOf(guest, inventory.clockAhead) !== undefined) return guest.vitals?.reportedAt;
+  const period = { from, to: inventory.readAt };
+  return (await readLastActivity(call, guest, period, (values) => TRAFFIC.some((name) => (values.get(name) ?? 0) > 0)))?.to;
+}

@@ -1,0 +1,37 @@
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { intervalsOf, type Point, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
+import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { Period } from '../../util/time/period.ts';
+
+export interface LastActivity extends Period {
+  /** The interval in which that activity began or, if that is too long ago, the history's first. */
+  readonly first: Period;
+}
+
+/**
+ * The last interval in which a guest's history shows it at work, from the finest history that holds it.
+ *
+ * Source: GET /nodes/{node}/{qemu,lxc}/{vmid}/rrddata, once or twice.
+ *
+ * @param period from how far back to look, to the present
+ */
+export async function readLastActivity(
+  call: Call,
+  { node, vmid, type }: Guest,
+  { from, to: now }: Period,
+  isAtWork: (values: Point['values']) => boolean,
+): Promise<LastActivity | undefined> {
+  const release = await call.release();
+  async function lastIn(timeframe: Timeframe): Promise<LastActivity | undefined> {
+    const intervals = intervalsOf(await readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe));
+    const last = intervals.findLast(({ point }) => isAtWork(point.values));
+    if (last === undefined) return undefined;
+    const idle = intervals.findLastIndex(({ from, point }) => from < last.from && !isAtWork(point.values));
+    return { from: last.from, to: Math.min(last.to, now), first: intervals[idle + 1] ?? last };
+  }
+  const rough = await lastIn(finestTimeframe(release, from, now));
+  if (rough === undefined || rough.to - rough.from <= MINUTE) return rough;
+  return (await lastIn(finestTimeframe(release, rough.from, now))) ?? rough;
+}

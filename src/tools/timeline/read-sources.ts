@@ -1,0 +1,265 @@
+import { isoTime } from '../../answer/units.ts';
+import { eachNode, fanOut } from '../../api/fan-out.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../api/reading.ts';
+import { startsByItself } from '../../health/guests/guest-intent.ts';
+import { isGap, observe } from '../../models/metrics/observe.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
+import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
+import { type Guest, guestCoverage, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../../pve/logs/read-node-log.ts';
+import { type AptRun, readAptRuns } from '../../pve/maintenance/read-apt-history.ts';
+import { type MetricsTarget, type Point, readHistory } from '../../pve/metrics/read-metrics.ts';
+import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
+import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { readCrashes } from '../../pve/tasks/read-crashes.ts';
+import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
+import { FAILURES, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { foldRoutine } from '../../pve/tasks/routine.ts';
+import { type JobBackup, jobBackupOf } from './backup-events.ts';
+import type { History } from './history-events.ts';
+import { type FocusedDigest, focused } from './journal-events.ts';
+import { type Death, readDeaths, TASKS_PER_NODE } from './read-deaths.ts';
+import { readGuestInFocus } from './read-guest-in-focus.ts';
+import { type Hang, readHangs } from './read-hangs.ts';
+import { readTaskOrigins, readWhereabouts, type Whereabouts } from './read-whereabouts.ts';
+import type { TaskOrigins } from './task-events.ts';
+
+/** Number of recent cluster log entries to read, which is about as many as the cluster keeps. */
+const LOG_ENTRIES = 1_000;
+/** Maximum number of logs read to explain failed tasks, and to find the backup jobs that included a guest. */
+const MAX_CAUSES = 5;
+const MAX_JOB_LOGS = 20;
+/** Maximum number of nodes to read metrics for. */
+const MAX_METRICS = 12;
+
+export interface TimelineQuery {
+  /** In seconds since the epoch. */
+  readonly from: number;
+  readonly to: number;
+  readonly node: string | undefined;
+  readonly guest: Guest | undefined;
+}
+
+/** The timeline's data sources. A source is undefined if it was not read. */
+export interface TimelineSources {
+  readonly tasks: readonly Task[] | undefined;
+  /** True if there may be older matching tasks that were not read. */
+  readonly moreTasks: boolean;
+  /** What the logs of the first failed tasks add to their status, by UPID. */
+  readonly causes: ReadonlyMap<string, string>;
+  /** From the log of the guest's newest task that failed or warned. */
+  readonly excerpt: string | undefined;
+  readonly jobBackups: readonly JobBackup[];
+  readonly log: readonly ClusterLogEntry[] | undefined;
+  readonly digests: readonly FocusedDigest[];
+  /** The nodes that the guest was on. */
+  readonly hosts: readonly string[];
+  readonly wasOn: Whereabouts['wasOn'];
+  readonly fencings: Whereabouts['fencings'];
+  readonly origins: TaskOrigins;
+  /** By node, the times of the boots that no shutdown task preceded. */
+  readonly crashes: ReadonlyMap<string, readonly number[]>;
+  readonly ha: HaStatus | undefined;
+  readonly replication: readonly Replication[] | undefined;
+  readonly metrics: readonly History[];
+  readonly deaths: readonly Death[];
+  readonly hangs: readonly Hang[];
+  readonly updates: readonly AptRun[];
+}
+
+/**
+ * Reads all event sources for a time range. The journals come last: they page back for as long as there is time.
+ *
+ * Source: GET /nodes/{node}/tasks, /cluster/log, /cluster/ha/status/current, /cluster/replication, /nodes/{node}/replication,
+ * /nodes/{node}/apt/history, /nodes/{node}/rrddata or the guest's rrddata.
+ */
+export async function readTimelineSources(
+  call: Call,
+  inventory: Inventory,
+  query: TimelineQuery,
+): Promise<Reading<TimelineSources>> {
+  const { from, to, guest } = query;
+  const online = onlineNodes(inventory);
+  const nodes = online.filter((node) => node === (query.node ?? guest?.node ?? node));
+  const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
+  const booted = inventory.nodes.filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from);
+  const [tasks, log, ha, replication, metrics, crashes, coverage, updates] = await Promise.all([
+    // The guest may have been on another node at the time, so don't restrict the search to its current node.
+    attemptReading(() =>
+      readTasks(call, inventory, {
+        node: query.node,
+        vmid: guest?.vmid,
+        since: from,
+        until: to,
+        perNode: TASKS_PER_NODE,
+      }),
+    ),
+    guest === undefined && call.journal !== 'needs-logs' ? readLog(call, from) : undefined,
+    guest === undefined || guest.haState !== undefined ? attempt({}, () => readHaStatus(call)) : undefined,
+    attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
+    readAllMetrics(call, inventory, query),
+    readCrashes(
+      call,
+      inventory,
+      booted.map(({ node }) => node),
+    ),
+    guestCoverage(call),
+    eachNode(call, nodes, (_, node) => readAptRuns(call, node, query)),
+  ]);
+  const runs = foldRoutine(tasks.data?.tasks ?? [], to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
+  const explain = runs.map(({ last }) => last);
+  const quote = guest && tasks.data?.tasks.find(isTroubled);
+  const inPeriod = tasks.data?.tasks ?? [];
+  const [evidence, backups, origins, whereabouts, config, hangs] = await Promise.all([
+    readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
+    guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
+    readTaskOrigins(call, inventory, inPeriod, query),
+    readWhereabouts(call, inventory, query, { tasks: inPeriod, ha: ha?.data, crashes: crashes.data }),
+    guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
+    readHangs(
+      call,
+      inventory,
+      guests.filter(({ node }) => nodes.includes(node)),
+      from,
+    ),
+  ]);
+  const { digests, hosts, fencings, wasOn } = whereabouts.data;
+  const ofHosts = digests.filter(({ node }) => hosts.includes(node));
+  const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
+  const scope = { ...query, guests, tasks: [...inPeriod, ...backups.data.map(({ task }) => task)] };
+  const deaths = await readDeaths(call, inventory, scope, guest === undefined ? digests : ofHosts);
+  const picked = digests.map((digest) => {
+    if (guest === undefined) return digest;
+    const subject = inFocus.data?.get(digest.node) ?? { vmid: guest.vmid };
+    const there = inPeriod.filter(({ node }) => node === digest.node);
+    const isDueAtBoot = digest.node === guest.node && startsByItself(config.data, guest);
+    return focused(digest, { guest, subject, tasks: there, isDueAtBoot, wasThere: (time) => wasOn(digest.node, time) });
+  });
+  const jobs = replication.data?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
+  return {
+    data: {
+      tasks: tasks.data?.tasks,
+      moreTasks: tasks.data?.more ?? false,
+      causes: evidence.data.causes,
+      excerpt: evidence.data.excerpt,
+      jobBackups: backups.data,
+      log: log?.data,
+      digests: picked,
+      hosts,
+      wasOn,
+      fencings,
+      origins: origins.data,
+      crashes: crashes.data,
+      ha: ha?.data,
+      replication: jobs,
+      metrics: metrics.data,
+      deaths: deaths.data,
+      hangs: hangs.data,
+      updates: updates.results.flatMap(({ data }) => data),
+    },
+    ...mergeGaps(
+      tasks,
+      evidence,
+      backups,
+      log ?? NO_GAPS,
+      origins,
+      whereabouts,
+      digests.length > 0 ? config : NO_GAPS,
+      inFocus,
+      deaths,
+      hangs,
+      crashes,
+      deniedAsHidden(ha ?? NO_GAPS, 'HA status'),
+      replication,
+      deniedAsHidden(metrics, 'metrics'),
+      deniedAsHidden(updates.gaps, 'package updates'),
+      // If the token can't see a guest, it can't see that guest's replication jobs either.
+      coverage,
+    ),
+  };
+}
+
+/** The tasks of backup jobs name no guest. Only the logs of those on the guest's node tell whether they backed it up or missed it. */
+async function readJobBackups(
+  call: Call,
+  inventory: Inventory,
+  { node, vmid }: Guest,
+  { from, to }: TimelineQuery,
+): Promise<Reading<readonly JobBackup[]>> {
+  const listed = await readTasks(call, inventory, { node, type: 'vzdump', since: from, until: to, perNode: TASKS_PER_NODE });
+  const jobs = listed.data.tasks.filter(({ id }) => id === undefined);
+  const failed = jobs.filter(({ state }) => FAILURES.includes(state));
+  const others = jobs.filter(({ state }) => !FAILURES.includes(state));
+  const out = await fanOut(
+    call,
+    [...failed.toReversed(), ...others].slice(0, MAX_JOB_LOGS),
+    () => ({ node }),
+    ({ upid }) => readTaskLogForSearch(call, node, upid),
+  );
+  const backups = out.results.flatMap(({ item: task, data: { lines } }) => jobBackupOf(task, lines, vmid) ?? []);
+  const more = truncationGaps(
+    jobs.length > MAX_JOB_LOGS,
+    `only ${MAX_JOB_LOGS} of ${jobs.length} runs of backup jobs were read, failed ones first`,
+  );
+  const older = truncationGaps(listed.data.more, `only the newest ${TASKS_PER_NODE} backup tasks of ${node} were read`);
+  return withGaps(backups, listed, out.gaps, more, older);
+}
+
+async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {
+  const [log, coverage] = await Promise.all([
+    attempt({}, async () => parseClusterLog((await call.get('/cluster/log', {}, { max: LOG_ENTRIES })).data)),
+    clusterLogCoverage(call),
+  ]);
+  const times = (log.data ?? []).flatMap(({ time }) => time ?? []);
+  const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
+  return withGaps(log.data, log, coverage, truncationGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
+}
+
+async function readConfig(call: Call, guest: Guest, online: readonly string[]): Promise<Reading<GuestConfig | undefined>> {
+  if (!online.includes(guest.node)) return NOT_ASKED;
+  return attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestConfig(call, guest));
+}
+
+async function readAllMetrics(
+  call: Call,
+  inventory: Inventory,
+  query: TimelineQuery,
+): Promise<Reading<TimelineSources['metrics']>> {
+  const { guest } = query;
+  const nodes = inventory.nodes.filter((n) => query.node === undefined || n.node === query.node).map((n) => n.node);
+  const targets: readonly MetricsTarget[] =
+    guest === undefined
+      ? nodes.slice(0, MAX_METRICS).map((node) => ({ kind: 'node', node }))
+      : [{ kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type }];
+  const timeframe = finestTimeframe(await call.release(), query.from, call.now() / 1000);
+  const out = await fanOut(
+    call,
+    targets,
+    ({ node }) => ({ node }),
+    (target) => readHistory(call, target, timeframe),
+  );
+  const more = truncationGaps(
+    guest === undefined && nodes.length > MAX_METRICS,
+    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
+  );
+  const hasGap = (points: readonly Point[]): boolean => observe(points, 'guest', query).some((one) => isGap(one) && !one.isFirst);
+  const readings = out.results.map(({ data }) => data);
+  const host =
+    guest !== undefined && readings.some(({ data }) => hasGap(data))
+      ? await attemptReading(() => readHistory(call, { kind: 'node', node: guest.node }, timeframe), { node: guest.node })
+      : NOT_ASKED;
+  const histories = out.results.map(({ item: target, data: { data } }) => ({ target, points: data, ofNode: host.data }));
+  return withGaps(histories, out.gaps, ...readings, deniedAsHidden(host, "the node's metrics"), more);
+}

@@ -1,0 +1,107 @@
+/** The data of a timeline's answer. */
+
+import type { Answer } from '../../answer/answer.ts';
+import { bool, continued, detail, extra, int, list, prose, type RowOf, table, text, time, whole } from '../../answer/spec.ts';
+import { isoTime } from '../../answer/units.ts';
+import { type Incident, incidentByEvent, isSerious } from '../../models/incidents/incidents.ts';
+import { EVENT_SOURCES, GRADES, type Grade, type TimelineEvent, turnOf } from '../../models/incidents/timeline.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { startTicks } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { causeName, devicesIn, guestsIn, incidentName, incidentReason, incidentText, incidentTitle } from './incident-words.ts';
+import { whatWasReadOutput } from './what-was-read.ts';
+
+export const output = {
+  events: table({
+    time: time(),
+    severity: text(GRADES.join(', ')),
+    source: text(EVENT_SOURCES.join(', ')),
+    node: text(),
+    vmid: int(),
+    what: whole(text()),
+    upid: extra(text()),
+    incident: detail(int()),
+  }),
+  log_excerpt: prose("with vmid=, of the guest's newest task that failed or warned"),
+  incidents: continued(
+    table(
+      {
+        id: detail(int()),
+        time: detail(time()),
+        until: detail(time()),
+        node: detail(text()),
+        severity: detail(text(GRADES.join(', '))),
+        fault: detail(text('never quotes a log')),
+        what: detail(whole(text())),
+        guests: detail(list()),
+        touched: detail(list('devices, storages, services, addresses')),
+        times: detail(int()),
+        occurrences: extra(list('when it began; of a repeated task, only the first and last time')),
+        boot: detail(text('clean, abrupt, unknown')),
+        cause: detail(text('of a boot; never quotes a log')),
+        title: detail(text()),
+        reason: detail(whole(text())),
+        nodes: detail(list()),
+        serious: detail(bool('an outage, a fault, or an error that goes on')),
+        guest_labels: extra(list()),
+      },
+      'events that belong together, newest first',
+    ),
+  ),
+  ...whatWasReadOutput,
+};
+export type Timeline = Answer<typeof output>;
+
+/** @param least the minimum severity */
+export function tablesOf(
+  events: readonly TimelineEvent[],
+  incidents: readonly Incident[],
+  least: Grade,
+  guests: readonly Guest[] = [],
+): Timeline['sections'] {
+  const isWanted = ({ grade }: { readonly grade: Grade }): boolean => GRADES.indexOf(grade) <= GRADES.indexOf(least);
+  const oldestFirst = incidents.toSorted((a, b) => a.from - b.from);
+  const ids = new Map<Incident | undefined, number>(oldestFirst.map((incident, at) => [incident, at + 1]));
+  const incidentOf = incidentByEvent(events, incidents);
+  const newestFirst = incidents.filter(isWanted).sort((a, b) => b.to - a.to);
+  return {
+    events: paged(events.filter(isWanted).map((event) => ({ ...event, incident: ids.get(incidentOf.get(event)) }))),
+    incidents: newestFirst.map((incident) => ({ id: ids.get(incident), ...rowOf(incident, guests) })),
+  };
+}
+
+export function paged(events: readonly TimelineEvent[]) {
+  const rows = events.map((event) => ({ ...event, severity: event.grade }));
+  return { rows, key: (row: TimelineEvent) => [row.time, turnOf(row), row.node ?? '', startTicks(row.upid), row.what] };
+}
+
+function rowOf(incident: Incident, known: readonly Guest[]): RowOf<typeof output.incidents.columns> {
+  const { from, to, grade, lead, boot, events, episodes } = incident;
+  const [guests, touched] = [guestsIn(events), devicesIn(events)];
+  const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
+  return {
+    time: from,
+    until: to,
+    node: lead.node,
+    severity: grade,
+    fault: asPublished(incidentName(incident)),
+    what: incidentText(incident),
+    guests: guests.length === 0 ? undefined : guests.map(String),
+    touched: touched.length === 0 ? undefined : touched,
+    times: Math.max(episodes.length, lead.runs ?? 1),
+    occurrences: episodes.flatMap((episode) => isoTime(episode.from) ?? []),
+    boot: boot?.after,
+    cause: asPublished(cause),
+    title: incidentTitle(incident),
+    reason: incidentReason(incident),
+    nodes: unique(events.flatMap(({ node }) => node ?? [])),
+    serious: isSerious(incident),
+    guest_labels: guests.map((vmid) => labelInSentence(known.find((guest) => guest.vmid === vmid) ?? { vmid, name: undefined })),
+  };
+}
+
+/** Scripts filter by `fault` and `cause`, so these keep the words of 0.5.0. People read `title`. */
+function asPublished(name: string | undefined): string | undefined {
+  return name?.replace(/^a problem /, 'trouble ').replace(/^a process killed /, 'a kill ');
+}

@@ -1,0 +1,165 @@
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { outboxIn, withOutbox } from '../../../src/cli/outbox.ts';
+import { failRestore, homeFor } from '../../support/mornings.ts';
+import { runCliInProcess } from '../../support/run-cli.ts';
+
+const KEY = 'tk_s3cr3t';
+const ALARM = 'demo: Restore failed (pve1)';
+const SILENCE = { code: 0, stdout: '', stderr: '' };
+const WRONG_TOKEN = { PROXMOX_TOKEN_SECRET: '00000000-0000-4000-8000-000000000000' };
+
+/** Stands for curl. It repeats its key, as real commands do in their errors, and fails while the file `down` exists. */
+const COURIER = `
+const fs = require('node:fs');
+console.log(process.argv[2]);
+console.error(process.argv[2]);
+if (fs.existsSync(__dirname + '/down')) process.exit(22);
+fs.appendFileSync(__dirname + '/inbox', JSON.stringify({ text: fs.readFileSync(0, 'utf8'), env: process.env }) + '\\n');`;
+
+let demo: DemoCluster;
+let home: ReturnType<typeof homeFor>;
+let firstPage: string;
+
+const inHome = (name: string) => join(home.folder, name);
+const sending = () => ['--send', `"${process.execPath}" "${inHome('courier.cjs')}" ${KEY}`];
+const series = () => ['--out', home.page, '--previous', home.page];
+const report = (flags: readonly string[], env = {}) => runCliInProcess(['report', ...flags], { ...home.env, ...env });
+const morning = (more: readonly string[] = [], env = {}) => report([...series(), ...sending(), ...more], env);
+
+async function failedMorning(env = {}) {
+  writeFileSync(inHome('down'), '');
+  return morning([], env).finally(() => rmSync(inHome('down')));
+}
+
+/** What has arrived since the last call. */
+function arrived() {
+  const lines = existsSync(inHome('inbox')) ? readFileSync(inHome('inbox'), 'utf8').trim().split('\n') : [];
+  rmSync(inHome('inbox'), { force: true });
+  return lines.map((line) => JSON.parse(line));
+}
+const subjects = () => arrived().map(({ text }) => text.split('\n')[0]);
+
+beforeAll(async () => {
+  demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
+  home = homeFor(demo);
+  await report(series());
+  firstPage = readFileSync(home.page, 'utf8');
+});
+afterAll(() => demo.close());
+beforeEach(() => {
+  home = homeFor(demo);
+  writeFileSync(home.page, firstPage);
+  writeFileSync(inHome('courier.cjs'), COURIER);
+});
+
+test('an alarm that the command refuses once arrives on the second run, and not on the third', async () => {
+  onTestFinished(failRestore(demo));
+  const failed = await failedMorning();
+  expect(failed).toMatchObject({ code: 1, stdout: expect.stringContaining(ALARM), stderr: expect.stringContaining('code 22') });
+  const page = readFileSync(home.page, 'utf8');
+  expect(page.split('<body')[1]).toContain('qmrestore');
+  expect(`${failed.stdout}${failed.stderr}${page}`).not.toContain(KEY);
+  expect([await morning(), subjects()]).toEqual([SILENCE, [ALARM]]);
+  expect([await morning(), subjects()]).toEqual([SILENCE, []]);
+});
+
+test('an event that has aged out meanwhile still arrives, marked as delayed, and survives a run without --send', async () => {
+  const ageOut = failRestore(demo);
+  await failedMorning().finally(ageOut);
+  await report(series());
+  await morning();
+  expect(arrived().map(({ text }) => text.split('\n').slice(0, 3))).toEqual([
+    [ALARM, '', expect.stringMatching(/^Delayed: .* 20\d\d, \d\d:\d\d /)],
+  ]);
+});
+
+test("an outage is sent, after what was waiting, and one that couldn't be sent is named when it is over", async () => {
+  const ageOut = failRestore(demo);
+  await failedMorning().finally(ageOut);
+  expect((await failedMorning(WRONG_TOKEN)).code).toBe(1);
+  expect([await morning([], WRONG_TOKEN), subjects()]).toEqual([
+    { ...SILENCE, code: 3 },
+    [ALARM, "demo can't be read, so there is no report."],
+  ]);
+  await morning();
+  expect(subjects()).toEqual(['demo: Can be read again']);
+});
+
+test('a first report is kept until it is delivered', async () => {
+  rmSync(home.page);
+  const [subject] = (await failedMorning()).stdout.split('\n');
+  expect([await morning(), subjects()]).toEqual([SILENCE, [subject]]);
+});
+
+test.each([
+  ['the settings are wrong', () => morning([], { PROXMOX_TOKEN_ID: 'nobody' }), 'PROXMOX_TOKEN_ID'],
+  ["the page can't be written", () => report(['--out', inHome('gone/report.html'), ...sending()]), '--out'],
+])('a run that fails because %s says so', async (_, run, cause) => {
+  expect((await run()).code).toBe(2);
+  expect(arrived().map(({ text }) => text)).toEqual([expect.stringContaining(cause)]);
+});
+
+test('--test sends one message, asks the cluster nothing and changes no file', async () => {
+  const [files, requests] = [readdirSync(home.folder), demo.requests.length];
+  expect([(await morning(['--test'])).code, subjects().length]).toEqual([0, 1]);
+  expect([readdirSync(home.folder), demo.requests.length, readFileSync(home.page, 'utf8')]).toEqual([files, requests, firstPage]);
+  writeFileSync(inHome('down'), '');
+  expect((await morning(['--test'])).code).toBe(1);
+});
+
+test('--heartbeat breaks a silent week once, and names the worst that is open', async () => {
+  const silentFor = (days: number) =>
+    writeFileSync(home.page, withOutbox(firstPage, { unsent: [], silentSince: Date.now() / 1000 - days * 86_400 }));
+  silentFor(6);
+  const before = outboxIn(readFileSync(home.page, 'utf8'));
+  await morning(['--heartbeat', '7d']);
+  expect([subjects(), outboxIn(readFileSync(home.page, 'utf8'))]).toEqual([[], before]);
+  silentFor(6.999);
+  expect([await morning(['--heartbeat', '7d']), await morning(['--heartbeat', '7d'])]).toEqual([SILENCE, SILENCE]);
+  expect(arrived()).toMatchObject([{ text: expect.stringMatching(/^demo: Sign of life.*\n\nThe worst that is still open: /) }]);
+});
+
+test('no sign of life says that nothing is new while an alarm waits', async () => {
+  writeFileSync(home.page, withOutbox(firstPage, { unsent: ['alarm\n'], silentSince: 1 }));
+  await morning(['--heartbeat', '7d']);
+  expect(subjects()).toEqual(['alarm']);
+});
+
+test('of too many waiting messages, the page keeps the newest 20', async () => {
+  const unsent = Array.from({ length: 25 }, (_, index) => `${index}\n`);
+  writeFileSync(home.page, withOutbox(firstPage, { unsent }));
+  await report([...series(), '--send', 'exit 1']);
+  expect(outboxIn(readFileSync(home.page, 'utf8')).unsent).toEqual([expect.stringContaining('dropped'), ...unsent.slice(6)]);
+});
+
+test("the command inherits no cluster's token, under whatever name, but keeps the owner's own variables", async () => {
+  const { PROXMOX_URL, PROXMOX_TOKEN_ID: tokenId, PROXMOX_TOKEN_SECRET: secret } = home.env;
+  const cluster = { urls: [PROXMOX_URL], tokenId, caFile: 'ca.pem' };
+  const clusters = { a: { ...cluster, tokenSecretEnv: 'A' }, b: { ...cluster, tokenSecretEnv: 'B', headersEnv: 'GATE' } };
+  const ours = { A: secret, B: WRONG_TOKEN.PROXMOX_TOKEN_SECRET, GATE: 'X-Gate: open-sesame', PBS_PASSWORD: 'x' };
+  const env = { ...ours, PROXMOX_CONFIG: inHome('two.json'), HOME: home.folder, NTFY_TOKEN: KEY };
+  // With a broken file, the names of its variables are unknown.
+  for (const text of [JSON.stringify({ clusters }), '{']) {
+    writeFileSync(inHome('two.json'), text);
+    await runCliInProcess(['report', '--cluster', 'a', ...sending()], env);
+    const [{ env: inherited }] = arrived();
+    expect(Object.keys(env).filter((name) => name in inherited)).toEqual(['HOME', 'NTFY_TOKEN']);
+  }
+});
+
+test.each([
+  [['--send', ' ']],
+  [['--test']],
+  [['--send', KEY, '--heartbeat', '7d']],
+  [['--send', 'curl', `-HKey:${KEY}`]],
+  [['--send', 'curl', `--header=${KEY}`]],
+  [['--send', 'curl', KEY]],
+  [[`--sned=curl ${KEY}`]],
+  [['--fail-on', `--send=curl ${KEY}`]],
+])('%j is refused, without repeating the command', async (flags) => {
+  const { code, stdout, stderr } = await report(flags);
+  expect([code, stdout, stderr.includes(KEY)]).toEqual([2, '', false]);
+});

@@ -1,0 +1,61 @@
+/** What the built program leaves in the state folder, and what `check` makes of it. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { DIST, runCliInProcess } from '../../support/run-cli.ts';
+import { serverEnv } from '../../support/server-process.ts';
+
+const demo = await startDemoCluster({ authDelayMs: 0 });
+afterAll(() => demo.close());
+
+const POOLS = '/nodes/pve1/disks/zfs';
+const MESSAGES = [
+  {
+    id: 1,
+    method: 'initialize',
+    params: { protocolVersion: '2025-06-18', capabilities: {}, clientInfo: { name: 't', version: '0' } },
+  },
+  { id: 2, method: 'tools/call', params: { name: 'check_health', arguments: { check: 'D03' } } },
+];
+
+function openState() {
+  const folder = mkdtempSync(join(tmpdir(), 'state-'));
+  onTestFinished(() => {
+    demo.faults.clear();
+    rmSync(folder, { recursive: true });
+  });
+  return { folder, env: { ...serverEnv(demo, 'auditor'), STATE_DIRECTORY: folder } };
+}
+
+// On Windows, `kill` ends a process at once.
+test.skipIf(process.platform === 'win32').each([
+  ['the server', 'SIGTERM', []],
+  ['call', 'SIGHUP', ['call', 'check_health', 'check=D03']],
+  ['report', 'SIGINT', ['report', '--out', 'report.html']],
+] as const)('%s waits for its request after %s, and leaves no file', async (_, signal, args) => {
+  const { folder, env } = openState();
+  demo.faults.add({ kind: 'slow', match: POOLS, delayMs: 500 });
+  const before = demo.requests.length;
+  const child = spawn(process.execPath, [`${DIST}mcp-proxmox.mjs`, ...args], { env, cwd: folder });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  for (const message of MESSAGES) child.stdin.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
+  await vi.waitUntil(() => demo.requests.slice(before).some(({ path }) => path === POOLS), { timeout: 150_000, interval: 5 });
+  child.kill(signal);
+  expect(await once(child, 'exit')).toEqual([null, signal]);
+  expect(readdirSync(folder)).toEqual([]);
+});
+
+test.each([
+  [2, 1, 2],
+  [0, 0, 0],
+])('after %i broken requests, check exits with %i and names %i files', async (times, code, files) => {
+  const { folder, env } = openState();
+  if (times > 0) demo.faults.add({ kind: 'reset', match: POOLS, times });
+  await runCliInProcess(['call', 'check_health', 'check=D03'], env);
+  const checked = await runCliInProcess(['check'], env);
+  expect([checked.code, readdirSync(folder).filter((name) => checked.stdout.includes(name)).length]).toEqual([code, files]);
+});

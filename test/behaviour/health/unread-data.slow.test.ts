@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { createCallContext } from '../../../src/api/call.ts';
+import { NO_GAPS } from '../../../src/api/reading.ts';
+import { checkContext } from '../../../src/findings/check.ts';
+import { resultsFrom } from '../../../src/findings/check-result.ts';
+import { NO_NEWS } from '../../../src/findings/compare-findings.ts';
+import type { HealthRun } from '../../../src/findings/health-run.ts';
+import { newsOf } from '../../../src/findings/news.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { FACT_NAMES, type HealthFacts } from '../../../src/health/all-facts.ts';
+import { readHealthBase } from '../../../src/health/engine/read-facts.ts';
+import { examine } from '../../../src/health/run/examine.ts';
+import { judgeHealth } from '../../../src/health/run/judge.ts';
+import { runResultsOf } from '../../../src/health/run/run-results.ts';
+import { clusterCallIn } from '../../../src/pve/api/call.ts';
+import { openHarness } from '../../support/harness.ts';
+
+const LATE = { data: undefined, omissions: [{ why: 'no response', kind: 'timeout' }] } as const;
+
+test("whichever data of the demo isn't read, no alarm comes, changes or goes: on that morning or the next", async () => {
+  const harness = await openHarness({ coarseHistory: true, backupServer: {}, role: 'logs' });
+  const call = clusterCallIn(
+    createCallContext([harness.runtime.session(), ...harness.runtime.backupServers()], { budgetMs: 300_000 }),
+  );
+  const examined = examine(call, await readHealthBase(call), { checks: healthChecks, deep: true, isAboutAll: true });
+  const { facts, inventory } = await examined.finally(() => harness.close());
+  const options = { by: checkContext(call.now(), {}), focus: { node: undefined, vmid: undefined }, acceptances: [] };
+
+  function runOn(given: HealthFacts): HealthRun {
+    const verdict = judgeHealth(healthChecks, given, { ...options, guests: inventory.guests });
+    const results = runResultsOf({ verdict, gaps: NO_GAPS, acceptedFault: undefined }, ({ name }) => name);
+    return { ...results, asOf: 0, release: '1', carried: [], unseen: [] };
+  }
+
+  const usual = runOn(facts);
+  // Readings must name their objects as findings do, or a repair would be "no longer listed".
+  const resultOf = resultsFrom(usual.readings ?? [], new Map(healthChecks.map((check) => [check.id, check])));
+  expect(usual.findings.filter((finding) => resultOf(finding) === 'unlisted')).toEqual([]);
+  const context = { checks: healthChecks, nodeOf: ({ node }: { readonly node?: string | undefined }) => node };
+  const told = FACT_NAMES.flatMap((name) => {
+    const today = newsOf(
+      { ...runOn({ ...facts, [name]: LATE }), cluster: 'a' },
+      { previous: { ...usual, cluster: 'a' } },
+      context,
+    );
+    const next = newsOf({ ...usual, cluster: 'a' }, { previous: today.saved }, context);
+    return [today, next].flatMap(({ comparison }, day) =>
+      (comparison?.changes ?? [])
+        .filter(({ kind, finding, was }) => !NO_NEWS.includes(kind) && (finding.severity !== 'info' || was !== undefined))
+        .map(({ kind, finding }) => `without ${name}, day ${day}: ${kind} ${finding.check} ${finding.on} ${finding.severity}`),
+    );
+  });
+  expect(told).toEqual([]);
+}, 120_000);

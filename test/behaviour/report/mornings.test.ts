@@ -1,0 +1,326 @@
+/** What a series of reports tells: effects, what is being fixed, what may pass, and what has only vanished. */
+import { describe, expect, test } from 'vitest';
+import { linksAmong } from '../../../src/findings/causes.ts';
+import type { Found } from '../../../src/findings/check.ts';
+import { mayPass, NO_NEWS } from '../../../src/findings/compare-findings.ts';
+import { currentFindingsOf } from '../../../src/findings/current-findings.ts';
+import { type Finding, onGuest, onNode, related } from '../../../src/findings/finding.ts';
+import type { HealthRun } from '../../../src/findings/health-run.ts';
+import { hasBadNews, hasNews, type News, newsOf, type SavedRun } from '../../../src/findings/news.ts';
+import type { Severity } from '../../../src/findings/severity.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { DAY, HOUR, MINUTE } from '../../../src/util/time/durations.ts';
+
+function found(id: string, severity: Severity, finding: Partial<Finding> = {}): Found {
+  const check = healthChecks.find((each) => each.id.endsWith(id));
+  if (check === undefined) throw new Error(`no check ${id}`);
+  return { check, severity, finding: { on: onNode('n1'), evidence: '', ...finding } };
+}
+
+type Morning = readonly Found[] | (Partial<HealthRun> & { readonly found: readonly Found[] });
+
+/** The news of each morning but the first. */
+function newsOn(...mornings: readonly Morning[]): readonly News[] {
+  let previous: SavedRun | undefined;
+  const all = mornings.map((morning, day) => {
+    const { found: all, ...more } = 'found' in morning ? morning : { found: morning };
+    const causesOf = linksAmong(all);
+    const judged = all.map((each) => ({ ...each, priority: 0, causes: causesOf(each) }));
+    const findings = currentFindingsOf({ findings: judged, accepted: [] });
+    const seen = { judged: healthChecks.map(({ id }) => id), carried: [], incomplete: [], unseen: [], denied: [] };
+    const readings = [{ checks: seen.judged, objects: [] }];
+    const run = { ...seen, readings, asOf: day * DAY, release: '1', cluster: 'a', findings, ...more };
+    const news = newsOf(run, { previous }, { checks: healthChecks, nodeOf: ({ node }) => node });
+    previous = news.saved;
+    return news;
+  });
+  return all.slice(1);
+}
+
+/** Each mail as `new G01, resolved B09`; empty for silence. */
+function mails(...mornings: readonly Morning[]): readonly string[] {
+  return newsOn(...mornings).map((news) => {
+    const changes = hasNews(news) ? (news.comparison?.changes ?? []) : [];
+    const told = changes.filter(({ kind }) => !NO_NEWS.includes(kind));
+    return told.map(({ kind, finding }) => `${kind} ${finding.check.slice(4)}`).join(', ');
+  });
+}
+
+const on = onGuest({ vmid: 100, node: 'n1' });
+const byLock = { on, causedBy: [{ check: 'PVE-G01', vmid: 100 }] } as const;
+const lock = found('G01', 'critical', { on });
+const tooOld = found('B09', 'warning', byLock);
+const offline = found('Q02', 'critical');
+
+describe('an effect of a known trouble', () => {
+  const failing = (severity: Severity) => found('B14', severity, byLock);
+
+  test('is no news when it comes, gets worse or goes', () => {
+    expect(mails([], [lock, failing('warning')], [lock, failing('critical'), tooOld], [lock], [])).toEqual([
+      'new G01, new B14',
+      '',
+      '',
+      'resolved G01',
+    ]);
+  });
+
+  test('is news if it is worse than that trouble', () => {
+    const mild = found('G01', 'warning', { on });
+    expect(mails([mild], [mild, failing('critical')])).toEqual(['new B14']);
+  });
+
+  test("is news if it is merely related, or another guest's", () => {
+    const beside = found('B09', 'warning', { on, causedBy: related({ check: 'PVE-G01', vmid: 100 }) });
+    const other = found('B09', 'warning', { on: onGuest({ vmid: 101 }), causedBy: [{ check: 'PVE-G01', vmid: 101 }] });
+    expect([beside, other].flatMap((each) => mails([lock], [lock, each]))).toEqual(['new B09', 'new B09']);
+  });
+
+  test.each([
+    ['node', { node: 'n2' }],
+    ['name', { name: 'n2' }],
+    ['fault', { fault: 'sdb' }],
+    ['storage', { storage: 'nas' }],
+    ['part', { object: 'sdb' }],
+    ['time', { since: DAY }],
+  ])("is news if its cause has another %s than the known trouble's", (_, named) => {
+    const effect = found('B09', 'warning', { on, causedBy: [{ check: 'PVE-Q02', ...named }] });
+    expect(mails([offline], [offline, effect])).toEqual(['new B09']);
+  });
+
+  test('is news if it outlasts its cause by more than one report', () => {
+    expect(mails([lock], [lock, tooOld], [tooOld], [tooOld], [tooOld])).toEqual(['', 'resolved G01', 'new B09', '']);
+    expect(mails([lock], [lock, tooOld], [tooOld], [])).toEqual(['', 'resolved G01', '']);
+  });
+
+  test('is never news if it is an event, like the unclean boot of a node that was known to be dead', () => {
+    const boot = found('N17', 'warning', { causedBy: [{ check: 'PVE-Q02', node: 'n1' }] });
+    expect(mails([offline], [boot], [boot], [])).toEqual(['resolved Q02', '', '']);
+    expect(mails([], [boot], [])).toEqual(['new N17', '']);
+  });
+});
+
+describe('what is being fixed', () => {
+  const fixing = found('B14', 'warning', { isBeingMended: true });
+  const task = found('T01', 'warning', { causedBy: [{ check: 'PVE-B14' }] });
+
+  test('is never told if that works, and neither are its effects', () => {
+    expect(mails([], [fixing, task], [])).toEqual(['', '']);
+  });
+
+  test('waits only once', () => {
+    expect(mails([], [fixing], [fixing], [fixing])).toEqual(['', 'new B14', '']);
+  });
+});
+
+describe('a finding that has gone is not resolved', () => {
+  test.each(['T01', 'T04', 'N17', 'N18'])('if it is an event, like %s', (id) => {
+    expect([...mails([found(id, 'warning')], []), ...mails([found(id, 'warning')], [found(id, 'info')])]).toEqual(['', '']);
+  });
+
+  test('if another check has taken over', () => {
+    const [errors, degraded] = [found('D06', 'warning'), found('D03', 'critical')];
+    expect(mails([errors], [degraded])).toEqual(['new D03']);
+    expect(mails([errors], [found('D03', 'critical', { on: onNode('n2') })])).toEqual(['new D03, resolved D06']);
+  });
+
+  test('while the node that it is about is down', () => {
+    const zone = found('W03', 'warning');
+    const down = { found: [offline], notReporting: ['n1'] };
+    expect(mails([zone], down, [zone], down, [])).toEqual(['new Q02', 'resolved Q02', 'new Q02', 'resolved Q02, resolved W03']);
+    expect(mails([found('B01', 'warning', { on })], down)).toEqual(['new Q02, resolved B01']);
+  });
+
+  test("nor better, while its node doesn't report", () => {
+    const overdue = found('V03', 'warning');
+    expect(mails([overdue], { found: [found('V03', 'info')], notReporting: ['n1'] }, [overdue])).toEqual(['', '']);
+  });
+
+  test("while its check can't judge its object", () => {
+    const full = found('G03', 'critical', { on });
+    const stopped = { found: [], readings: [{ checks: ['PVE-G03'], objects: [{ name: '100', missing: ['space'] }] }] } as const;
+    expect(mails([full], stopped, [full], stopped, [])).toEqual(['', '', '', 'resolved G03']);
+  });
+});
+
+test('without the data that names or grades it, a finding is neither new, better nor resolved', () => {
+  const reasons = [{ id: 'runs', isExact: true, words: '' }];
+  const unsure = ['PVE-B14', 'PVE-M07', 'PVE-G02'].map((check) => ({ check, nodes: [], reasons }));
+  const usual = [found('B14', 'warning', { fault: 'a' }), found('M07', 'warning'), found('G02', 'info')];
+  const slow = { found: [found('B14', 'warning', { fault: 'b' }), found('M07', 'info'), found('G02', 'warning')], unsure };
+  expect(mails(usual, slow, usual)).toEqual(['', '']);
+  const renamed = { found: slow.found.slice(0, 2), unsure };
+  expect(mails(usual, renamed, renamed, usual)).toEqual(['', '', '']);
+  expect(mails([], { found: [found('B14', 'warning')], unsure })).toEqual(['new B14']);
+});
+
+test.each([
+  ['another release', '0', -HOUR, 'first_seen B14'],
+  ['another release', '0', HOUR, 'new B14'],
+  ['this release', '1', -HOUR, 'new B14'],
+])('after a report of %s (%s), what happened %i s later is told as %s', (_, release, at, mail) => {
+  expect(mails({ found: [], release }, [found('B14', 'warning', { at })])).toEqual([mail]);
+});
+
+describe('backups that vanish', () => {
+  const holding = (count: number, isUnused = false) => ({
+    found: [],
+    counted: ['pbs main'],
+    backups: count === 0 ? [] : [{ place: 'pbs main', owner: 'vm/107', count, isUnused }],
+  });
+
+  test.each([
+    ['all of them', 8, 0, true],
+    ['all, and the night has made one', 8, 1, true],
+    ['the only one', 1, 0, true],
+    ['pruned by one', 2, 1, false],
+    ['pruned by the week', 14, 5, false],
+  ])('%s', (_, before, now, isNews) => {
+    expect(newsOn(holding(before), holding(now), holding(now)).map(hasBadNews)).toEqual([isNews, false]);
+  });
+
+  test('are no loss if they were only left over', () => {
+    expect(newsOn(holding(8, true), holding(0)).map(hasNews)).toEqual([false]);
+  });
+
+  test("are missed when their place can be listed again, and not while it can't", () => {
+    expect(newsOn(holding(8), [], holding(0)).map(hasNews)).toEqual([false, true]);
+  });
+
+  test('are missed on a storage that is asked guest by guest, if that guest was asked', () => {
+    const asking = (owner: string) => ({ found: [], counted: [`pbs main/${owner}`] });
+    expect(['vm/107', 'vm/10'].flatMap((owner) => newsOn(holding(8), asking(owner)).map(hasNews))).toEqual([true, false]);
+  });
+
+  test('leave a place empty only if it was listed, and they were in use', () => {
+    const emptied = (...mornings: readonly Morning[]) => newsOn(...mornings).flatMap(({ comparison }) => comparison?.emptied);
+    expect(emptied(holding(8), holding(0))).toEqual(['pbs main']);
+    expect([...emptied(holding(8), []), ...emptied(holding(8, true), holding(0))]).toEqual([]);
+  });
+
+  test("aren't remembered from a list that was incomplete", () => {
+    const [news] = newsOn(holding(8), { ...holding(1), counted: [] });
+    expect(news?.saved.backups).toEqual(holding(8).backups);
+  });
+
+  test("don't keep back the good news of other areas", () => {
+    expect(mails({ ...holding(8), found: [lock] }, holding(0))).toEqual(['resolved G01']);
+  });
+
+  test('resolve nothing', () => {
+    const [news] = newsOn({ ...holding(8), found: [found('PBS-S04', 'warning')] }, holding(0));
+    expect(news?.comparison).toMatchObject({ changes: [], lostBackups: [expect.stringContaining('vm/107')] });
+  });
+});
+
+test.each<[string, Morning, Morning, boolean]>([
+  ['a node that has just gone', [], [offline], true],
+  ['a node that went too long ago for a reboot', [], [found('Q02', 'critical', { lasted: 40 * MINUTE })], false],
+  ['a replication that is about to be retried', [], [found('R01', 'warning', { isBeingMended: true })], true],
+  ['a failed job that is running again', [], [found('B14', 'warning', { isBeingMended: true })], false],
+  ['an effect of a known outage', [offline], [offline, found('R01', 'warning', { causedBy: [{ check: 'PVE-Q02' }] })], false],
+  [
+    'a node with an effect that has lasted',
+    [],
+    [offline, found('R01', 'critical', { lasted: 3 * HOUR, causedBy: [{ check: 'PVE-Q02' }] })],
+    false,
+  ],
+  ['a node that is known to be gone', [offline], [offline], false],
+  ['a known outage that gets worse', [found('PBS-H05', 'warning')], [found('PBS-H05', 'critical')], false],
+  ['a stale lock', [], [lock], false],
+  ['a read that has failed', [], { found: [], unseen: ['node n1'] }, true],
+  ['a read that failed yesterday too', { found: [], unseen: ['node n1'] }, { found: [], unseen: ['node n1'] }, false],
+])('a second look at %s', (_, before, now, isWorthIt) => {
+  expect(newsOn(before, now).map(({ comparison }) => comparison && mayPass(comparison))).toEqual([isWorthIt]);
+});
+
+describe('data that the token is refused', () => {
+  const [severe, mild] = [found('W05', 'critical'), found('W05', 'warning')];
+  const withheld = [{ id: 'guest configurations without VM.Audit', checks: ['PVE-W05'] }];
+
+  test('makes nothing better, unless it was refused before too', () => {
+    const less = { found: [mild], withheld };
+    expect(mails({ found: [severe], withheld: [] }, less, less, [severe])).toEqual(['', '', '']);
+    expect(mails({ found: [severe], withheld }, less)).toEqual(['better W05']);
+  });
+
+  test('is news once if its endpoint used to answer, although the token never had the privilege', () => {
+    const needs = { privilege: 'Future.Audit', path: '/' };
+    const incomplete = [{ check: 'PVE-W05', nodes: [], reasons: [{ id: 'x', isExact: true, words: '', needs }] }];
+    const less = { found: [], incomplete, denied: [needs], refused: ['/x'], permissions: new Map() };
+    const first = { found: [], permissions: new Map() };
+    expect(newsOn({ ...first, permitted: ['/x'] }, less, less).map(hasNews)).toEqual([true, false]);
+    expect(newsOn(first, less).map(hasNews)).toEqual([false]);
+  });
+
+  test("doesn't resolve the finding that stood in for a fault", () => {
+    const disk = found('D03', 'critical', { fault: 'sdb' });
+    const incomplete = [{ check: 'PVE-D03', nodes: [], reasons: [] }];
+    expect(mails([disk], { found: [found('D03', 'critical', { fault: 'DEGRADED' })], incomplete }, [disk]).at(-1)).toBe('');
+  });
+});
+
+describe('backups that only task logs show', () => {
+  const checks = { finds: ['PVE-B09', 'PVE-B10', 'PVE-B15'], grades: ['PVE-B01'] };
+  const byList = (...all: readonly Found[]): Morning => ({
+    found: all,
+    logged: { ...checks, places: [], listed: ['nas'], guests: [] },
+  });
+  const byLogs = (all: readonly Found[], time = 0, storage = 'nas'): Morning => ({
+    found: all,
+    logged: {
+      ...checks,
+      places: ['nas', storage].map((name) => ({ storage: name, isInUse: true })),
+      listed: [],
+      guests: [{ vmid: 100, isByLogs: true, hasVerdict: true, newest: [{ storage, time }] }],
+    },
+  });
+  const [none, old] = [found('B10', 'critical', { on }), found('B09', 'warning', { on })];
+  const [noJob, excluded] = [found('B01', 'warning', { on }), found('B01', 'info', { on })];
+
+  test('are news once, also if the storage is away or others follow, and again when the list is back', () => {
+    const news = newsOn(byList(), byLogs([]), [], byLogs([]), byLogs([], 0, 'local'), byList(), byList());
+    expect(news.map(hasNews)).toEqual([true, false, false, false, true, false]);
+  });
+
+  test("resolve a list's finding only by a backup that was made since", () => {
+    const deleted = byLogs([], DAY - HOUR);
+    expect(mails([none], [none], deleted, deleted, byLogs([], 4 * DAY))).toEqual(['', '', '', 'resolved B10']);
+  });
+
+  test("resolve it although other guests' logs are missing", () => {
+    const incomplete = [{ check: 'PVE-B10', nodes: [], reasons: [] }];
+    expect(mails([none], { found: [], ...byLogs([], DAY), incomplete })).toEqual(['resolved B10']);
+  });
+
+  test('leave it to the list that comes back', () => {
+    expect(mails([none], byLogs([]), byList())).toEqual(['', 'resolved B10']);
+    expect(mails([none], byLogs([]), byList(none))).toEqual(['', '']);
+  });
+
+  test('resolve their own finding by a backup that was running during the last report', () => {
+    expect(mails(byLogs([old]), byLogs([old]), byLogs([], DAY - HOUR))).toEqual(['', 'resolved B09']);
+  });
+
+  test("don't resolve a stopped job by a backup on another storage", () => {
+    const stopped = found('B15', 'warning', { on: { name: 'nas' }, fault: 'job 100' });
+    expect(mails([stopped], byLogs([], DAY, 'local'), byLogs([], DAY))).toEqual(['', 'resolved B15']);
+  });
+
+  test('make nothing better, however long it lasts, or worse when the list is back', () => {
+    const weeks = Array.from({ length: 40 }, () => byLogs([excluded]));
+    expect(mails([noJob], byLogs([noJob]), ...weeks, byList(noJob)).join('')).toBe('');
+  });
+
+  test('let a guest that has joined a job be resolved', () => {
+    expect(mails([noJob], byLogs([excluded]), byLogs([]))).toEqual(['', 'resolved B01']);
+  });
+
+  test.each([false, true])("don't turn a missing backup into a new finding about its age (accepted: %s)", (accepted) => {
+    const findings = [{ check: 'PVE-B10', on: '100', vmid: 100, severity: 'critical', what: '', label: '', accepted } as const];
+    expect(mails({ found: [], findings }, byLogs([old]), byLogs([old]))).toEqual(['', '']);
+  });
+
+  test('may have hidden for long what the list then shows', () => {
+    expect(mails(byLogs([]), byList(none))).toEqual(['first_seen B10']);
+  });
+});

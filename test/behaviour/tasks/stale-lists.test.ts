@@ -1,0 +1,85 @@
+/** What the readers make of task lists that have lost their older part, or missed the end of a task. */
+
+import { describe, expect, test } from 'vitest';
+import { parseInventory } from '../../../src/pve/inventory/read-inventory.ts';
+import { readGuestTasks } from '../../../src/pve/tasks/read-guest-tasks.ts';
+import { readLastDayTasks } from '../../../src/pve/tasks/read-last-day-tasks.ts';
+import { readTasks, type TaskQuery } from '../../../src/pve/tasks/read-tasks.ts';
+import { DAY, HOUR } from '../../../src/util/time/durations.ts';
+import { stubCall } from '../../support/stub-call.ts';
+
+const AUDIT = { 'Sys.Audit': 1 };
+const now = Math.floor(Date.now() / 1000);
+const inventory = parseInventory([
+  { type: 'node', node: 'a', status: 'online', uptime: DAY, maxmem: 1, mem: 1, cpu: 0, maxcpu: 1 },
+  { type: 'qemu', node: 'a', vmid: 101, status: 'stopped' },
+]);
+
+function row(type: string, id: number, ago: number, status?: string) {
+  const starttime = now - ago;
+  const upid = `UPID:a:00001234:00ABCDEF:${starttime.toString(16).toUpperCase()}:${type}:${id}:root@pam:`;
+  return { upid, node: 'a', type, id, starttime, status, endtime: status === undefined ? undefined : starttime + 5 };
+}
+
+const consoles = (count: number, every: number) =>
+  Array.from({ length: count }, (_, at) => row('vncproxy', 100, (at + 1) * every, 'OK'));
+
+function nodeWith(rows: readonly ReturnType<typeof row>[], live: unknown = { status: 'running' }) {
+  return stubCall((path, _, query) => {
+    if (path === '/access/permissions') return { '/': AUDIT, '/nodes': AUDIT, '/nodes/a': AUDIT };
+    if (path === '/cluster/tasks') return rows.slice(0, 25);
+    if (path.endsWith('/status')) return live;
+    const { typefilter, vmid, statusfilter, since = 0, until = now, limit = 50 } = query;
+    return rows
+      .filter(({ type, id }) => (typefilter ?? type) === type && (vmid ?? id) === id)
+      .filter(({ status }) => statusfilter === undefined || status !== 'OK')
+      .filter(({ starttime }) => starttime >= Number(since) && starttime <= Number(until))
+      .slice(0, Number(limit));
+  });
+}
+
+const saysReach = ({ why = [] }: { readonly why?: readonly string[] | undefined }) =>
+  why.some((reason) => reason.includes('reaches back'));
+
+describe.each<[string, Partial<TaskQuery>]>([
+  ['all tasks', {}],
+  ['one type', { type: 'vzdump' }],
+  ['one guest', { vmid: 101 }],
+  ['failures', { states: ['failed'] }],
+  ['days that are over', { until: now - 3 * DAY }],
+])('a week of %s', (_, filter) => {
+  test.each([
+    ['has dropped the older ones', consoles(800, 100), true],
+    ['is new or quiet', consoles(60, 100), false],
+    ['has a full list that reaches back', consoles(800, HOUR), false],
+  ])('on a node that %s', async (_node, rows, says) => {
+    const reading = await readTasks(nodeWith(rows), inventory, { since: now - 7 * DAY, perNode: 5_000, ...filter });
+    expect(saysReach(reading)).toBe(says);
+  });
+});
+
+test("the last day's failures and a guest's missing tasks say how far back the list reaches", async () => {
+  const saysOn = async (count: number) => {
+    const call = nodeWith(consoles(count, 30));
+    const ofGuests = inventory.guests.map((guest) => readGuestTasks(call, guest, inventory));
+    return (await Promise.all([readLastDayTasks(call, inventory), ...ofGuests])).map(saysReach);
+  };
+  expect([await saysOn(800), await saysOn(60)]).toEqual([
+    [true, true],
+    [false, false],
+  ]);
+});
+
+test.each([
+  ['has failed', { status: 'stopped', exitstatus: 'job errors' }, 'failed'],
+  ['runs', { status: 'running' }, 'running'],
+  ["can't be asked", 'no status', 'running'],
+])('a task that is listed as running and %s', async (_, live, state) => {
+  const call = nodeWith([row('vzdump', 101, 90)], live);
+  const day = (await readLastDayTasks(call, inventory)).data;
+  const listed = await readTasks(call, inventory, { perNode: 50 });
+  const [own] = await Promise.all(inventory.guests.map((guest) => readGuestTasks(call, guest, inventory)));
+  const seen = [state === 'running' ? day?.running : day?.trouble, listed.data.tasks, own?.data];
+  expect(seen).toMatchObject(Array(3).fill([{ state }]));
+  expect(day?.running.length).toBe(Number(state === 'running'));
+});
