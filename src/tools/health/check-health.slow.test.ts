@@ -377,7 +377,7 @@ describe('what could not be checked', () => {
         'Datastore.Audit',
         'Mapping.Audit',
         'SDN.Audit',
-        'Sys.Audit or Sys.Modify',
+        'Sys.Modify',
         'VM.GuestAgent.Audit',
         'VM.Config.Disk',
       ]),
