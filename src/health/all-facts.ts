@@ -67,5 +67,7 @@ export function withOnly(facts: Partial<HealthFacts>): HealthFacts {
 
 /** Looks up a `FactEntry` by name, with its data typed as unknown. */
 export function entryOf(name: FactName): FactEntry<unknown> {
-  return FACTS[name];
+  // The type holds each fact's readings against its data.
+  const entries: { readonly [K in FactName]: FactEntry<FactData[K]> } = FACTS;
+  return entries[name];
 }

@@ -50,6 +50,7 @@ import {
   type ReadContext,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { readOpensGroup, serverOmissions } from './server-facts.ts';
 
@@ -65,35 +66,59 @@ const MAX_SCRIPT_LOGS = 30;
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
 
-const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), { quotesNothing: true });
+const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
+  quotesNothing: true,
+  when: 'at once',
+  readings: COMPLETE,
+});
 
 const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKUPS, readBackups, {
   node: 4,
   disturbs: 'storages',
   from: [jobs],
   keep: 2 * MINUTE,
+  when: 'at once',
+  readings: COMPLETE,
 });
 
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: onlineOnly({ what: 'failed runs of backup jobs', node: 2, from: [jobs], read: readRuns }),
+  failedRuns: onlineOnly({
+    what: 'failed runs of backup jobs',
+    node: 2,
+    from: [jobs],
+    when: 'at once',
+    readings: COMPLETE,
+    read: readRuns,
+  }),
   /** The ids of the jobs whose storage is away, but whose last run worked. It costs nothing while no storage is away. */
   workingJobs: audited(
     'last runs of backup jobs',
     0,
     async ({ call, base, once }) => readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], MAX_RECENT_LOGS),
-    { from: [jobs] },
+    { from: [jobs], when: 'at once', readings: NO_READINGS },
   ),
   /** It costs nothing while no container has a mount point in its backups. */
-  nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, { from: [jobs, details], keep: RECENT_S }),
+  nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, {
+    from: [jobs, details],
+    keep: RECENT_S,
+    when: 'at once',
+    readings: NO_READINGS,
+  }),
   backups,
   /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
-  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups] }),
+  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, {
+    from: [jobs, backups],
+    when: 'at once',
+    readings: NO_READINGS,
+  }),
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
     from: [backups],
+    when: 'at once',
+    readings: COMPLETE,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data, omissions } = await context.once(backups.read);
       if (data === undefined) return { data, omissions };
@@ -112,6 +137,8 @@ export const backupFacts = {
   allBackups: {
     what: 'backups of deleted guests',
     from: [backups],
+    when: 'at once',
+    readings: NO_READINGS,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
@@ -123,6 +150,8 @@ export const backupFacts = {
   serverBackups: {
     what: 'backups on backup servers',
     from: [backups],
+    when: 'at once',
+    readings: COMPLETE,
     async read(context: ReadContext): Promise<Fact<true>> {
       if (backupServersOf(context.call).length === 0) return ABSENT;
       const { data, omissions } = await context.once(backups.read);

@@ -17,8 +17,18 @@ import { groupNameFor, groupsOf } from '../../models/backups/servers/listing.ts'
 import { readServerListing } from '../../models/backups/servers/read-listing.ts';
 import { backupServersOf, type ServerCall } from '../../pbs/api/call.ts';
 import { asClause } from '../../util/words/phrase.ts';
-import { ABSENT, type Fact, type FactEntry, FULLY_CHECKED, type ReadContext, unknownIfEmpty } from '../engine/define-fact.ts';
+import { datastoreReadings, groupReadings, hostReadings, jobReadings } from '../backup-server/readings.ts';
+import {
+  ABSENT,
+  type Fact,
+  type FactEntry,
+  type FactUse,
+  FULLY_CHECKED,
+  type ReadContext,
+  unknownIfEmpty,
+} from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const SHARE = { brief: 1 / 2, whole: 3 / 4 };
@@ -95,8 +105,9 @@ function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] 
   return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
 }
 
-function partFact(what: string, part: ReportPart): FactEntry<readonly ServerReport[]> {
+function partFact(what: string, part: ReportPart, use: FactUse<readonly ServerReport[]>): FactEntry<readonly ServerReport[]> {
   return {
+    ...use,
     what,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;
@@ -123,8 +134,9 @@ export function serverOmissions({ problems, hidden, why = [], whyAt, isByDesign 
 }
 
 /** A fact that is never incomplete. */
-function wholeFact<T>(pick: (reading: ServerReading) => T | undefined): FactEntry<T> {
+function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoInfer<FactUse<T>>): FactEntry<T> {
   return {
+    ...use,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;
       return { data: pick(await context.once(readAll)), omissions: [] };
@@ -133,12 +145,24 @@ function wholeFact<T>(pick: (reading: ServerReading) => T | undefined): FactEntr
 }
 
 export const backupServerFacts = {
-  unreadServers: wholeFact(({ unread }) => unread),
-  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt),
-  serverDatastores: partFact("backup servers' datastores", 'datastores'),
-  serverJobs: partFact("backup servers' jobs", 'jobs'),
-  serverSnapshots: partFact("backup servers' snapshots", 'backups'),
-  serverHosts: partFact("backup servers' hosts", 'host'),
+  unreadServers: wholeFact(({ unread }) => unread, { when: 'at once', readings: COMPLETE }),
+  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt, { when: 'at once', readings: NO_READINGS }),
+  serverDatastores: partFact("backup servers' datastores", 'datastores', {
+    when: 'at once',
+    readings: { mustList: 'object', objects: (reports) => reports.flatMap(datastoreReadings) },
+  }),
+  serverJobs: partFact("backup servers' jobs", 'jobs', {
+    when: 'at once',
+    readings: { objects: (reports) => reports.flatMap(jobReadings) },
+  }),
+  serverSnapshots: partFact("backup servers' snapshots", 'backups', {
+    when: 'at once',
+    readings: { objects: (reports) => reports.flatMap(groupReadings) },
+  }),
+  serverHosts: partFact("backup servers' hosts", 'host', {
+    when: 'at once',
+    readings: { mustList: 'object', objects: (reports) => reports.flatMap(hostReadings) },
+  }),
 };
 
 type ServerFacts = { readonly [K in keyof typeof backupServerFacts]: Awaited<ReturnType<(typeof backupServerFacts)[K]['read']>> };

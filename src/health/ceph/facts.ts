@@ -19,6 +19,8 @@ import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../pve/needs/ceph-
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { audited, type Facts, nodesInScope, type ReadContext, withSources } from '../engine/define-fact.ts';
+import { COMPLETE, NO_READINGS, whole } from '../engine/readings.ts';
+import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 import { configsOf, guestFacts } from '../guests/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
 import { storageFacts } from '../storage/facts.ts';
@@ -32,7 +34,15 @@ export interface CephFacts {
   readonly versions: readonly CephVersion[] | undefined;
 }
 
-const ceph = audited('Ceph', 3, readCeph, { quotesNothing: true });
+const ceph = audited('Ceph', 3, readCeph, {
+  quotesNothing: true,
+  when: ifOnCeph,
+  readings: whole((ceph) => {
+    if (ceph === 'absent') return { state: undefined };
+    const { health, osds, osdsUp, osdsIn, managerAvailable, monitors } = ceph.status;
+    return { state: health, counts: [osds, osdsUp, osdsIn, monitors[0], managerAvailable !== undefined] };
+  }),
+});
 
 /** What lies under Ceph's pools, and what rests on them. */
 export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
@@ -42,16 +52,33 @@ export interface CephParts extends Pick<CephMap, 'osds' | 'rules'> {
   readonly unreadGuests?: number;
 }
 
-const cephPools = audited('Ceph pools', 1, readPools, { from: [ceph], quotesNothing: true });
+const cephPools = audited('Ceph pools', 1, readPools, {
+  from: [ceph],
+  quotesNothing: true,
+  when: ifOnCeph,
+  readings: {
+    objects: (pools) => pools.map(({ name, size, minSize }) => ({ name: `Ceph pool ${name}`, state: [size, minSize] })),
+  },
+});
 
 export const cephFacts = {
   ceph,
   /** Empty without Ceph. */
   cephPools,
   /** It has OSDs, rules and guests only while Ceph has a problem that they could place. */
-  cephParts: audited('Ceph OSDs', 2, readParts, { from: [ceph, cephPools, storageFacts.definitions], quotesNothing: true }),
+  cephParts: audited('Ceph OSDs', 2, readParts, {
+    from: [ceph, cephPools, storageFacts.definitions],
+    quotesNothing: true,
+    when: ifOnCeph,
+    readings: NO_READINGS,
+  }),
   /** All monitors if Ceph doesn't answer, or else none. */
-  silentMonitors: audited('Ceph', 1, readSilentMonitors, { from: [ceph], quotesNothing: true }),
+  silentMonitors: audited('Ceph', 1, readSilentMonitors, {
+    from: [ceph],
+    quotesNothing: true,
+    when: ifOnCeph,
+    readings: COMPLETE,
+  }),
 } as const satisfies Facts;
 
 async function readParts(context: ReadContext): Promise<Reading<CephParts>> {
@@ -133,4 +160,8 @@ async function isUninstalled({ wanted, once, node }: ReadContext): Promise<boole
     const installed = packages.filter((one) => one.installed !== undefined).map(({ name }) => name);
     return installed.includes('ceph-fuse') && !installed.includes('ceph');
   });
+}
+
+function ifOnCeph({ list }: SubjectOutline): When {
+  return onlyIf(list.some(({ kind }) => kind === 'Ceph'));
 }

@@ -1,8 +1,10 @@
 /** Facts about nodes, membership and votes. */
 
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
-import { type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
+import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { audited, baseFact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+import { COMPLETE, whole } from '../engine/readings.ts';
+import { onlyIf } from '../engine/when.ts';
 
 export const membership = audited(
   'cluster membership',
@@ -11,24 +13,42 @@ export const membership = audited(
     const status = await readClusterStatus(call);
     return withGaps(status, status.unconfirmed ?? NO_GAPS);
   },
-  { quotesNothing: true },
+  {
+    quotesNothing: true,
+    when: ({ isNode, isClustered, inventory }) =>
+      onlyIf(isClustered && (isNode || inventory.nodes.some(({ status }) => status !== 'online'))),
+    readings: whole<ClusterStatus>(({ clustered, quorate, members }) => ({
+      state: !clustered || quorate !== undefined,
+      address: members.map(({ online, ip }) => !online || ip),
+    })),
+  },
 );
 
 export const clusterFacts = {
   nodes: {
-    ...baseFact(({ inventory }) => ({ data: inventory.nodes, omissions: [] })),
+    ...baseFact(({ inventory }) => ({ data: inventory.nodes, omissions: [] }), {
+      when: 'at once',
+      readings: { mustList: 'node', objects: (nodes) => nodes.map(({ node }) => ({ name: node })) },
+    }),
     what: "nodes, guests, storages, pools; the token's privileges",
     cluster: 6,
   },
-  release: { read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }), quotesNothing: true },
+  release: {
+    when: 'at once',
+    readings: COMPLETE,
+    read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }),
+    quotesNothing: true,
+  },
   /** A precondition for checks that compare nodes. Only set if the call covers all nodes. */
-  everyNode: baseFact<true>(({ inventory }, { node }) =>
-    node === undefined || inventory.nodes.length === 1
-      ? { data: true, omissions: [] }
-      : {
-          data: undefined,
-          omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
-        },
+  everyNode: baseFact<true>(
+    ({ inventory }, { node }) =>
+      node === undefined || inventory.nodes.length === 1
+        ? { data: true, omissions: [] }
+        : {
+            data: undefined,
+            omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
+          },
+    { when: 'at once', readings: COMPLETE },
   ),
   membership,
   quorum: audited(
@@ -42,6 +62,11 @@ export const clusterFacts = {
       if (!data.clustered) return complete<Quorum>({ nodes: [], qdevice: undefined, votes: undefined });
       return readQuorum(context.call, data);
     },
-    { from: [membership], quotesNothing: true },
+    {
+      from: [membership],
+      quotesNothing: true,
+      when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
+      readings: whole<Quorum>(({ nodes, votes, tooFewVotes }) => ({ counts: nodes.length === 0 || (votes ?? tooFewVotes) })),
+    },
   ),
 } as const satisfies Facts;

@@ -1,18 +1,31 @@
 /** The state of corosync's links, from the nodes' journals. */
 
-import { type Connection, connectionsOf } from '../../pve/ha/link-states.ts';
+import { type Connection, connectionsOf, linksUp } from '../../pve/ha/link-states.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Fact, type Facts, nodesInScope, type ReadContext } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { onlyIf } from '../engine/when.ts';
 import { journalFacts } from '../journal/facts.ts';
 import { clusterFacts } from './facts.ts';
 
 const WHAT = "corosync's links";
 
 export const linkFacts = {
-  links: { what: WHAT, from: [clusterFacts.quorum], isLast: true, quotesNothing: true, read: readLinks },
+  links: {
+    what: WHAT,
+    from: [clusterFacts.quorum],
+    isLast: true,
+    quotesNothing: true,
+    when: ({ isNode, isClustered }) => onlyIf(isClustered && isNode),
+    readings: {
+      mustList: 'node',
+      objects: (all: readonly Connection[]) =>
+        linksUp(all).map(([name, links]) => ({ name, faults: links.map((link) => `link ${link}`) })),
+    },
+    read: readLinks,
+  },
 } as const satisfies Facts;
 
 /** It shares the journals with the fact `journal`, and needs none if the cluster has only one link. */

@@ -7,6 +7,8 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Fact, type Facts, offlineOmissions, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import { guestsToScan, readFullScan } from '../engine/read-guests.ts';
+import { COMPLETE } from '../engine/readings.ts';
+import { IF_UNEXPLAINED, onlyIf } from '../engine/when.ts';
 import { details } from '../guests/facts.ts';
 import { neighbours } from '../guests/neighbours-facts.ts';
 
@@ -15,7 +17,15 @@ const MAX_PEERS = 100;
 
 export const peerFacts = {
   /** The configurations that `details` lacks because the call is about one guest. Only set if the guests can be compared. */
-  peers: { what: 'configurations of other guests', from: [details], keep: RECENT_S, quotesNothing: true, read: readPeers },
+  peers: {
+    what: 'configurations of other guests',
+    from: [details],
+    keep: RECENT_S,
+    quotesNothing: true,
+    when: ({ guest }) => onlyIf(guest !== undefined, IF_UNEXPLAINED),
+    readings: COMPLETE,
+    read: readPeers,
+  },
   neighbours,
 } as const satisfies Facts;
 

@@ -1,11 +1,14 @@
 /** Facts about disks, ZFS pools and thin pools. */
 
+import { shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
+import { onDisk, onPart } from '../../findings/finding.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { judgeDisk, measuredSigns, temperatureOf } from '../../pve/nodes/disk-health.ts';
 import { type CheckedDisk, canSleep, readAllDisks, readAwakeDisks } from '../../pve/nodes/read-awake-disks.ts';
 import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { withSmart } from '../../pve/nodes/read-node-disks.ts';
-import { readZfsPools } from '../../pve/nodes/read-zfs.ts';
+import { readZfsPools, type ZfsDevice, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import {
   askNodes,
   type Fact,
@@ -17,21 +20,58 @@ import {
   type ReadContext,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
+import { perPart } from '../engine/readings.ts';
+import { ofStorage, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 const SMART_READS = { disturbs: 'disks', keep: 900 } as const;
 
-const disks = { what: 'disk SMART status and wear', node: 1, ...SMART_READS, quotesNothing: true, read: readDiskHealth };
+const disks = {
+  what: 'disk SMART status and wear',
+  node: 1,
+  ...SMART_READS,
+  quotesNothing: true,
+  when: ofDisks,
+  readings: perPart<CheckedDisk>((disk, node) => ({
+    ...onDisk(node, disk),
+    health: disk.health,
+    wear: judgeDisk(disk).lifeLeft,
+  })),
+  read: readDiskHealth,
+};
 
 export const diskFacts = {
   disks,
-  thinPools: nodeFact('thin pools', readThinPools, { quotesNothing: true }),
+  thinPools: nodeFact('thin pools', readThinPools, {
+    quotesNothing: true,
+    when: 'at once',
+    // Proxmox VE reports zeros for a pool that isn't active. An active one always uses some metadata.
+    readings: perPart(({ name, used, size, metadataUsed }, node) => ({
+      ...onPart(node, name),
+      state: metadataUsed !== 0,
+      space: shareOf(used, size),
+    })),
+  }),
   zfsPools: {
     what: 'ZFS pools',
     node: 3,
     quotesNothing: true,
+    when: 'at once',
+    readings: perPart<ZfsPool>(({ name, health, detail }, node) => ({
+      ...onPart(node, name),
+      state: health,
+      errors: detail?.errors,
+      counts: errorCounts(detail?.tree[0]),
+    })),
     read: (context: ReadContext) => readNodes(context, nodesInScope(context), readZfsPools),
   },
-  volumeGroups: { ...nodeFact('volume groups', readVolumeGroups), keep: 60, quotesNothing: true },
+  volumeGroups: {
+    ...nodeFact('volume groups', readVolumeGroups, {
+      when: 'at once',
+      readings: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
+    }),
+    keep: 60,
+    quotesNothing: true,
+  },
   /** The same disks with their SMART values, which take one request per disk. */
   smart: {
     what: 'SMART error counters',
@@ -39,6 +79,13 @@ export const diskFacts = {
     from: [disks],
     ...SMART_READS,
     quotesNothing: true,
+    when: ofDisks,
+    readings: perPart<CheckedDisk>((disk, node) => ({
+      ...onDisk(node, disk),
+      state: measuredSigns(disk).length > 0,
+      temperature: temperatureOf(disk),
+      faults: measuredSigns(disk),
+    })),
     async read(context: ReadContext) {
       const listed = await context.once(disks.read);
       const { data: byNode } = listed;
@@ -78,4 +125,15 @@ async function readNodes<T>(context: ReadContext, nodes: readonly string[], read
     return reading.data;
   });
   return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...gaps))] };
+}
+
+function ofDisks(subject: SubjectOutline): When {
+  const { isNode, guest, list } = subject;
+  // A finding about a disk names its node and its guests, but no storage.
+  const isOnPool = guest !== undefined && list.some(({ kind }) => kind === 'ZFS pool' || kind === 'volume group');
+  return onlyIf(isNode || isOnPool, ofStorage(subject));
+}
+
+function errorCounts(device: ZfsDevice | undefined): unknown {
+  return device && [device.readErrors, device.writeErrors, device.checksumErrors, device.children.map(errorCounts)];
 }

@@ -56,7 +56,7 @@ interface CheckDefinition<N extends FactName, A extends FactName, U extends Fact
   readonly uses?: readonly U[];
   readonly thresholds?: readonly ThresholdName[];
   judge(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly Finding[];
-  /** The objects that it can't judge, besides those that lack a reading in run/fact-readings.ts. They don't pass. */
+  /** The objects that it can't judge, besides those that lack one of their fact's `readings`. They don't pass. */
   unknown?(facts: RequiredFacts<N> & OptionalFacts<A | U>, by: CheckContext): readonly FindingTarget[];
   /** These don't pass either, and the answer says why. */
   undecided?(facts: RequiredFacts<N> & OptionalFacts<A | U>): readonly Undecided[];

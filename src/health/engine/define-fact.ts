@@ -12,6 +12,8 @@ import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { asClause, phrase } from '../../util/words/phrase.ts';
 import type { Omission } from './missing-data.ts';
+import { NO_READINGS, type Readings } from './readings.ts';
+import type { WhenToRead } from './when.ts';
 
 export interface Fact<T> {
   /** Undefined if the data was skipped or couldn't be read at all. */
@@ -89,7 +91,17 @@ export interface ReadContext extends HealthScope {
   callFor(fact: FactEntry<unknown>): Call;
 }
 
-export interface FactEntry<T> {
+/** What every fact has to declare. */
+export interface FactUse<T> {
+  /** When an answer about one guest, node, task or storage reads it. check_health doesn't ask. */
+  readonly when: WhenToRead;
+  readonly readings: Readings<NoInfer<T>>;
+}
+
+/** For data that checks get only through other facts. */
+export const SOURCE_ONLY: FactUse<unknown> = { when: 'never', readings: NO_READINGS };
+
+export interface FactEntry<T> extends FactUse<T> {
   /** Human-readable description of the data, used in messages. */
   readonly what?: string | undefined;
   /** Maximum number of requests: `cluster` for the whole cluster, `node` for each node, `guest` for each guest. */
@@ -118,14 +130,14 @@ export function withSources(entry: FactEntry<unknown>): readonly FactEntry<unkno
   return [...(entry.from ?? []).flatMap(withSources), entry];
 }
 
-type FactOptions = Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'quotesNothing'>;
+type FactOptions<T> = FactUse<T> & Pick<FactEntry<unknown>, 'node' | 'from' | 'disturbs' | 'keep' | 'quotesNothing'>;
 
 /** Defines a `Fact` that is read once for the whole cluster. */
 export function clusterFact<T>(
   what: string,
   requests: number,
   read: (context: ReadContext) => Promise<Reading<T | undefined>>,
-  rest: FactOptions = {},
+  rest: NoInfer<FactOptions<T>>,
 ): FactEntry<T> {
   return {
     what,
@@ -153,7 +165,7 @@ export function audited<T>(...definition: Parameters<typeof clusterFact<T>>): Fa
 export function nodeFact<T>(
   what: string,
   read: (call: Call, node: string) => Promise<T>,
-  rest: FactOptions = {},
+  rest: NoInfer<FactOptions<PerNode<T>>>,
 ): FactEntry<PerNode<T>> {
   return {
     what,
@@ -164,8 +176,9 @@ export function nodeFact<T>(
 }
 
 /** Defines a `Fact` that is computed from `HealthBase` and needs no extra requests. It sees what other facts have read live. */
-export function baseFact<T>(compute: (base: HealthScope['base'], scope: HealthScope) => Fact<T>): FactEntry<T> {
+export function baseFact<T>(compute: (base: HealthBase, scope: HealthScope) => Fact<T>, use: NoInfer<FactUse<T>>): FactEntry<T> {
   return {
+    ...use,
     quotesNothing: true,
     async read(context) {
       const base = await context.currentBase();
@@ -187,8 +200,13 @@ export function onlineOnly<T>(entry: FactEntry<T>): FactEntry<T> {
   };
 }
 
-export function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | undefined): FactEntry<T> {
+export function derivedFact<S, T>(
+  source: FactEntry<S>,
+  make: (data: S) => T | undefined,
+  use: NoInfer<FactUse<T>>,
+): FactEntry<T> {
   return {
+    ...use,
     from: [source],
     quotesNothing: source.quotesNothing,
     async read(context) {
@@ -201,12 +219,13 @@ export function derivedFact<S, T>(source: FactEntry<S>, make: (data: S) => T | u
 /** The same data as `source`, for a detail that neither names nor grades a finding. Without it, no finding is in doubt. */
 export function detailOnly<T>(source: FactEntry<T>): FactEntry<T> {
   const read = async (context: ReadContext): Promise<Fact<T>> => ({ ...(await context.once(source.read)), omissions: [] });
-  return { from: [source], quotesNothing: source.quotesNothing, read };
+  return { from: [source], quotesNothing: source.quotesNothing, when: 'never', readings: NO_READINGS, read };
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
-export function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
+export function completeOnly<T>(source: FactEntry<T>, use: NoInfer<FactUse<T>>): FactEntry<T> {
   return {
+    ...use,
     from: [source],
     quotesNothing: source.quotesNothing,
     async read(context) {

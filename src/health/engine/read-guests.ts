@@ -16,6 +16,7 @@ import { asClause, withBlanks } from '../../util/words/phrase.ts';
 import {
   type Fact,
   type FactEntry,
+  type FactUse,
   type HealthScope,
   offlineOmissions,
   omissionsOf,
@@ -52,7 +53,7 @@ export function guestFact(
     from = [],
     right,
     ...rest
-  }: Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>> = {},
+  }: FactUse<Details> & Partial<Pick<GuestFact, 'from' | 'after' | 'isOf' | 'right' | 'disturbs' | 'keep' | 'quotesNothing'>>,
 ): GuestFact {
   const fact: GuestFact = {
     what,

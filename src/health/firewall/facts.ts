@@ -17,6 +17,8 @@ import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { audited, clusterFact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
+import { COMPLETE, NO_READINGS, NODE_SETTINGS, perGuest } from '../engine/readings.ts';
+import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */
 const MAX_VNETS = 24;
@@ -25,22 +27,40 @@ const clusterFirewall = audited(
   "the datacenter's firewall",
   2,
   async ({ call }) => complete(await readLevelRules(call, { scope: 'cluster' })),
-  { quotesNothing: true },
+  {
+    quotesNothing: true,
+    // It only grades what the rules of a guest's firewall show.
+    when: ({ isNode }) => onlyIf(isNode, IF_UNEXPLAINED),
+    readings: COMPLETE,
+  },
 );
-const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, { from: [clusterFirewall], quotesNothing: true });
+const guestFirewalls = guestFact('guest firewalls', 2, readGuestFirewall, {
+  from: [clusterFirewall],
+  quotesNothing: true,
+  when: ({ guest }) => onlyIf(guest !== undefined),
+  readings: perGuest(() => ({})),
+});
 
 export const firewallFacts = {
   clusterFirewall,
   nodeFirewalls: nodeFact('node firewalls', (call, node) => readLevelRules(call, { scope: 'node', node }), {
     node: 2,
     quotesNothing: true,
+    when: ofSafeguards,
+    readings: NODE_SETTINGS,
   }),
-  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { quotesNothing: true }),
-  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), { quotesNothing: true }),
+  vnetFirewalls: clusterFact('VNet firewalls', 25, readVnetFirewalls, { quotesNothing: true, when: 'never', readings: COMPLETE }),
+  securityGroups: audited('security groups', 31, ({ call }) => readSecurityGroups(call), {
+    quotesNothing: true,
+    when: ({ isNode }) => (isNode ? IF_UNEXPLAINED : 'at once'),
+    readings: COMPLETE,
+  }),
   /** The datacenter's aliases and IP sets. */
   firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
     from: [clusterFirewall],
     quotesNothing: true,
+    when: 'at once',
+    readings: NO_READINGS,
   }),
   guestFirewalls,
   /**
@@ -50,6 +70,8 @@ export const firewallFacts = {
   everyFirewall: {
     from: [guestFirewalls],
     quotesNothing: true,
+    when: 'at once',
+    readings: COMPLETE,
     read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
   },
 } as const satisfies Facts;

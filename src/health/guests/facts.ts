@@ -1,5 +1,6 @@
 /** Facts about guests. */
 
+import { shareOf } from '../../answer/units.ts';
 import { mergeGaps } from '../../api/reading.ts';
 import { readDevicesInUse, readMissingImages } from '../../models/placement/read-start-facts.ts';
 import { agentPrivilege, canQueryAgent, readAgentState } from '../../pve/guests/read-agent.ts';
@@ -19,9 +20,18 @@ import {
   type ReadContext,
 } from '../engine/define-fact.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
+import { COMPLETE, NO_READINGS, perGuest } from '../engine/readings.ts';
 import { liveStatus } from './live-status-facts.ts';
 
-const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }));
+const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
+  state: status,
+  space: disk !== 0 && shareOf(disk, maxDisk),
+}));
+
+const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }), {
+  when: 'at once',
+  readings: COMPLETE,
+});
 
 export const details = guestFact(
   'guest configurations',
@@ -30,7 +40,7 @@ export const details = guestFact(
     const { running, changes } = await readPending(call, guest);
     return { config: parseGuestConfig(running, guest.type), changes };
   },
-  { quotesNothing: true },
+  { quotesNothing: true, when: 'at once', readings: perGuest(({ guest, config }) => ({ state: [guest.status, config] })) },
 );
 
 export const agents = guestFact(
@@ -48,30 +58,62 @@ export const agents = guestFact(
     disturbs: 'guests',
     keep: 300,
     quotesNothing: true,
+    when: 'at once',
+    readings: perGuest(({ guest }) => ({ state: guest.status === 'running' })),
   },
 );
 
 export const guestFacts = {
   guests,
-  guestStates: baseFact((_, scope) => guestsWithKnownState(scope)),
+  guestStates: baseFact((_, scope) => guestsWithKnownState(scope), {
+    when: 'at once',
+    readings: {
+      objects: (listed, around) => GUEST_STATE.objects(new Map(listed.map((guest) => [guest.vmid, guest])), around),
+    },
+  }),
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
-  allGuests: completeOnly(guests),
+  allGuests: completeOnly(guests, { when: 'at once', readings: COMPLETE }),
   details,
   snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
     quotesNothing: true,
+    when: 'at once',
+    readings: perGuest(({ snapshots }) => ({ state: snapshots })),
   }),
   agents,
   missingImages: clusterFact(
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, quotesNothing: true },
+    {
+      node: 1,
+      from: [details],
+      disturbs: 'storages',
+      keep: RECENT_S,
+      quotesNothing: true,
+      when: 'at once',
+      readings: NO_READINGS,
+    },
   ),
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true }),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
+    from: [details],
+    quotesNothing: true,
+    when: 'at once',
+    readings: NO_READINGS,
+  }),
   /** The stopped guests that start at boot and whose last order was to start. */
-  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details] }),
+  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, {
+    from: [details],
+    when: 'at once',
+    readings: COMPLETE,
+  }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
-  fullScan: { from: [details], quotesNothing: true, read: (context: ReadContext) => readFullScan(context, details) },
+  fullScan: {
+    from: [details],
+    quotesNothing: true,
+    when: 'never',
+    readings: COMPLETE,
+    read: (context: ReadContext) => readFullScan(context, details),
+  },
 } as const satisfies Facts;
 
 /** The guests whose configuration was read, with whatever else this health check has learnt about them. */

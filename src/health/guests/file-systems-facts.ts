@@ -3,12 +3,13 @@
 import { ApiError } from '../../api/errors.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { agentPrivilege, type FileSystem, readFileSystems } from '../../pve/guests/read-agent.ts';
+import { agentPrivilege, type FileSystem, fullness, readFileSystems } from '../../pve/guests/read-agent.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
 import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/read-guests.ts';
+import { NO_READINGS, perGuest } from '../engine/readings.ts';
 import { agents, configsOf, details } from './facts.ts';
 
 export const fileSystemFacts = {
@@ -17,12 +18,19 @@ export const fileSystemFacts = {
     isOf: isRunningVm,
     right: agentPrivilege,
     quotesNothing: true,
+    when: 'at once',
+    readings: perGuest(({ fileSystems }) => ({
+      state: fileSystems,
+      faults: fileSystems?.filter((system) => fullness(system) !== undefined).map(({ mount }) => mount),
+    })),
   }),
   /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
   leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_EXCLUDING_VMS, readLeftOutFileSystems, {
     from: [details],
     disturbs: 'guests',
     keep: RECENT_S,
+    when: 'at once',
+    readings: NO_READINGS,
   }),
 } as const satisfies Facts;
 

@@ -5,8 +5,10 @@ import { truncationGaps, withGaps } from '../../api/reading.ts';
 import { ownRecovery, readHaReview } from '../../models/placement/ha-review.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { membership } from '../cluster/facts.ts';
 import { audited, type Facts, RECENT_S } from '../engine/define-fact.ts';
+import { IF_UNEXPLAINED, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 export const haFacts = {
   /** This takes three requests, but one of them is already counted under `membership`. */
@@ -17,7 +19,18 @@ export const haFacts = {
       const { data, ...gaps } = await readHa(call);
       return { data: data.status === undefined ? undefined : { ...data, status: data.status }, ...gaps };
     },
-    { from: [membership], quotesNothing: true },
+    {
+      from: [membership],
+      quotesNothing: true,
+      when: ({ isClustered, isNode, guest }) => onlyIf((isClustered && isNode) || guest?.haState !== undefined),
+      readings: {
+        objects: ({ status }) => [
+          // A resource is queued while the manager has no state for it.
+          ...status.resources.map(({ sid, state }) => ({ name: sid, state: state !== 'queued' && state })),
+          ...status.managers.map(({ node, heartbeat }) => ({ name: node, age: heartbeat })),
+        ],
+      },
+    },
   ),
   /** The placement model. Most of its requests are those of other facts; each HA guest's configuration takes one more. */
   placement: audited(
@@ -33,11 +46,32 @@ export const haFacts = {
       const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
       return withGaps(review.data, review, truncationGaps(open.length > 0, why));
     },
-    { node: 3, from: [membership], keep: RECENT_S, quotesNothing: true },
+    {
+      node: 3,
+      from: [membership],
+      keep: RECENT_S,
+      quotesNothing: true,
+      when: whenToPlace,
+      // Nothing is predicted for a guest that HA keeps stopped.
+      readings: {
+        objects: ({ recoveries }, { guests }) => {
+          const predicted = new Set(recoveries.map(({ guest }) => guest.vmid));
+          return guests.map(({ vmid, haState }) => ({ name: String(vmid), state: !isManaged(haState) || predicted.has(vmid) }));
+        },
+      },
+    },
   ),
 } as const satisfies Facts;
 
 /** The checks themselves name an HA rule that can't be evaluated. */
 function isOpen({ verdict, obstacles }: Recovery): boolean {
   return verdict === 'unknown' && obstacles.some(({ what, recovery }) => recovery === 'unknown' && what !== 'HA rule');
+}
+
+/** Where HA could recover a guest takes three requests per node. */
+const MAX_NODES_FOR_FAILOVER = 4;
+
+function whenToPlace({ isClustered, isNode, guest, inventory }: SubjectOutline): When {
+  if (!isClustered || isNode || !isManaged(guest?.haState)) return 'never';
+  return inventory.nodes.length <= MAX_NODES_FOR_FAILOVER ? 'at once' : IF_UNEXPLAINED;
 }

@@ -4,6 +4,7 @@ import { withGaps } from '../../api/reading.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
+import { NO_READINGS } from '../engine/readings.ts';
 
 const replication = clusterFact(
   'replication jobs',
@@ -12,7 +13,14 @@ const replication = clusterFact(
     const { data, ...gaps } = await readReplication(call, base.inventory, node);
     return withGaps(data, gaps, base.guests);
   },
-  { node: 1 },
+  {
+    node: 1,
+    when: 'at once',
+    readings: {
+      objects: ({ jobs }) =>
+        jobs.map(({ job, state }) => ({ name: job.id, state: job.disabled || state?.lastSync, result: !job.disabled })),
+    },
+  },
 );
 
 export const replicationFacts = {
@@ -22,6 +30,6 @@ export const replicationFacts = {
     'replication logs',
     MAX_REPLICATION_LOGS,
     async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
-    { from: [replication] },
+    { from: [replication], when: 'at once', readings: NO_READINGS },
   ),
 } as const satisfies Facts;

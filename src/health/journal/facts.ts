@@ -27,6 +27,8 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { IF_WRONG } from '../engine/when.ts';
 import { taskFacts } from '../tasks/facts.ts';
 
 export interface LoggedFaults extends Partial<LoggedStates> {
@@ -53,9 +55,24 @@ export interface CrashCause {
 const MAX_CRASHES = 4;
 
 export const journalFacts = {
-  journal: { what: 'journal entries', node: 3, isLast: true, whyAbsent: whyUnreadable, read: readFaults },
+  journal: {
+    what: 'journal entries',
+    node: 3,
+    isLast: true,
+    whyAbsent: whyUnreadable,
+    when: ({ withNode }) => (withNode ? 'at once' : IF_WRONG),
+    readings: COMPLETE,
+    read: readFaults,
+  },
   /** It only adds to a finding, so what can't be read is not reported as missing. */
-  crashCauses: { from: [taskFacts.crashes], isLast: true, quotesNothing: true, read: readCrashCauses },
+  crashCauses: {
+    from: [taskFacts.crashes],
+    isLast: true,
+    quotesNothing: true,
+    when: 'never',
+    readings: NO_READINGS,
+    read: readCrashCauses,
+  },
 } as const satisfies Facts;
 
 /** Leaving the journal closed is a choice, and must change no headline, exit code or mail. */

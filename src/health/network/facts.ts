@@ -1,6 +1,7 @@
 /** Facts about node networks and SDN. */
 
 import { complete, type Gaps, mergeGaps } from '../../api/reading.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import {
@@ -15,18 +16,29 @@ import {
   type ReadContext,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
+import { COMPLETE, perNode } from '../engine/readings.ts';
+import { onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
 
 export const networkFacts = {
   zones: {
     what: 'SDN zones and VNets',
     quotesNothing: true,
+    when: 'at once',
+    readings: { objects: (zones: Inventory['networks']) => zones.map(({ node, status }) => ({ name: node, state: status })) },
     read: async ({ call, base }: ReadContext) => {
       // The cluster silently leaves out zones that the token can't see.
       const needs = (await call.rights.has('SDN.Audit', '/sdn')) ? undefined : { privilege: 'SDN.Audit', path: '/sdn' };
       return unknownIfEmpty({ data: base.inventory.networks, omissions: needs === undefined ? [] : [denied(needs)] });
     },
   },
-  networks: { what: 'node network configuration', node: 1, quotesNothing: true, read: readNetworks },
+  networks: {
+    what: 'node network configuration',
+    node: 1,
+    quotesNothing: true,
+    when: ({ isNode, parts }) => onlyIf(isNode || parts.network !== undefined),
+    readings: perNode<NodeNetwork>(({ interfaces }) => ({ state: interfaces.length > 0 })),
+    read: readNetworks,
+  },
   sdn: clusterFact(
     'SDN zones and VNets',
     2,
@@ -36,7 +48,7 @@ export const networkFacts = {
       const { zones, vnets } = data;
       return { data: zones === undefined || vnets === undefined ? undefined : { zones, vnets }, ...gaps };
     },
-    { quotesNothing: true },
+    { quotesNothing: true, when: ifBridgeIsUnlisted, readings: COMPLETE },
   ),
 } as const satisfies Facts;
 
@@ -49,4 +61,10 @@ async function readNetworks(context: ReadContext): Promise<Fact<PerNode<NodeNetw
     return data;
   });
   return { data, omissions: [...omissions, ...omissionsOf(mergeGaps(...hidden))] };
+}
+
+/** A bridge that its node doesn't list may be a VNet. */
+function ifBridgeIsUnlisted({ bridges, parts }: SubjectOutline): When {
+  const isListed = (bridge: string): boolean => parts.network?.interfaces.some(({ name }) => name === bridge) ?? true;
+  return onlyIf(!bridges.every(isListed));
 }

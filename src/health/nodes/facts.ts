@@ -1,6 +1,6 @@
 /** Facts about the state of each node. */
 
-import { sum } from '../../answer/units.ts';
+import { shareOf, sum } from '../../answer/units.ts';
 import { type Inventory, type Node, withAges } from '../../pve/inventory/read-inventory.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
@@ -8,6 +8,7 @@ import { readMetrics } from '../../pve/metrics/read-metrics.ts';
 import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { type NodeStatus, readDns, readNodeClock, readNodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { readNodeVersions } from '../../pve/nodes/read-node-versions.ts';
+import { isClockOff } from '../../util/time/clock-tolerance.ts';
 import {
   askNodes,
   clusterFact,
@@ -16,42 +17,95 @@ import {
   type Fact,
   type FactEntry,
   type Facts,
+  type FactUse,
   nodeFact,
   nodesInScope,
   offlineOmissions,
   type PerNode,
   type ReadContext,
+  SOURCE_ONLY,
   staleOmissions,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { IF_CLOCK, IF_INFRASTRUCTURE, ifWithNode, ofNode } from '../engine/when.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
   quotesNothing: true,
+  ...SOURCE_ONLY,
 });
-const nodeStatus = nodeFact('node swap and load', readNodeStatus, { quotesNothing: true });
-const certificates = nodeFact('certificates', readCertificates, { quotesNothing: true });
+const nodeStatus = nodeFact('node swap and load', readNodeStatus, {
+  quotesNothing: true,
+  when: ifWithNode,
+  readings: perNode(({ swap, load, cpus }) => ({ memory: [swap.used, swap.total], load: shareOf(load[2], cpus) })),
+});
+const certificates = nodeFact('certificates', readCertificates, {
+  quotesNothing: true,
+  when: 'at once',
+  readings: perNode((list) => ({ state: list.length > 0, age: list.map(({ notAfter }) => notAfter) })),
+});
 
 export const nodeFacts = {
   /** Nodes that report CPU, memory and root file system usage. */
-  figures: { quotesNothing: true, read: readFigures },
-  services: nodeFact('system services', readServices, { quotesNothing: true }),
+  figures: {
+    quotesNothing: true,
+    when: 'at once',
+    readings: {
+      mustList: 'node',
+      objects: (nodes: readonly Node[]) =>
+        nodes.map((n) => ({ name: n.node, memory: shareOf(n.mem, n.maxMem), space: shareOf(n.disk, n.maxDisk) })),
+    },
+    read: readFigures,
+  },
+  services: nodeFact('system services', readServices, {
+    quotesNothing: true,
+    // The list of services holds one of the node's three workers for seconds. The time service is in doubt only if the
+    // cluster's clock differs from ours too.
+    when: (subject) => ofNode(subject, isClockOff(subject.inventory.clockAhead) ? IF_CLOCK : IF_INFRASTRUCTURE),
+    readings: perNode((list) => ({
+      state: list.length > 0,
+      faults: list.filter((s) => s.state !== 'unknown' || s.unit === 'not-found').map((s) => s.service),
+    })),
+  }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, read: readAcme },
-  clocks: nodeFact('clocks', readNodeClock, { quotesNothing: true }),
-  versions: nodeFact('installed versions', readNodeVersions, { quotesNothing: true }),
+  usesAcme: {
+    what: 'ACME settings',
+    node: 1,
+    from: [certificates],
+    quotesNothing: true,
+    when: 'at once',
+    readings: NO_READINGS,
+    read: readAcme,
+  },
+  clocks: nodeFact('clocks', readNodeClock, {
+    quotesNothing: true,
+    when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),
+    readings: perNode(({ aheadOfEntry, timezone }) => ({ state: [aheadOfEntry, timezone] })),
+  }),
+  versions: nodeFact('installed versions', readNodeVersions, {
+    quotesNothing: true,
+    when: 'at once',
+    readings: perNode(({ packages }) => ({ state: packages.some(({ installed }) => installed !== undefined) })),
+  }),
   nodeStatus,
   /** Averaged over the last hour, because the value in a node's status depends on which API worker handles the request. */
-  ioWait: hourlyMean('iowait'),
+  ioWait: hourlyMean('iowait', { when: ifWithNode, readings: perNode((mean) => ({ state: mean })) }),
   /** Averaged over the last hour. */
-  cpuUse: hourlyMean('cpu'),
+  cpuUse: hourlyMean('cpu', { when: ifWithNode, readings: NO_READINGS }),
   /** Costs nothing more, because it comes from the same response as `history`. */
   zfsCaches: clusterFact('ZFS caches', 0, (context) => readZfsCaches(context.call, nodesInScope(context)), {
     from: [history],
     quotesNothing: true,
+    when: ifWithNode,
+    readings: NO_READINGS,
   }),
-  dns: nodeFact('name servers', readDns, { quotesNothing: true }),
+  dns: nodeFact('name servers', readDns, {
+    quotesNothing: true,
+    when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
+    readings: NODE_SETTINGS,
+  }),
 } as const satisfies Facts;
 
 async function readFigures(context: ReadContext): Promise<Fact<readonly Node[]>> {
@@ -92,12 +146,13 @@ interface HourlyMean {
   readonly minutes: number;
 }
 
-function hourlyMean(series: string): FactEntry<PerNode<HourlyMean | undefined>> {
+function hourlyMean(series: string, use: FactUse<PerNode<HourlyMean | undefined>>): FactEntry<PerNode<HourlyMean | undefined>> {
   const mean = (values: readonly number[]) =>
     values.length === 0 ? undefined : { share: sum(values) / values.length, minutes: values.length };
   return derivedFact(
     history,
     (nodes) => new Map([...nodes].map(([node, points]) => [node, mean(points.flatMap((p) => p.values.get(series) ?? []))])),
+    use,
   );
 }
 

@@ -22,6 +22,8 @@ import {
   type ReadContext,
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
+import { perNode } from '../engine/readings.ts';
+import { ifWithNode } from '../engine/when.ts';
 
 export interface UnansweredRequest {
   readonly resources: readonly Resource[];
@@ -54,6 +56,8 @@ export const hangFacts = {
     what: 'signs of hangs',
     isLast: true,
     quotesNothing: true,
+    when: ifWithNode,
+    readings: perNode<NodeHangs>(({ isStatdKnown }) => ({ state: isStatdKnown })),
     read: readAllHangs,
   },
 } as const satisfies Facts;

@@ -5,6 +5,7 @@ import { type Undelivered, undeliveredIn } from '../../pve/backups/undelivered.t
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import type { Fact, Facts, ReadContext } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { whole } from '../engine/readings.ts';
 import { journalFacts, readLastDay } from '../journal/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
 import { lastRuns } from '../tasks/facts.ts';
@@ -19,7 +20,14 @@ interface Deliveries {
 const WITH_WORKER = '9.2.32';
 
 export const deliveryFacts = {
-  undelivered: { what: 'delivery of notifications', from: [lastRuns, nodeFacts.nodeStatus], isLast: true, read: readDeliveries },
+  undelivered: {
+    what: 'delivery of notifications',
+    from: [lastRuns, nodeFacts.nodeStatus],
+    isLast: true,
+    when: 'at once',
+    readings: whole<Deliveries>(({ isConclusive }) => ({ state: isConclusive })),
+    read: readDeliveries,
+  },
 } as const satisfies Facts;
 
 async function readDeliveries(context: ReadContext): Promise<Fact<Deliveries>> {

@@ -8,15 +8,20 @@ import {
   type ObjectReadings,
   READING_NAMES,
 } from '../../findings/readings.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { FactName, HealthFacts } from '../all-facts.ts';
+import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
-import { type Around, READINGS } from './fact-readings.ts';
+
+interface Around {
+  readonly facts: HealthFacts;
+  readonly guests: readonly Guest[];
+}
 
 export function readingsOf(checks: readonly Check[], around: Around, by: CheckContext): readonly FactReadings[] {
   // A check's findings are about the objects of its first fact.
   const needs = checks.flatMap(({ id, needs, mustList }) =>
-    needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? READINGS[fact]?.mustList) : undefined })),
+    needs.map((fact, index) => ({ id, fact, mustList: index === 0 ? (mustList ?? entryOf(fact).readings.mustList) : undefined })),
   );
   const ofFacts = [...groupBy(needs, ({ fact, mustList }) => `${fact} ${mustList}`).values()].map((same) => {
     const [{ fact, mustList }] = same;
@@ -27,11 +32,10 @@ export function readingsOf(checks: readonly Check[], around: Around, by: CheckCo
   return [...ofFacts, ...checks.flatMap((check) => unknownTo(check, around.facts, by))];
 }
 
-function objectsIn<K extends FactName>(fact: K, around: Around): readonly ObjectReadings[] {
-  const { data } = around.facts[fact];
-  const source = READINGS[fact];
-  if (data === undefined || source === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
-  return source.objects(data, around);
+function objectsIn(fact: FactName, { facts, guests }: Around): readonly ObjectReadings[] {
+  const { data } = facts[fact];
+  if (data === undefined) return [{ name: EVERY_OBJECT, state: undefined }];
+  return entryOf(fact).readings.objects(data, { guests, storages: facts.storages.data ?? [] });
 }
 
 function withMissing(object: ObjectReadings): ListedObject {

@@ -3,6 +3,7 @@
 import { shareOf } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { StorageForecast } from '../../models/metrics/forecast.ts';
 import { type Absence, MAX_ABSENCES, readAbsences } from '../../models/metrics/read-absences.ts';
 import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
 import { readSpaceOutlooks } from '../../models/metrics/read-space-outlooks.ts';
@@ -22,13 +23,22 @@ import {
   onlineOnly,
   RECENT_S,
   type ReadContext,
+  SOURCE_ONLY,
 } from '../engine/define-fact.ts';
+import { COMPLETE, NO_READINGS, perStorage } from '../engine/readings.ts';
+import { ofStorage } from '../engine/when.ts';
+
+const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
 
 /** How long forecasts, and the free space that they rest on, are reused, in seconds. */
 const FORECAST_S = 300;
 
 const { jobs } = backupFacts;
-const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), { quotesNothing: true });
+const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
+  quotesNothing: true,
+  when: 'at once',
+  readings: COMPLETE,
+});
 
 /** One history per storage, and the free space from the nodes on which a storage is filling. */
 const fillings = clusterFact(
@@ -47,7 +57,17 @@ const fillings = clusterFact(
     const { data, ...gaps } = await readSpaceOutlooks(call, node === undefined ? all : storagesOf(node, all), base.inventory);
     return withGaps(data, gaps, base.storages);
   },
-  { node: 4, from: [definitions], keep: FORECAST_S, quotesNothing: true },
+  {
+    node: 4,
+    from: [definitions],
+    keep: FORECAST_S,
+    quotesNothing: true,
+    when: ofStorage,
+    readings: perStorage((all: readonly StorageForecast[], { storage, nodes }) => {
+      const trend = all.find((one) => one.storage.storage === storage && one.storage.nodes[0] === nodes[0])?.forecast?.trend;
+      return { state: trend !== 'short-history' && trend };
+    }),
+  },
 );
 
 export const storageFacts = {
@@ -55,6 +75,12 @@ export const storageFacts = {
   storages: onlineOnly({
     from: [definitions],
     quotesNothing: true,
+    when: 'at once',
+    readings: perStorage((_, { state, used, total }) => ({
+      state,
+      health: state !== 'inactive',
+      space: state === 'available' && shareOf(used, total),
+    })),
     async read(context: ReadContext) {
       const { data, omissions } = await context.once(definitions.read);
       return { data: mergeStorages(context.base.inventory, data ?? []), omissions };
@@ -62,13 +88,19 @@ export const storageFacts = {
   }),
   definitions,
   /** Only set if the token is known to see every storage. */
-  allStorages: completeOnly(definitions),
+  allStorages: completeOnly(definitions, { when: 'at once', readings: COMPLETE }),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
-  silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages),
+  silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
+    // It hangs on a dead mount.
+    when: 'never',
+    readings: STORAGE_STATE,
+  }),
   /** Whether the backup storages and removable disks that are away now often are. It costs nothing while none is away. */
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     from: [definitions, jobs],
     keep: FORECAST_S,
+    when: 'at once',
+    readings: NO_READINGS,
   }),
   fillings,
   storageOutlooks: detailOnly(fillings),
@@ -76,6 +108,7 @@ export const storageFacts = {
     clusterFact('history of full containers', MAX_CONTAINER_HISTORIES, readFullContainers, {
       keep: FORECAST_S,
       quotesNothing: true,
+      ...SOURCE_ONLY,
     }),
   ),
   /**
@@ -87,13 +120,18 @@ export const storageFacts = {
     disturbs: 'storages',
     keep: RECENT_S,
     quotesNothing: true,
+    // It hangs on a dead mount.
+    when: 'never',
+    readings: STORAGE_STATE,
   }),
   /** The replication jobs of all nodes, because a node also holds replicas of guests that run elsewhere. */
   replicas: completeOnly(
     clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
       node: 1,
       quotesNothing: true,
+      ...SOURCE_ONLY,
     }),
+    { when: 'at once', readings: NO_READINGS },
   ),
 } as const satisfies Facts;
 

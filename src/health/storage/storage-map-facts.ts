@@ -9,6 +9,7 @@ import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
+import { NO_READINGS } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
 import { storageFacts } from './facts.ts';
@@ -20,12 +21,20 @@ const { networks } = networkFacts;
 
 export const storageMapFacts = {
   /** A part that couldn't be read is left out, so the map is for `uses`: it adds to a finding, and proves no absence. */
-  storageMap: { from: [definitions, zfsPools, volumeGroups, details, membership, networks], quotesNothing: true, read: readMap },
+  storageMap: {
+    from: [definitions, zfsPools, volumeGroups, details, membership, networks],
+    quotesNothing: true,
+    when: 'at once',
+    readings: NO_READINGS,
+    read: readMap,
+  },
   /** The live addresses of guests that backups leave out, wholly or in part, as far as it takes to find a backup server among them. */
   guestAddresses: clusterFact('addresses of guests', MAX_ASKED_GUESTS, readAddresses, {
     from: [definitions, jobs, details],
     disturbs: 'guests',
     keep: 300,
+    when: 'at once',
+    readings: NO_READINGS,
   }),
 } as const satisfies Facts;
 

@@ -7,18 +7,18 @@ import { type Call, impatient } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { type Dependencies, readDependencies } from '../../pve/needs/read-dependencies.ts';
-import { FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
+import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
+import { isDue, type SubjectOutline, type Symptom } from '../engine/when.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
 import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
-import { checksFor, concerns, type Subject, type Symptom, symptomOf } from './subject.ts';
-import { isDue, whenToRead } from './when-to-read.ts';
+import { checksFor, concerns, type Subject, symptomOf } from './subject.ts';
 import { type JudgedDependency, withWriteStops } from './write-stops.ts';
 
 export interface SubjectExamination {
@@ -61,7 +61,7 @@ export async function examineSubject(
   const { list } = dependencies.data;
   const base = { inventory, guests: NO_GAPS, storages: NO_GAPS, seesCluster: sees.data ?? true };
   const known = { ...poolFacts(new Map([[subject.needs.node, dependencies.data]])), ...subject.known };
-  const when = whenToRead(subject, dependencies.data);
+  const outline = outlineOf(subject, dependencies.data);
   const by = checkContext(call.now(), call.session.health.thresholds);
 
   function judge(checks: readonly Check[], facts: HealthFacts) {
@@ -71,14 +71,14 @@ export async function examineSubject(
   }
 
   async function look(symptoms: readonly Symptom[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {
-    const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(when[name], symptoms));
+    const skipped = FACT_NAMES.filter((name) => !(name in known) && !isDue(entryOf(name).when, outline, symptoms));
     const checks = checksFor(subject).filter((check) => essentialFacts(check).every((name) => !skipped.includes(name)));
     const needed = [...FREE, ...PLACING, ...checks.flatMap(({ needs, also }) => [...needs, ...also])];
     const given = { ...Object.fromEntries(skipped.map((name) => [name, NOT_READ])), ...known };
     const facts = await readFacts(assumingFullView(call), needed, { base, subject, given, isFirstLook: true });
     const verdict = judge(checks, facts);
     const all = [...symptoms, ...verdict.findings.flatMap((found) => symptomOf(found, subject) ?? [])];
-    return skipped.some((name) => isDue(when[name], all)) ? look(all) : { ...verdict, symptoms: all };
+    return skipped.some((name) => isDue(entryOf(name).when, outline, all)) ? look(all) : { ...verdict, symptoms: all };
   }
 
   const screened = await look(subject.symptoms ?? []);
@@ -104,6 +104,12 @@ export async function examineSubject(
   const isWrong = symptoms.length > 0;
   const judged = withWriteStops(dependencies.data, [...findings, ...screened.accepted]);
   return withGaps({ subject, dependencies: judged, findings, symptoms, isWrong, run, unchecked }, dependencies, ofOthers);
+}
+
+function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {
+  const { inventory } = dependencies.parts;
+  const { withoutNode = false, bridges = [] } = needs;
+  return { ...dependencies, inventory, guest, isNode, bridges, withNode: !withoutNode, isClustered: inventory.nodes.length > 1 };
 }
 
 /** How a check that compares with a guest's neighbours grades its finding can't be told without them. */

@@ -9,15 +9,7 @@ import type { Needs } from '../../pve/needs/needs.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
-
-/**
- * What is wrong, going by where its cause can lie.
- * - `self-evident`: in what was read already, as with a wrong setting or a limit that was reached
- * - `clock`: in its node's clock
- * - `infrastructure`: in its node or its storages
- * - `unexplained`: anywhere, also in another guest
- */
-export type Symptom = 'self-evident' | 'clock' | 'infrastructure' | 'unexplained';
+import type { Symptom } from '../engine/when.ts';
 
 export interface Subject {
   /** What it rests on. A task or a storage has nothing else. */

@@ -25,8 +25,11 @@ import {
   nodesInScope,
   onlineOnly,
   type ReadContext,
+  SOURCE_ONLY,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
+import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_CAUSES = 6;
@@ -43,7 +46,7 @@ const LOCK_SPAN = 30 * DAY;
 const MAX_DEAD_TASKS = 50;
 
 const tasks = onlineOnly(
-  audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1 }),
+  audited('recent tasks', 1, ({ call, base, node }) => readLastDayTasks(call, base.inventory, node), { node: 1, ...SOURCE_ONLY }),
 );
 
 const failureLogs = audited(
@@ -53,7 +56,7 @@ const failureLogs = audited(
     const explain = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
     return readEvidence(call, base.inventory.guests, { explain, max: MAX_CAUSES });
   },
-  { from: [tasks] },
+  { from: [tasks], ...SOURCE_ONLY },
 );
 
 export const lastRuns = onlineOnly(
@@ -65,7 +68,7 @@ export const lastRuns = onlineOnly(
       if (guest !== undefined) return readLastRunOf(call, base.inventory, guest, MAX_RUNS);
       return readLastRuns(call, base.inventory, { nodes: nodesInScope({ base, node }), logs: MAX_RUNS });
     },
-    { node: 1 + MAX_RUNS },
+    { node: 1 + MAX_RUNS, ...SOURCE_ONLY },
   ),
 );
 
@@ -90,18 +93,20 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
 
 const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
   quotesNothing: true,
+  when: 'at once',
+  readings: COMPLETE,
 });
-const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail);
+const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', readings: COMPLETE });
 
 export const taskFacts = {
-  running: derivedFact(tasks, (day) => day.running),
+  running: derivedFact(tasks, (day) => day.running, { when: 'at once', readings: COMPLETE }),
   /** Tasks from the last day that didn't finish cleanly. */
-  ended: derivedFact(tasks, (day) => day.trouble),
-  latestTasks: derivedFact(tasks, (day) => day.latest),
+  ended: derivedFact(tasks, (day) => day.trouble, { when: 'at once', readings: COMPLETE }),
+  latestTasks: derivedFact(tasks, (day) => day.latest, { when: 'at once', readings: NO_READINGS }),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks] }),
-  taskCauses: derivedFact(failureLogs, ({ causes }) => causes),
-  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes),
+  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], when: 'at once', readings: NO_READINGS }),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, { when: 'at once', readings: NO_READINGS }),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, { when: 'at once', readings: NO_READINGS }),
   /** The failed backups whose later success went to another place. It costs nothing until a guest's backup has been repeated. */
   savedElsewhere: audited(
     'logs of repeated backups',
@@ -110,11 +115,16 @@ export const taskFacts = {
       const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
       return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), MAX_REPEATED);
     },
-    { from: [tasks] },
+    { from: [tasks], when: 'at once', readings: NO_READINGS },
   ),
   /** The last run of each backup job, with what its log says. */
   lastRuns: {
     from: [lastRuns],
+    when: 'at once',
+    readings: {
+      objects: ({ byGuest }: LastRuns, { guests }) =>
+        guests.map(({ vmid }) => ({ name: String(vmid), state: byGuest.has(vmid) })),
+    },
     async read(context: ReadContext): Promise<Fact<LastRuns>> {
       const { data, omissions } = await context.once(lastRuns.read);
       const nodes = data?.logs.flatMap(({ task, isWhole }) => (isWhole ? [] : [task.node])) ?? [];
@@ -128,6 +138,8 @@ export const taskFacts = {
     audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {
       node: 1,
       quotesNothing: true,
+      when: (subject) => ofNode(subject, IF_INFRASTRUCTURE),
+      readings: COMPLETE,
     }),
   ),
   notifications,
@@ -142,5 +154,7 @@ export const taskFacts = {
   },
   metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
     quotesNothing: true,
+    when: 'at once',
+    readings: COMPLETE,
   }),
 } as const satisfies Facts;

@@ -5,20 +5,43 @@ import { isDebianFix, readRepositories, readUpdates } from '../../pve/maintenanc
 import { readSubscription } from '../../pve/nodes/read-node-status.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { askNodes, type Fact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
+import { NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { ofSafeguards } from '../engine/when.ts';
 
 /** Updates and new kernels arrive every week. Within a monthly round of maintenance, waiting for it is routine. */
 export const MAINTENANCE_INTERVAL = 45 * DAY;
 /** A few of Debian's updates are waiting on most days. From this many, they have piled up. */
 export const BACKLOG = 10;
 
-const updates = nodeFact('available updates', readUpdates, { quotesNothing: true });
+const updates = nodeFact('available updates', readUpdates, {
+  quotesNothing: true,
+  // It needs a privilege that can write.
+  when: 'never',
+  readings: NODE_SETTINGS,
+});
 
 export const updateFacts = {
-  subscriptions: nodeFact('subscriptions', readSubscription, { quotesNothing: true }),
-  repositories: nodeFact('package sources', readRepositories, { quotesNothing: true }),
+  subscriptions: nodeFact('subscriptions', readSubscription, {
+    quotesNothing: true,
+    when: ofSafeguards,
+    readings: perNode(({ status }) => ({ state: status })),
+  }),
+  repositories: nodeFact('package sources', readRepositories, {
+    quotesNothing: true,
+    when: ofSafeguards,
+    readings: NODE_SETTINGS,
+  }),
   updates,
   /** How many packages were upgraded within the maintenance interval, on the nodes that have a backlog. */
-  recentUpgrades: { what: 'past package updates', node: 2, from: [updates], quotesNothing: true, read: readRecentUpgrades },
+  recentUpgrades: {
+    what: 'past package updates',
+    node: 2,
+    from: [updates],
+    quotesNothing: true,
+    when: 'never',
+    readings: NO_READINGS,
+    read: readRecentUpgrades,
+  },
 } as const satisfies Facts;
 
 async function readRecentUpgrades(context: ReadContext): Promise<Fact<PerNode<number>>> {

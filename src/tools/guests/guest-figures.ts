@@ -1,7 +1,7 @@
 /** A guest's live figures that stand out. They are quoted, and whether they are a fault is left to the reader. */
 
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
-import type { Symptom } from '../../health/subject/subject.ts';
+import type { Symptom } from '../../health/engine/when.ts';
 import { describeBalloon } from '../../pve/guests/guest-memory.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { mayRunWithoutDisks } from '../../pve/guests/signs-of-life.ts';

@@ -1,7 +1,8 @@
 /** "Resolved" needs a pass. Each check's firing case loses a fact, its objects or one value, and then is really repaired. */
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
-import { READINGS } from '../../../src/health/run/fact-readings.ts';
+import { entryOf } from '../../../src/health/all-facts.ts';
+import { NO_READINGS } from '../../../src/health/engine/readings.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import type { GivenFacts } from '../../support/health-facts.ts';
 import { CASES } from './all-cases.ts';
@@ -39,7 +40,7 @@ function emptied(fact: unknown): unknown {
 }
 
 test('every fact that a check needs has its readings', () => {
-  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => READINGS[fact] === undefined)).toEqual([]);
+  expect(healthChecks.flatMap(({ needs }) => needs).filter((fact) => entryOf(fact).readings === NO_READINGS)).toEqual([]);
 });
 
 describe.each(healthChecks)('$id', (check) => {
