@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { clusterAt, openSmallServer } from '../../test/support/small-server.ts';
 import { createCall } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
@@ -133,8 +133,6 @@ describe.each([
   test('keeps its kind of error and its outage while it is skipped, and while it is probed', async () => {
     let clock = 0;
     let asked = 0;
-    const stopwatch = vi.spyOn(performance, 'now').mockImplementation({ ...systemClock, now: () => clock });
-    opened.push({ close: () => stopwatch.mockRestore() });
     const server = await openSmallServer((request, response) => {
       if (!(request.url ?? '').includes('/pve2/')) return void response.end('{"data":{}}');
       if ((request.url ?? '').endsWith('/status')) asked += 1;
@@ -142,7 +140,11 @@ describe.each([
       // The probe gets no response.
       if (asked < 2) response.writeHead(status, reason).end();
     });
-    const connection = createConnection(pve, clusterAt([server.url], 60_000), { ...systemClock, now: () => clock });
+    const connection = createConnection(pve, clusterAt([server.url], 60_000), {
+      ...systemClock,
+      now: () => clock,
+      elapsed: () => clock,
+    });
     opened.push(server, connection);
     const session = createSession(connection, 'mcp@pve!ro', '99999999-0000-4000-8000-000000000000');
     const read = () =>
@@ -160,14 +162,16 @@ describe.each([
 
 test('a skipped node whose cluster file system is down is never reported as "not found"', async () => {
   let clock = 0;
-  const stopwatch = vi.spyOn(performance, 'now').mockImplementation({ ...systemClock, now: () => clock });
-  opened.push({ close: () => stopwatch.mockRestore() });
   const server = await openSmallServer((request, response) => {
     if (!(request.url ?? '').includes('/pve2/')) return void response.end('{"data":{}}');
     clock += 3_000;
     response.writeHead(500, 'ipcc_send_rec[1] failed: No such file or directory').end();
   });
-  const connection = createConnection(pve, clusterAt([server.url], 60_000), { ...systemClock, now: () => clock });
+  const connection = createConnection(pve, clusterAt([server.url], 60_000), {
+    ...systemClock,
+    now: () => clock,
+    elapsed: () => clock,
+  });
   opened.push(server, connection);
   const read = (tokenId: string) =>
     createCall(createSession(connection, tokenId, '99999999-0000-4000-8000-000000000000')).get('/nodes/{node}/status', {

@@ -62,7 +62,7 @@ describe('identities', () => {
     const leaving = new AbortController();
     const first = createCall(session, { signal: leaving.signal }).get('/cluster/resources', {});
     const second = createCall(session).get('/cluster/resources', {});
-    setTimeout(() => leaving.abort(), 100);
+    session.clock.after(100, () => leaving.abort());
     await expect(first).rejects.toMatchObject({ kind: 'cancelled' });
     await expect(second).resolves.toMatchObject({ redacted: expect.any(Number) });
     expect(h.demo.requests.slice(from).filter(({ path }) => path === '/cluster/resources')).toHaveLength(1);
@@ -70,7 +70,7 @@ describe('identities', () => {
     session.clearCache();
     const alone = new AbortController();
     const only = createCall(session, { signal: alone.signal }).get('/cluster/resources', {});
-    setTimeout(() => alone.abort(), 100);
+    session.clock.after(100, () => alone.abort());
     await expect(only).rejects.toMatchObject({ kind: 'cancelled' });
     off();
     // A later read doesn't reuse the cancelled request.

@@ -417,7 +417,6 @@ test('a guest that came from another node without a migration says where its dis
 
 // Last, because later calls would share the request that hangs.
 test('a journal that hangs is given up long before the call runs out of time', async () => {
-  // On the real clock: a faked one would also time out the requests that are under way.
   undo.push(h.demo.faults.add({ kind: 'hang', match: /\/journal/ }));
   const text = await textOf(VM, withJournal);
   expect(text).toContain('Problem (timeout): The journal of pve1');
