@@ -78,8 +78,11 @@ interface BackupStep {
   readonly failure: string;
 }
 
+/** Only vzdump's own wording counts, because hook scripts write to the same log. */
+const STEP = /(?:^|INFO: |ERROR: )(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/;
+
 export function backupStepOf(line: string): BackupStep | undefined {
-  const [, word, id, failure] = /(?:(Starting|Finished) )?Backup of (?:VM|CT) (\d+)( failed.*)?/i.exec(line) ?? [];
+  const [, word, id, failure] = STEP.exec(line) ?? [];
   if (failure !== undefined) return { vmid: Number(id), step: 'failed', failure };
   return word === undefined ? undefined : { vmid: Number(id), step: word === 'Starting' ? 'started' : 'finished', failure: '' };
 }
