@@ -2,7 +2,7 @@ import { within } from '../../api/call.ts';
 import { attemptPart, attemptReading, complete, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { queryableStorages, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { mayRefuseDryRun, readStorageBackups } from '../../pve/storage/read-backups.ts';
+import { listedGuests, mayRefuseDryRun, readStorageBackups } from '../../pve/storage/read-backups.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /**
@@ -19,7 +19,10 @@ export async function readIsListRefused(call: Call): Promise<Reading<boolean | u
       if (await call.rights.has('Datastore.Allocate', `/storage/${storage}`)) continue;
       const hasSpace = await call.rights.has('Datastore.AllocateSpace', `/storage/${storage}`);
       if (hasSpace && (await call.rights.has('VM.Backup', '/vms'))) continue;
-      const list = await readStorageBackups(call, { node, storage, plugin, vmid: inventory.guests[0]?.vmid });
+      const listed = await listedGuests(call, storage, inventory.guests);
+      const guest = inventory.guests.find(({ vmid }) => !listed.has(vmid));
+      if (guest === undefined && listed.size > 0) continue;
+      const list = await readStorageBackups(call, { node, storage, plugin, vmid: guest?.vmid });
       return list.problems.length > 0 ? { ...list, data: list.isRefused } : complete(list.isRefused === true);
     }
     return complete(false);

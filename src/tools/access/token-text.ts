@@ -54,7 +54,8 @@ export function tokenHeadline(access: TokenAccess): string {
       : `has full read access to ${whole} of the ${core.length} areas that PVEAuditor covers`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
   const more = others.length === 0 ? '' : ` (${others.join(' and ')} need extra privileges)`;
-  return `${access.identity.id} ${sees}${more}; ${writeText(access)}`;
+  const byLogs = access.areas.some(({ isByLogs }) => isByLogs) ? ', but backups only through task logs' : '';
+  return `${access.identity.id} ${sees}${more}${byLogs}; ${writeText(access)}`;
 }
 
 /** Describes whether the token's privileges allow changes. */

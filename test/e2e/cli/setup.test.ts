@@ -88,6 +88,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await pinIt(t);
     await giveToken(t, 'auditor');
     await t.expect('pveum role add MCPLogView');
+    await t.expect("judged by their tasks' logs");
     await t.expect('token is set up correctly');
     await t.expect('Where should the settings be saved?');
     expect(existsSync(join(home, '.config'))).toBe(false);
