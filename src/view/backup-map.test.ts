@@ -1,5 +1,15 @@
 import { expect, test } from 'vitest';
-import { backupKind } from './backup-map.ts';
+import { backupHeading, backupKind } from './backup-map.ts';
+
+test.each([
+  ['task-logs', 'fresh', true],
+  ['task-logs', 'old', true],
+  ['task-logs', 'unseen', false],
+  ['storage-list', 'fresh', false],
+])('the heading names the logs if a verdict rests on them: %s, %s', (source, today, isNamed) => {
+  const guests = { source: [source, 'backup-server'], today: [today, 'fresh'] };
+  expect(backupHeading({ guests }).includes('task logs')).toBe(isNamed);
+});
 
 test.each([
   ['covered', 'f'],

@@ -50,7 +50,7 @@ export function backupHeading(answer: Answer): string {
   if (unseen === guests.length) return `The backups of ${count(unseen, 'guest')} can't be seen`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
   const asked = answer['cursor'] === undefined ? '' : ' checked';
-  const source = guests.some((row) => isByLogs(row) && row['today'] === 'fresh') ? ', going by the task logs' : '';
+  const source = guests.some((row) => isByLogs(row) && row['today'] !== 'unseen') ? ', going by the task logs' : '';
   return [
     `${thousands(countOf('f') + partial + doubtful)} of ${thousands(guests.length)} guests${asked} have a fresh backup${source}`,
     ...(doubtful === 0 ? [] : [`${thousands(doubtful)} of those in doubt`]),

@@ -106,13 +106,15 @@ function placeOf({ storage, node }: StorageBackups): string {
   return node === undefined ? storage : `${storage} (${node})`;
 }
 
+export function backupSourceNotes(backups: GuestBackups | undefined): readonly string[] {
+  const isByLogs = backups?.storages.some((s) => s.isByLogs && (s.count > 0 || backups.best === undefined));
+  return isByLogs ? [BY_LOGS_NOTE] : [];
+}
+
 export function backupNotes(backups: GuestBackups | undefined, thorough: boolean): readonly string[] {
   const without = backups?.storages.filter((s) => s.count === 0 && !s.isByLogs).map(placeOf) ?? [];
   const issues = [...(backups?.flaws ?? []), ...doubtsOn(backups?.storages[0]?.newest), ...safetyIssues(backups?.safety)];
-  const hasBackup = backups?.best !== undefined;
-  const isByLogs = backups?.storages.some((s) => s.isByLogs && (s.count > 0 || !hasBackup));
   const flaws = [
-    ...(isByLogs ? [BY_LOGS_NOTE] : []),
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];

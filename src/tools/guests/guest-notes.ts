@@ -10,7 +10,7 @@ import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/
 import { snapshotBlockers } from '../../pve/guests/snapshot-blockers.ts';
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { backupNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
+import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
 import { asSentence } from '../common/first-line.ts';
 import { cpuNotes } from '../common/guest-text.ts';
 import { infoNotes, isNotable } from '../common/show-findings.ts';
@@ -47,6 +47,7 @@ export function guestNotes(
     ...shutdownNotes(open, config),
     ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
+    ...backupSourceNotes(details.backups),
     ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),
     ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
