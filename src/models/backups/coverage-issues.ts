@@ -10,7 +10,7 @@ import { MINUTE } from '../../util/time/durations.ts';
 import { bestCopyText } from './best-copy.ts';
 import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
-import type { JobTarget } from './job-targets.ts';
+import { goesByLogs, type JobTarget } from './job-targets.ts';
 import { lossText } from './left-out.ts';
 import type { LostCopy } from './lost-copies.ts';
 import { nearMissText } from './near-miss.ts';
@@ -45,7 +45,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     ...c.lateJobs.map(lateJobText),
     ...c.lostCopies.map(lostCopyText),
     c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
-    state === 'no-usable-backup-found' && c.isByLogs && unloggedText(c),
+    state === 'no-usable-backup-found' && targets.some(goesByLogs) && unloggedText(c),
     state === 'no-usable-backup-found' &&
       !c.isByLogs &&
       !c.isAllRead &&

@@ -107,6 +107,7 @@ export async function withLogs(
   found: ClusterBackups,
   server: ServerBackups,
   guests: readonly Guest[],
+  maxAge?: number,
 ): Promise<Reading<ClusterBackups>> {
   const places = await Promise.all(
     found.places.map(async (place): Promise<LocationReading> => {
@@ -116,7 +117,8 @@ export async function withLogs(
   );
   const unlisted = places.filter(({ state }) => state === 'logs');
   if (unlisted.length === 0) return withGaps(found);
-  const { data, ...gaps } = await readLoggedBackups(call, inventory, unlisted, guests, [...found.backups, ...server.backups]);
+  const known = [...found.backups, ...server.backups];
+  const { data, ...gaps } = await readLoggedBackups(call, inventory, unlisted, guests, known, maxAge);
   const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
   return withGaps({ ...found, places, byGuest, backups: [...found.backups, ...data.copies], history: data.history }, gaps);
 }

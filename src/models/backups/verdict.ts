@@ -159,7 +159,10 @@ function mayHaveNewer(
   overdue: readonly JobTarget[],
   maxAge: number | undefined,
 ): boolean {
-  if (overdue.some(({ state }) => state === 'hidden' || state === 'logs-unread')) return true;
+  const states = overdue.map(({ state }) => state);
+  if (states.includes('hidden')) return true;
+  // Once all the logs of one job's period are read, those that a rarer job lacks are too old to help.
+  if (states.includes('logs-unread') && !states.includes('logged')) return true;
   if (targets.some(({ state }) => state === 'unasked')) return true;
   // A group whose newest backup can't be dated may hold a recent one.
   if (judged?.source === 'group' && age === undefined) return true;

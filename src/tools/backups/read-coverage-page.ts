@@ -120,7 +120,7 @@ async function readPageFacts(
   ]);
   const scan = await readServers(call, guests, listed.data, page.after, page.limit);
   const wanted = guests.filter(({ vmid }) => scan.looksAt(vmid));
-  const logged = await withLogs(call, inventory, listed.data, scan.server, wanted);
+  const logged = await withLogs(call, inventory, listed.data, scan.server, wanted, options.maxAge);
   const known = {
     jobs: jobs.data,
     server: scan.server,

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { rowsOf } from '../../../src/api/lenient.ts';
+import { BY_LOGS_NOTE } from '../../../src/models/backups/logs/log-evidence.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
+import { BACKUPS_BY_LOGS } from '../../../src/tools/access/token-text.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { stubCall } from '../../support/stub-call.ts';
 import { toolNamed } from '../../support/tool-named.ts';
@@ -24,12 +26,17 @@ interface Cluster {
   readonly created?: number;
   readonly secondNode?: string;
   readonly privileges?: readonly string[];
+  /** The only guest on which the token has the backup privileges. */
+  readonly ownGuest?: number;
   readonly hasPreview?: boolean;
+  /** Adds a local storage to both nodes, which only the first node still lists, with a backup of this time. */
+  readonly listedLocally?: number;
 }
 
 const NOW = Math.floor(Date.now() / 1000);
 const NIGHT = 10 * HOUR;
 const NIGHTLY = { id: 'nightly', all: 1, schedule: '02:00', storage: 'nas' };
+const MONTHLY = { ...NIGHTLY, id: 'monthly', schedule: 'monthly' };
 const STORAGES = [
   { storage: 'nas', type: 'nfs', path: '/mnt/pve/nas', content: 'backup', shared: 1 },
   { storage: 'pbs', type: 'pbs', content: 'backup', shared: 1 },
@@ -49,14 +56,18 @@ const byHand = (options: string, ...lines: string[]): Run => ({
   lines: saved(100, ...lines),
   task: { id: '100' },
 });
+const ofOthers = (days = 0): Run => ({ ...good(days), lines: saved(101) });
+const onSecondNode = (run: Run): Run => ({ ...run, task: { ...run.task, node: 'n2' } });
 const upTo = (length: number) => Array.from({ length }, (_, at) => at);
 
-function resourcesOf({ vmids = [100], guest, secondNode = 'online' }: Cluster): readonly Row[] {
+function resourcesOf({ vmids = [100], guest, secondNode = 'online', listedLocally }: Cluster): readonly Row[] {
+  const local = { type: 'storage', storage: 'local', plugintype: 'dir', content: 'backup', status: 'available' };
   return [
     { type: 'node', node: 'n1', status: 'online', uptime: 400 * DAY, maxmem: 9, mem: 1 },
     { type: 'node', node: 'n2', status: secondNode },
     ...vmids.map((vmid) => ({ type: 'qemu', vmid, node: 'n1', status: 'running', template: 0, uptime: 300 * DAY, ...guest })),
     ...STORAGES.map((row) => ({ ...row, type: 'storage', plugintype: row.type, node: 'n1', status: 'available' })),
+    ...(listedLocally === undefined ? [] : ['n1', 'n2'].map((node) => ({ ...local, node }))),
   ];
 }
 
@@ -79,6 +90,13 @@ function logOf({ lines, options = '--all 1 --storage nas' }: Run): readonly Row[
   return [`INFO: starting new backup job: vzdump ${options}`, ...lines].map((t) => ({ t }));
 }
 
+function permissionsOf(held: readonly string[], { ownGuest }: Cluster, path: string): Row {
+  const having = (...more: string[]) => Object.fromEntries([...held, ...more].map((name) => [name, 1]));
+  if (ownGuest === undefined) return { [path]: having() };
+  const storages = STORAGES.map(({ storage }) => [`/storage/${storage}`, having('Datastore.AllocateSpace')]);
+  return { [path]: having(), [`/vms/${ownGuest}`]: having('VM.Backup'), ...Object.fromEntries(storages) };
+}
+
 async function ask(cluster: Cluster, tool = 'check_backup_coverage', args: Row = {}) {
   const { runs, jobs = [NIGHTLY], privileges = [], created } = cluster;
   const held = ['Sys.Audit', 'VM.Audit', 'Datastore.Audit', ...privileges];
@@ -93,10 +111,11 @@ async function ask(cluster: Cluster, tool = 'check_backup_coverage', args: Row =
     '/nodes/{node}/qemu/{vmid}/pending': created === undefined ? [] : [{ key: 'meta', value: `ctime=${created}` }],
   };
   const sent: string[] = [];
-  const { session } = stubCall((path, { node, upid }, query) => {
+  const { session } = stubCall((path, { node, upid, storage }, query) => {
     sent.push(path);
-    if (path === '/access/permissions')
-      return { [String(query['path'] ?? '/')]: Object.fromEntries(held.map((name) => [name, 1])) };
+    if (path === '/access/permissions') return permissionsOf(held, cluster, String(query['path'] ?? '/'));
+    if (path.endsWith('/prunebackups') && storage === 'local' && node === 'n1')
+      return [{ volid: 'local:backup/vzdump-qemu-100-x.vma', ctime: cluster.listedLocally }];
     if (path.endsWith('/tasks')) return runs.map(taskOf).filter((task) => task.node === (node ?? task.node));
     if (path.endsWith('/log')) return logs[Number(upid)]?.slice(Number(query['start'])).slice(0, Number(query['limit']));
     return responses[path] ?? [];
@@ -120,7 +139,7 @@ test.each<[string, Cluster, string]>([
   ['has failed in every run', { runs: upTo(3).map(bad) }, NONE],
   ["failed in a new job's first run", { runs: [bad()] }, 'hidden'],
   ['is in a job that has never run', { runs: [] }, 'hidden'],
-  ['may be new', { runs: upTo(3).map((day) => ({ ...good(day), lines: saved(101) })), guest: MOVED }, 'hidden'],
+  ['may be new', { runs: upTo(3).map(ofOthers), guest: MOVED }, 'hidden'],
   ['was saved, but not pruned', { runs: [{ ...bad(), lines: failed('error pruning backups - check log') }] }, 'covered'],
   [
     'was saved by a run that is still going',
@@ -137,12 +156,100 @@ test.each<[string, Cluster, string]>([
   ['was saved to a storage that is gone', { runs: [byHand('--storage old')] }, 'hidden'],
   ["has an earlier VM's id", { runs: [good()], guest: MOVED, created: NOW - HOUR }, 'hidden'],
   ["is a container with an earlier VM's id", { runs: [good()], guest: { ...MOVED, type: 'lxc' } }, 'hidden'],
-  ['was saved on its former node', { runs: [{ ...good(), task: { node: 'n2' } }, good(5)], guest: MOVED }, 'covered'],
+  ['was saved on its former node', { runs: [onSecondNode(good()), good(5)], guest: MOVED }, 'covered'],
   ['may have come from a node that is offline', { runs: [good(5)], guest: MOVED, secondNode: 'offline' }, 'hidden'],
   ['has never left while another node is offline', { runs: [good(5)], secondNode: 'offline' }, 'stale'],
   ['may be in a log that is gone', { runs: [{ ago: NIGHT }, good(5)] }, 'hidden'],
+  ['has failed in every run of two similar jobs', { runs: upTo(3).map(bad), jobs: [NIGHTLY, MONTHLY] }, NONE],
+  [
+    "has failed every night, while a monthly job's log is gone",
+    { runs: [...upTo(3).map(bad), { ago: 20 * DAY }], jobs: [NIGHTLY, { ...MONTHLY, storage: 'pbs' }] },
+    NONE,
+  ],
+  ['is on the only node where its job never runs', { runs: upTo(3).map(ofOthers).map(onSecondNode) }, NONE],
+  ['is in a new job that has only run on another node', { runs: [onSecondNode(ofOthers())] }, 'hidden'],
+  ['has moved, but still shows its former uptime', { runs: [onSecondNode(good()), good(5)] }, 'covered'],
+  [
+    "was saved to an updated node's local storage",
+    {
+      runs: [{ ...onSecondNode(good()), options: '--all 1 --storage local' }],
+      jobs: [{ ...NIGHTLY, storage: 'local' }],
+      guest: MOVED,
+      listedLocally: NOW - 5 * DAY,
+    },
+    'covered',
+  ],
+  [
+    'failed, whatever a hook script says',
+    {
+      runs: [
+        { ...bad(), lines: [...failed(), 'INFO: finished backup of VM 100', 'INFO: hook: Finished Backup of VM 100'] },
+        good(5),
+      ],
+    },
+    'stale',
+  ],
+  ['fails here while another node is offline', { runs: [bad(), good(5)], guest: MOVED, secondNode: 'offline' }, 'stale'],
+  ['is on a node that is offline', { runs: [good(5)], guest: { node: 'n2' }, secondNode: 'offline' }, 'hidden'],
+  ['has the id of a VM that always failed', { runs: upTo(3).map(bad), guest: MOVED, created: NOW - HOUR }, 'hidden'],
+  ['was saved to a place that the log omits', { runs: [byHand(''), good(5)] }, 'hidden'],
+  [
+    "was dumped into a storage's directory",
+    { runs: [byHand('--dumpdir /mnt/pve/nas/dump/x', archive('/mnt/pve/nas/dump/x')), good(5)] },
+    'stale',
+  ],
 ])('a guest that %s', async (_, cluster, state) => {
   expect((await ask(cluster)).guests).toMatchObject([{ state, source: 'task-logs' }]);
+});
+
+test('the last backup is found among runs that all failed on some guest', async () => {
+  const runs = upTo(40).map((day) => (day < 20 ? bad(day) : { ...bad(day), lines: saved() }));
+  const { guests } = await ask({ runs: [...runs, good(40)] });
+  expect(Date.parse(String(guests[0]?.['last_backup'])) / 1000).toBe(NOW - good(20).ago);
+});
+
+test.each<[Run[], string]>([
+  [[good()], 'stale'],
+  [[onSecondNode(byHand('--storage nas')), good()], 'covered'],
+])('max_age decides how far the logs are searched: %#', async (runs, state) => {
+  expect((await ask({ runs, guest: MOVED }, undefined, { max_age: '6h' })).guests).toMatchObject([{ state }]);
+});
+
+test("a monthly backup is looked for on its day, and not in every night's log", async () => {
+  const jobs = [{ ...MONTHLY, storage: 'pbs', 'next-run': NOW - NIGHT + 6 * DAY }];
+  const { guests, count } = await ask({
+    jobs,
+    runs: [...upTo(25).map(ofOthers), { ...good(25), options: '--all 1 --storage pbs' }],
+  });
+  expect(guests).toMatchObject([{ state: 'covered' }]);
+  expect(count('/log')).toBeLessThan(15);
+});
+
+test('a removed storage is the only issue of a guest whose runs worked', async () => {
+  const { guests } = await ask({
+    runs: [{ ...good(), options: '--all 1 --storage old' }],
+    jobs: [{ ...NIGHTLY, storage: 'old' }],
+  });
+  expect(guests).toMatchObject([{ state: NONE, issues: [expect.stringContaining('storage old')] }]);
+});
+
+test.each(['nas', 'pbs'])("on %s, a list counts only for the guest that the token's privileges reach", async (storage) => {
+  const runs = [{ ago: NIGHT, options: `--all 1 --storage ${storage}`, lines: [...saved(100), ...saved(101)] }];
+  const { guests } = await ask({ runs, vmids: [100, 101], ownGuest: 100, jobs: [{ ...NIGHTLY, storage }] });
+  expect(guests).toMatchObject([
+    { vmid: 100, state: NONE, source: 'storage-list' },
+    { vmid: 101, state: 'covered', source: 'task-logs' },
+  ]);
+});
+
+test.each([0, 5])('get_guest says once that it goes by the logs, of a backup that is %i days old', async (days) => {
+  const { answer } = await ask({ runs: [good(days)] }, 'get_guest', { vmid: 100 });
+  expect(JSON.stringify(answer).split(BY_LOGS_NOTE)).toHaveLength(2);
+});
+
+test('the health check names a guest that the logs leave unknown', async () => {
+  const { answer } = await ask({ runs: [] }, 'check_health', { check: ['B09'] });
+  expect(answer['incomplete_checks']).toContainEqual(expect.objectContaining({ why: expect.stringContaining('100') }));
 });
 
 test('a task index that has rotated proves nothing about the time before', async () => {
@@ -160,7 +267,7 @@ test.each<Partial<Cluster>>([{ privileges: BACKUP_ROLE }, { hasPreview: true }])
 
 test("a monthly backup is found behind another job's nightly runs", async () => {
   const jobs = [{ id: 'monthly', vmid: '100', schedule: 'monthly', storage: 'pbs' }];
-  const nightly = upTo(25).map((day) => ({ ...good(day), lines: saved(101) }));
+  const nightly = upTo(25).map(ofOthers);
   const { guests } = await ask({ jobs, runs: [...nightly, { ...good(25), options: '100 --storage pbs' }] });
   expect(guests).toMatchObject([{ state: 'covered', backup_storage: 'pbs' }]);
 });
@@ -219,9 +326,12 @@ test('get_guest names the source, and gives no count', async () => {
 
 test.each<[Partial<Cluster>, string]>([
   [{}, 'some'],
+  [{ vmids: [100, 101], ownGuest: 100 }, 'some'],
+  [{ ownGuest: 100 }, 'all'],
   [{ hasPreview: true }, 'all'],
   [{ privileges: BACKUP_ROLE }, 'all'],
 ])('check_token_access goes by what the node answers: %j', async (token, sees) => {
   const { answer } = await ask({ runs: [], ...token }, 'check_token_access');
   expect(rowsOf(answer['areas']).find(({ area }) => area === 'backups')).toMatchObject({ sees });
+  expect(JSON.stringify(answer).includes(BACKUPS_BY_LOGS)).toBe(sees === 'some');
 });

@@ -1,6 +1,7 @@
 /** What the logs of backup tasks prove about a guest, and what a missing log doesn't. */
 
 import type { BackupLog } from '../../../pve/backups/read-backup-log.ts';
+import { isScheduled, jobOfRun } from '../../../pve/backups/read-failed-runs.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
@@ -16,8 +17,6 @@ export interface LogHistory {
   readonly unread: readonly Task[];
   /** For every node, from when its runs are all listed, in seconds since the epoch; infinite if they weren't read. */
   readonly listedSince: ReadonlyMap<string, number>;
-  /** The start of each job's oldest run among the logs, by job id. */
-  readonly firstRuns: ReadonlyMap<string, number>;
 }
 
 /**
@@ -41,12 +40,11 @@ interface Question {
 }
 
 export function logStateOf(history: LogHistory, question: Question): LogState {
-  const { job, newest, dueSince, now } = question;
+  const { newest, dueSince } = question;
   if (newest !== undefined && newest >= dueSince) return 'logged';
   if (mayHaveUnreadRun(history, question)) return 'logs-unread';
   if (newest !== undefined) return 'logged';
-  const hasJobExisted = (history.firstRuns.get(job.id) ?? now) <= dueSince;
-  return hasJobExisted && hasGuestExisted(history, question) ? 'logged' : 'not-logged';
+  return hasJobExisted(history, question) && hasGuestExisted(history, question) ? 'logged' : 'not-logged';
 }
 
 function mayHaveUnreadRun(history: LogHistory, { guest, dueSince, now }: Question): boolean {
@@ -56,6 +54,12 @@ function mayHaveUnreadRun(history: LogHistory, { guest, dueSince, now }: Questio
   const hasRunHere = now - (guest.uptime ?? 0) <= dueSince;
   const hasFailedHere = runsNaming(history, guest).some((task) => task.node === guest.node && ranSince(task, dueSince));
   return unlisted.length > 0 && !hasRunHere && !hasFailedHere;
+}
+
+/** Jobs that differ only in their schedules log the same command, so a run counts for each of them. */
+function hasJobExisted({ logs }: LogHistory, { job, dueSince, now }: Question): boolean {
+  const earlier = logs.filter(({ task, head }) => isScheduled(task) && head.length > 0 && (task.start ?? now) <= dueSince);
+  return earlier.some(({ task, head }) => jobOfRun(task, head, [job]) !== undefined);
 }
 
 function hasGuestExisted(history: LogHistory, { guest, created, dueSince, now }: Question): boolean {

@@ -6,7 +6,6 @@ import { attemptPart, attemptReading, complete, type Gaps, type Reading, withGap
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupLog, readBackupLog } from '../../../pve/backups/read-backup-log.ts';
-import { isScheduled, jobOfRun } from '../../../pve/backups/read-failed-runs.ts';
 import { readVisibleJobs, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
@@ -19,8 +18,17 @@ import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { allowedAge } from '../../../util/time/schedule.ts';
 import type { BackupCopy } from '../copy.ts';
 import type { LogHistory } from './log-evidence.ts';
-import { type BackupSettings, isConclusive, loggedCopies, type UnlistedPlace, unlistedPlace } from './logged-copies.ts';
-import { mayHaveSaved, runsBeside, runsByHand, runsOfFormerJobs, runsOfJob, runsOfScript } from './runs-to-read.ts';
+import { type BackupSettings, isConclusive, loggedCopies, type UnlistedPlace } from './logged-copies.ts';
+import {
+  failedRunsOfJob,
+  mayHaveSaved,
+  runsAnywhere,
+  runsBeside,
+  runsByHand,
+  runsOfFormerJobs,
+  runsOfJob,
+  runsOfScript,
+} from './runs-to-read.ts';
 
 /** Maximum number of logs to read per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;
@@ -38,6 +46,7 @@ interface Search extends BackupSettings {
   readonly call: Call;
   readonly inventory: Inventory;
   readonly now: number;
+  readonly maxAge: number | undefined;
   /** By node, newest first. */
   readonly runs: Map<string, readonly Task[]>;
   readonly listedSince: Map<string, number>;
@@ -47,6 +56,8 @@ interface Search extends BackupSettings {
   readonly logs: BackupLog[];
   /** By vmid. */
   readonly copies: Map<number | undefined, BackupCopy[]>;
+  /** The guests that a log shows to have failed. */
+  readonly failing: Set<number>;
   readonly gaps: Gaps[];
 }
 
@@ -55,6 +66,7 @@ interface Search extends BackupSettings {
  * each job and node.
  *
  * @param listed the backups that lists have shown
+ * @param maxAge in seconds; overrides the limit derived from the schedules
  */
 export async function readLoggedBackups(
   call: Call,
@@ -62,6 +74,7 @@ export async function readLoggedBackups(
   places: readonly UnlistedPlace[],
   guests: readonly Guest[],
   listed: readonly BackupCopy[],
+  maxAge?: number,
 ): Promise<Reading<LoggedBackups>> {
   const [jobs, definitions] = await Promise.all([
     readVisibleJobs(call, inventory),
@@ -71,6 +84,7 @@ export async function readLoggedBackups(
     call,
     inventory,
     places,
+    maxAge,
     now: call.now() / 1000,
     jobs: jobs.data?.filter(({ enabled }) => enabled) ?? [],
     definitions: definitions.data ?? [],
@@ -80,6 +94,7 @@ export async function readLoggedBackups(
     spent: new Set(),
     logs: [],
     copies: new Map(groupBy(listed, ({ vmid }) => vmid)),
+    failing: new Set(),
     gaps: [jobs, definitions],
   };
   await Promise.all([...groupBy(guests, ({ node }) => node)].map(([node, own]) => searchOwnNode(search, node, own)));
@@ -120,20 +135,27 @@ async function searchRuns(search: Search, runs: readonly Task[], guests: readonl
 }
 
 function nextRunFor(search: Search, guest: Guest, runs: readonly Task[]): Task | undefined {
-  const { now } = search;
-  const since = (time: number) => runs.filter((task) => (task.end ?? now) > time && mayHaveSaved(task, guest, now));
-  const ofJobs = lateJobsOf(search, guest).flatMap(({ job, newest }) => runsOfJob(since(newest), job, now));
+  const { now, failing } = search;
+  const since = (time: number) => runs.filter((task) => (task.end ?? now) > time);
+  const ownSince = (time: number) => since(time).filter((task) => mayHaveSaved(task, guest, now));
+  const ofJobs = lateJobsOf(search, guest).flatMap(({ job, newest, dueSince }) => [
+    ...runsOfJob(ownSince(newest), job, dueSince),
+    ...(failing.has(guest.vmid) ? failedRunsOfJob(ownSince(newest), job) : []),
+    ...runsAnywhere(since(newest), job, dueSince),
+  ]);
   const isOpen = (task: Task): boolean => isReadable(search, task);
-  return ofJobs.find(isOpen) ?? runsByHand(since(newestOf(search, guest))).find(isOpen);
+  return ofJobs.find(isOpen) ?? runsByHand(ownSince(newestOf(search, guest))).find(isOpen);
 }
 
-/** The guest's jobs that are judged by their logs, and whose recent backup hasn't been found. */
+/** The guest's jobs whose storage can't be listed on some node, and whose recent backup hasn't been found. */
 function lateJobsOf(search: Search, guest: Guest) {
   return search.jobs.flatMap((job) => {
-    const place = unlistedPlace(search.places, targetOf(job, guest.node), guest);
-    if (place === undefined || jobSelects(job, guest) !== true) return [];
-    const newest = newestOf(search, guest, place.storage);
-    return search.now - newest > allowedAge(job) ? [{ job, newest }] : [];
+    const target = targetOf(job, guest.node);
+    const isUnlisted = search.places.some(({ storage, listed }) => storage === target && !listed?.has(guest.vmid));
+    if (!isUnlisted || jobSelects(job, guest) !== true) return [];
+    const newest = newestOf(search, guest, target);
+    const dueSince = search.now - (search.maxAge ?? allowedAge(job));
+    return newest < dueSince ? [{ job, newest, dueSince }] : [];
   });
 }
 
@@ -145,8 +167,8 @@ function newestOf({ copies }: Search, { vmid }: Guest, storage?: string): number
 
 /** Lists all that the node has kept, because a job may have stopped months ago. */
 async function listRuns(search: Search, node: string): Promise<readonly Task[]> {
-  const { call, inventory, now, jobs } = search;
-  const completeSince = now - Math.max(DAY, ...jobs.map(allowedAge));
+  const { call, inventory, now, jobs, maxAge = DAY } = search;
+  const completeSince = now - Math.max(maxAge, ...jobs.map(allowedAge));
   const read = readTasks(call, inventory, { node, type: 'vzdump', perNode: ALL_TASKS, completeSince });
   const { data, ...gaps } = await attemptPart(within(call, LIMIT_MS.backupRun), 'The list of backup tasks', read, { node });
   const isListed = data?.answered === 1 && gaps.problems.length === 0;
@@ -174,19 +196,14 @@ async function readLog(search: Search, task: Task): Promise<void> {
   if (gaps.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) spent.add(node);
   if (log === undefined) return;
   logs.push(log);
+  for (const { vmid, result } of log.guests) if (result === 'failed') search.failing.add(vmid);
   for (const copy of loggedCopies(log, search)) copies.set(copy.vmid, [...(copies.get(copy.vmid) ?? []), copy]);
   const lines = sum(logs.filter((one) => one.task.node === node).map(({ length }) => length));
   if (lines >= MAX_LINES) spent.add(node);
 }
 
 function historyOf(search: Search): LogHistory {
-  const { runs, listedSince, jobs, now } = search;
-  const logs = search.logs.toSorted((a, b) => newestTaskFirst(a.task, b.task));
+  const { runs, listedSince, logs } = search;
   const read = new Set(logs.filter((log) => isConclusive(log, search)).map(({ task }) => task));
-  const firstRuns = new Map<string, number>();
-  for (const { task, head } of logs.filter((log) => isScheduled(log.task) && log.head.length > 0)) {
-    const job = jobOfRun(task, head, jobs);
-    if (job !== undefined) firstRuns.set(job.id, task.start ?? now);
-  }
-  return { logs, listedSince, firstRuns, unread: [...runs.values()].flat().filter((task) => !read.has(task)) };
+  return { logs, listedSince, unread: [...runs.values()].flat().filter((task) => !read.has(task)) };
 }
