@@ -1,6 +1,19 @@
 import { expect, test } from 'vitest';
 import { ApiError } from './errors.ts';
-import { deniedAsHidden, type Gaps, gapFrom, mergeGaps, NO_GAPS, truncationGaps, unreadGaps } from './reading.ts';
+import {
+  attempt,
+  deniedAsHidden,
+  type Gaps,
+  gapFrom,
+  gather,
+  hiddenAs,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from './reading.ts';
 
 const gap = (coverage: Gaps['coverage'], why?: string): Gaps => ({
   ...NO_GAPS,
@@ -84,4 +97,21 @@ test('gaps are by design only if all their reasons are', () => {
   expect(mergeGaps(limit, NO_GAPS, { ...NO_GAPS, why: [] }).isByDesign).toBe(true);
   expect(deniedAsHidden(limit).isByDesign).toBe(true);
   expect(mergeGaps(limit, unreadGaps(true, 'not read in time')).isByDesign).toBeUndefined();
+});
+
+test('gather returns the data of each read under its name, and the gaps of all', async () => {
+  const { data, ...gaps } = await gather({
+    failed: attempt({ node: 'pve1' }, () => Promise.reject(new ApiError('timeout', 'no answer'))),
+    cut: withGaps([1], gap('partial', 'cut')),
+    skipped: NOT_ASKED,
+    visible: Promise.resolve(gap('unknown', 'unseen')),
+  });
+  expect(data).toEqual({ cut: [1] });
+  expect(gaps).toMatchObject({ coverage: 'partial', why: ['cut', 'unseen'], problems: [{ where: { node: 'pve1' } }] });
+});
+
+test('hiddenAs names what a denial hides, and keeps the data', async () => {
+  const needs = { privilege: 'Sys.Audit', path: '/' };
+  const read = Promise.resolve(withGaps([1], gapFrom(new ApiError('forbidden', 'denied', { needs }), {})));
+  expect(await hiddenAs('jobs', read)).toMatchObject({ data: [1], problems: [], hidden: [{ ...needs, what: 'jobs' }] });
 });

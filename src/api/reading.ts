@@ -80,6 +80,18 @@ export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
 
+type Reads = Readonly<Record<string, Gaps | Promise<Gaps>>>;
+type DataOf<R> = R extends Reading<infer T> ? T : undefined;
+type Gathered<R extends Reads> = { readonly [K in keyof R]: DataOf<Awaited<R[K]>> };
+
+/** Awaits named reads. Returns their data under the same names, with the gaps of all, so that none can be forgotten. */
+export async function gather<R extends Reads>(reads: R): Promise<Reading<Gathered<R>>> {
+  const readings: readonly (Gaps & { readonly data?: unknown })[] = await Promise.all(Object.values(reads));
+  const data = Object.fromEntries(Object.keys(reads).map((name, i) => [name, readings[i]?.data]));
+  // The cast is safe: `data` has the keys of `reads`.
+  return withGaps(data as Gathered<R>, ...readings);
+}
+
 const RANK: Readonly<Record<Completeness, number>> = { complete: 0, unknown: 1, partial: 2 };
 
 /** Merges several `Gaps` into one, keeping the worst coverage and removing duplicates. */
@@ -223,6 +235,12 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
   const { coverage, why, whyAt, isByDesign } = gaps;
   return { problems, hidden, coverage, why, whyAt, isByDesign };
+}
+
+/** Applies {@link deniedAsHidden} to a read that is still under way. */
+export async function hiddenAs<R extends Gaps>(what: string, read: R | Promise<R>): Promise<R> {
+  const reading = await read;
+  return { ...reading, ...deniedAsHidden(reading, what) };
 }
 
 /** Returns a generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */

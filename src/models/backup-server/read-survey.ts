@@ -2,7 +2,7 @@
 
 import { inOrder } from '../../answer/page.ts';
 import type { SortKey } from '../../answer/spec.ts';
-import { attemptReading, type Gaps, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, type Gaps, gather, mergeGaps, optional, type Reading, withGaps } from '../../api/reading.ts';
 import { labelled, onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
@@ -109,23 +109,24 @@ export function isSelected(
 const NO_ACTIVITY: Activity = { node: undefined, utcOffset: 0, verifyJobs: undefined, pruneJobs: undefined, troubles: [] };
 
 async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Activity>> {
-  const [verify, prune, troubles, zone] = await Promise.all([
-    attemptReading(() => readVerifyJobs(call)),
-    attemptReading(() => readPruneJobs(call)),
-    attemptReading(() => readTroubles(call)),
-    optional(() => readZone(call)),
-  ]);
-  const jobs = [...(verify.data ?? []), ...(prune.data ?? []), ...syncJobs];
+  const { data, ...gaps } = await gather({
+    verify: attemptReading(() => readVerifyJobs(call)),
+    prune: attemptReading(() => readPruneJobs(call)),
+    troubles: attemptReading(() => readTroubles(call)),
+    zone: optional(() => readZone(call)),
+  });
+  const { verify, prune, troubles, zone } = data;
+  const jobs = [...(verify ?? []), ...(prune ?? []), ...syncJobs];
   const runs = jobs.flatMap(({ last }) => parseUpid(last?.upid) ?? []);
-  const node = [...runs, ...(troubles.data ?? [])].sort((a, b) => b.start - a.start)[0]?.node;
+  const node = [...runs, ...(troubles ?? [])].sort((a, b) => b.start - a.start)[0]?.node;
   const activity = {
     node,
-    utcOffset: zone.data?.offsetAt(call.now() / 1000) ?? 0,
-    verifyJobs: verify.data,
-    pruneJobs: prune.data,
-    troubles: troubles.data ?? [],
+    utcOffset: zone?.offsetAt(call.now() / 1000) ?? 0,
+    verifyJobs: verify,
+    pruneJobs: prune,
+    troubles: troubles ?? [],
   };
-  return withGaps(activity, verify, prune, troubles, zone);
+  return withGaps(activity, gaps);
 }
 
 /** Lists the selected groups, and those that they are synced with. */

@@ -1,7 +1,7 @@
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, gapFrom, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, gapFrom, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type FirewallRule,
@@ -52,15 +52,17 @@ const NO_NAMES: AliasesAndSets = { aliases: new Map(), sets: new Set() };
 /** Source: GET .../firewall/aliases and .../firewall/ipset for the datacenter or a guest. Names are case-insensitive. */
 export async function readAliasesAndSets(call: Call, level: SetLevel): Promise<Reading<AliasesAndSets>> {
   const where = 'node' in level ? { node: level.node, vmid: level.vmid } : {};
-  const [aliases, sets] = await Promise.all([
-    attempt(where, async () => new Map((await readFirewallAliases(call, level)).map((a) => [a.name.toLowerCase(), a.cidr]))),
-    attempt(
+  return gather({
+    aliases: attempt(
+      where,
+      async () => new Map((await readFirewallAliases(call, level)).map((a) => [a.name.toLowerCase(), a.cidr])),
+    ),
+    sets: attempt(
       where,
       async () =>
         new Set(listOf((await getIpSets(call, level)).data, 'IP sets').flatMap((r) => textOf(r['name'])?.toLowerCase() ?? [])),
     ),
-  ]);
-  return { data: { aliases: aliases.data, sets: sets.data }, ...mergeGaps(aliases, sets) };
+  });
 }
 
 export type SetContents = ReadonlyMap<string, readonly RawSetEntry[]>;

@@ -1,6 +1,6 @@
 /** For get_metrics: what else went on at the time of each observation. Nothing is read for a history in which nothing stands out. */
 
-import { attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { intervalsOf, type MetricsTarget, type Point, readHistory, type Timeframe } from '../../pve/metrics/read-metrics.ts';
@@ -41,21 +41,25 @@ export async function readCircumstances(
     ['hour', 'day', 'month'].includes(timeframe) &&
     observations.some((one) => one.kind === 'peak' || isLoad(one));
   const wantsHost = target.kind !== 'node' && observations.some(isGap);
-  const [tasks, week, host] = await Promise.all([
-    readTasksAt(call, inventory, node, observations),
-    wantsWeek ? attemptReading(() => readHistory(call, target, 'week'), { node }) : NOT_ASKED,
-    wantsHost ? attemptReading(() => readHistory(call, { kind: 'node', node }, timeframe), { node }) : NOT_ASKED,
-  ]);
-  const ofWeek: Week = { points: week.data ?? [], observations: observe(week.data ?? [], target.kind) };
+  const { data, ...gaps } = await gather({
+    tasks: readTasksAt(call, inventory, node, observations),
+    week: wantsWeek ? attemptReading(() => readHistory(call, target, 'week'), { node }) : NOT_ASKED,
+    host: hiddenAs(
+      "the node's metrics",
+      wantsHost ? attemptReading(() => readHistory(call, { kind: 'node', node }, timeframe), { node }) : NOT_ASKED,
+    ),
+  });
+  const { tasks, week, host } = data;
+  const ofWeek: Week = { points: week ?? [], observations: observe(week ?? [], target.kind) };
   const explained = observations.map((observation) => ({
-    ...withTasks({ observation, target }, tasks.data),
+    ...withTasks({ observation, target }, tasks),
     recurs: rhythmOf(observation, ofWeek.observations),
-    host: isGap(observation) ? hostAt(host.data ?? [], observation) : undefined,
+    host: isGap(observation) ? hostAt(host ?? [], observation) : undefined,
     beganAtStart: beganAt(observation, lastStartOf(target, inventory)),
   }));
   const oneOffsFirst = explained.toSorted((a, b) => Number(comesDaily(a)) - Number(comesDaily(b)));
   const compared = await withGuests(call, inventory, history, ofWeek, oneOffsFirst);
-  return withGaps(compared.data, tasks, week, deniedAsHidden(host, "the node's metrics"), compared);
+  return withGaps(compared.data, gaps, compared);
 }
 
 /** Undefined unless it is running. */

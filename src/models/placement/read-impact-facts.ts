@@ -1,5 +1,15 @@
 import { ApiError } from '../../api/errors.ts';
-import { attempt, attemptReading, deniedAsHidden, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  gather,
+  hiddenAs,
+  NO_GAPS,
+  type Reading,
+  withGaps,
+} from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type BackupJob, readBackupJobs } from '../../pve/backups/read-jobs.ts';
@@ -83,32 +93,22 @@ export async function readImpactFacts(call: Call, target: DependencyTarget, inve
 
 async function readNodeFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
   requireNode(inventory, target.id);
-  const [guests, placement, jobs, replication, mappings] = await Promise.all([
-    guestCoverage(call),
-    readPlacementOf(call, inventory, target.id),
-    attemptReading(() => readBackupJobs(call, inventory)),
-    attemptReading(() => readReplication(call, inventory, undefined)),
-    attemptReading(() => readMappings(call)),
-  ]);
-  const { ha, storages, zones } = placement.data.facts;
-  const loss = lossOf(placement.data, target.id);
+  const { data, ...gaps } = await gather({
+    guests: guestCoverage(call),
+    placement: readPlacementOf(call, inventory, target.id),
+    jobs: hiddenAs(
+      'backup jobs',
+      attemptReading(() => readBackupJobs(call, inventory)),
+    ),
+    replication: attemptReading(() => readReplication(call, inventory, undefined)),
+    mappings: attemptReading(() => readMappings(call)),
+  });
+  const { placement, jobs, replication, mappings } = data;
+  const { ha, storages, zones } = placement.facts;
+  const loss = lossOf(placement, target.id);
   return withGaps(
-    {
-      target,
-      inventory,
-      loss,
-      ha,
-      storages,
-      zones,
-      jobs: jobs.data,
-      replication: replication.data?.jobs,
-      mappings: mappings.data,
-    },
-    guests,
-    placement,
-    deniedAsHidden(jobs, 'backup jobs'),
-    replication,
-    mappings,
+    { target, inventory, loss, ha, storages, zones, jobs, replication: replication?.jobs, mappings },
+    gaps,
     offlineGaps(inventory, new Set([target.id])),
   );
 }

@@ -1,5 +1,15 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { attemptReading, deniedAsHidden, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import {
+  attemptReading,
+  deniedAsHidden,
+  type Gaps,
+  gather,
+  hiddenAs,
+  NO_GAPS,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
@@ -94,17 +104,18 @@ async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts>
     ({ node, status, hasMetrics }) =>
       status === 'online' && hasMetrics && inventory.storages.some((s) => s.node === node && s.plugin === 'zfspool'),
   );
-  const [membership, ha, storages, caches] = await Promise.all([
-    readMembership(call),
-    attemptReading(() => readHa(call)),
-    attemptReading(() => readStorageDefinitions(call)),
-    readZfsCaches(
+  return gather({
+    membership: readMembership(call),
+    ha: hiddenAs(
+      'HA rules and states',
+      attemptReading(() => readHa(call)),
+    ),
+    storages: attemptReading(() => readStorageDefinitions(call)),
+    zfsCaches: readZfsCaches(
       call,
       withZfs.map(({ node }) => node),
     ),
-  ]);
-  const data = { membership: membership.data, ha: ha.data, storages: storages.data, zfsCaches: caches.data };
-  return withGaps(data, membership, deniedAsHidden(ha, 'HA rules and states'), storages, caches);
+  });
 }
 
 async function readCeph(call: Call, inventory: Inventory): Promise<SomeFacts> {

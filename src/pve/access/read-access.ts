@@ -1,6 +1,6 @@
 import { commentOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, commaList, isRaw, listOf, numberOf, type Raw, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';
@@ -76,15 +76,17 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
     call.rights.has('Sys.Audit', '/access'),
     call.rights.has('Sys.Audit', '/access/groups'),
   ]);
-  const nothing = { data: undefined, ...NO_GAPS };
-  const [acl, roles, users, groups, realms, tfa] = await Promise.all([
-    seesAcl ? attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)) : nothing,
-    attempt({}, async () => parseAccessRoles((await call.get('/access/roles', {})).data)),
-    seesUsers ? attempt({}, async () => parseAccessUsers((await call.get('/access/users', {}, { full: true })).data)) : nothing,
-    seesUsers ? attempt({}, async () => parseGroups((await call.get('/access/groups', {})).data)) : nothing,
-    attempt({}, () => readRealms(call)),
-    seesUsers ? attempt({}, async () => parseTfa((await call.get('/access/tfa', {})).data)) : nothing,
-  ]);
+  const { data, ...gaps } = await gather({
+    acl: seesAcl ? attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)) : NOT_ASKED,
+    roles: attempt({}, async () => parseAccessRoles((await call.get('/access/roles', {})).data)),
+    users: seesUsers
+      ? attempt({}, async () => parseAccessUsers((await call.get('/access/users', {}, { full: true })).data))
+      : NOT_ASKED,
+    groups: seesUsers ? attempt({}, async () => parseGroups((await call.get('/access/groups', {})).data)) : NOT_ASKED,
+    realms: attempt({}, () => readRealms(call)),
+    tfa: seesUsers ? attempt({}, async () => parseTfa((await call.get('/access/tfa', {})).data)) : NOT_ASKED,
+  });
+  const { users, groups = [] } = data;
   const hidden: Gaps = {
     problems: [],
     coverage: seesAcl && seesUsers ? 'complete' : 'partial',
@@ -95,15 +97,7 @@ export async function readAccess(call: Call): Promise<Reading<AccessData>> {
         : [{ what: 'users, tokens, groups and second factors', privilege: 'Sys.Audit', path: '/access/groups' }]),
     ],
   };
-  const data: AccessData = {
-    acl: acl.data,
-    roles: roles.data,
-    users: users.data === undefined ? undefined : withMembers(users.data, groups.data ?? []),
-    groups: groups.data,
-    realms: realms.data,
-    tfa: tfa.data,
-  };
-  return withGaps(data, mergeGaps(hidden, acl, roles, users, groups, realms, tfa));
+  return withGaps({ ...data, users: users && withMembers(users, groups) }, hidden, gaps);
 }
 
 /** Merges group memberships from the user list and the group list. */

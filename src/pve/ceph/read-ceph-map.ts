@@ -1,4 +1,4 @@
-import { attempt, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { attempt, gather, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { CephMap } from '../ceph-map/ceph-map.ts';
 import { parseCrushRules } from '../ceph-map/crush.ts';
@@ -20,13 +20,14 @@ export async function readCephMap(
   withOsds: boolean,
 ): Promise<Reading<CephMap>> {
   const nodes = likelyNodes(status.monitors, inventory);
-  const [pools, tree, crush] = await Promise.all([
-    readPart('pools', () => readCephPools(call, nodes)),
-    withOsds ? readPart('OSDs', () => readCephOsds(call, nodes)) : NOT_ASKED,
-    withOsds ? readPart('CRUSH rules', () => readCephCrush(call, nodes)) : NOT_ASKED,
-  ]);
-  const rules = crush.data === undefined ? undefined : parseCrushRules(crush.data);
-  return withGaps({ status, pools: pools.data, osds: tree.data?.osds, rules }, pools, tree, crush);
+  const { data, ...gaps } = await gather({
+    pools: readPart('pools', () => readCephPools(call, nodes)),
+    tree: withOsds ? readPart('OSDs', () => readCephOsds(call, nodes)) : NOT_ASKED,
+    crush: withOsds ? readPart('CRUSH rules', () => readCephCrush(call, nodes)) : NOT_ASKED,
+  });
+  const { pools, tree, crush } = data;
+  const rules = crush === undefined ? undefined : parseCrushRules(crush);
+  return withGaps({ status, pools, osds: tree?.osds, rules }, gaps);
 }
 
 async function readPart<T>(what: string, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {

@@ -1,5 +1,5 @@
 import { boolOf, byText, listOf, rawOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
+import { attempt, gather, type Reading } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
@@ -82,11 +82,7 @@ export async function readGuestFeatures(call: Call, guest: Guest): Promise<Readi
       const { data } = await call.get(`/nodes/{node}/${guest.type}/{vmid}/feature`, where, { feature });
       return boolOf(rawOf(data)['hasFeature']);
     });
-  const [snapshot, linked, full] = await Promise.all([ask('snapshot'), ask('clone'), ask('copy')]);
-  return {
-    data: { snapshot: snapshot.data, linkedClone: linked.data, fullClone: full.data },
-    ...mergeGaps(snapshot, linked, full),
-  };
+  return gather({ snapshot: ask('snapshot'), linkedClone: ask('clone'), fullClone: ask('copy') });
 }
 
 function inTreeOrder(found: ReadonlyMap<string, Omit<Snapshot, 'depth'>>): readonly Snapshot[] {

@@ -1,6 +1,6 @@
 /** Reads what a guest, a task, a storage or a node rests on. It lists no storage, and wakes no disk. */
 
-import { attempt, attemptReading, deniedAsHidden, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, deniedAsHidden, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type Call, impatient } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { readThinPools, readVolumeGroups } from '../nodes/read-lvm.ts';
@@ -38,11 +38,10 @@ async function readPools(call: Call, needs: Needs, known: NodeParts): Promise<Re
     const pools = dependenciesOf(needs, { ...known, zfs }).filter(({ kind }) => kind === 'ZFS pool');
     return zfs.filter(({ name }) => pools.some((pool) => pool.name === name));
   };
-  const [zfs, thin, groups] = await Promise.all([
-    usesZfs ? attemptReading(() => readZfsPools(call, node, needed), { node }) : NOT_ASKED,
-    plugins.has('lvmthin') ? attempt({ node }, () => readThinPools(call, node)) : NOT_ASKED,
-    plugins.has('lvmthin') || plugins.has('lvm') ? attempt({ node }, () => readVolumeGroups(call, node)) : NOT_ASKED,
-  ]);
-  const gaps = deniedAsHidden(mergeGaps(zfs, thin, groups), 'pools and disks');
-  return withGaps({ zfs: zfs.data, thin: thin.data, groups: groups.data }, gaps);
+  const { data, ...gaps } = await gather({
+    zfs: usesZfs ? attemptReading(() => readZfsPools(call, node, needed), { node }) : NOT_ASKED,
+    thin: plugins.has('lvmthin') ? attempt({ node }, () => readThinPools(call, node)) : NOT_ASKED,
+    groups: plugins.has('lvmthin') || plugins.has('lvm') ? attempt({ node }, () => readVolumeGroups(call, node)) : NOT_ASKED,
+  });
+  return withGaps(data, deniedAsHidden(gaps, 'pools and disks'));
 }

@@ -1,13 +1,5 @@
 import { fanOut } from '../../api/fan-out.ts';
-import {
-  attemptReading,
-  complete,
-  deniedAsHidden,
-  mergeGaps,
-  type Reading,
-  truncationGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attemptReading, complete, deniedAsHidden, gather, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readAllDisks } from './read-awake-disks.ts';
 import { type Disk, type MountedDirectory, readDirectories, readDisks } from './read-disks.ts';
@@ -49,25 +41,14 @@ export async function readNodeDisks(
     const { data, ...gaps } = await attemptReading(reader, { node });
     return { data, ...deniedAsHidden(gaps, WORDS[section]) };
   };
-  const [disks, groups, thin, zfs, directories] = await Promise.all([
-    read('disks', () => (health ? readDisksWithSmart(call, node) : readDisks(call, node, false).then(complete))),
-    read('lvm', () => readVolumeGroups(call, node).then(complete)),
-    read('lvmthin', () => readThinPools(call, node).then(complete)),
-    read('zfs', () => readZfsPools(call, node)),
-    read('directories', () => readDirectories(call, node).then(complete)),
-  ]);
-  return {
-    data: {
-      node,
-      asked: wanted,
-      disks: disks.data,
-      groups: groups.data,
-      thin: thin.data,
-      zfs: zfs.data,
-      directories: directories.data,
-    },
-    ...mergeGaps(disks, groups, thin, zfs, directories),
-  };
+  const { data, ...gaps } = await gather({
+    disks: read('disks', () => (health ? readDisksWithSmart(call, node) : readDisks(call, node, false).then(complete))),
+    groups: read('lvm', () => readVolumeGroups(call, node).then(complete)),
+    thin: read('lvmthin', () => readThinPools(call, node).then(complete)),
+    zfs: read('zfs', () => readZfsPools(call, node)),
+    directories: read('directories', () => readDirectories(call, node).then(complete)),
+  });
+  return { data: { node, asked: wanted, ...data }, ...gaps };
 }
 
 async function readDisksWithSmart(call: Call, node: string): Promise<Reading<readonly Disk[]>> {

@@ -1,6 +1,6 @@
 /** The lines of a node's journal that concern one guest. */
 
-import { attempt, attemptReading, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
 import { type Call, impatient } from '../api/call.ts';
@@ -54,11 +54,18 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
   const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
   const hasDiskById = [...ownDisks, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
   const namesDisk = troubleIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
-  const [mappings, disks, links] = await Promise.all([
-    isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
-    hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(impatient(call), guest.node, false)) : NOT_ASKED,
-    readLinks(call, known),
-  ]);
+  const { data, ...gaps } = await gather({
+    mappings: hiddenAs(
+      'resource mappings',
+      isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
+    ),
+    disks: hiddenAs(
+      'pools and disks',
+      hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(impatient(call), guest.node, false)) : NOT_ASKED,
+    ),
+    links: readLinks(call, known),
+  });
+  const { mappings, disks, links } = data;
   const since = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE;
   return withGaps(
     {
@@ -68,13 +75,11 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
       addresses: network?.addresses.filter(({ nic }) => nic !== undefined).map(({ address }) => address),
       process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since } : undefined,
       needs,
-      links: links.data,
-      mappings: mappings.data?.filter(({ node }) => node === guest.node),
-      disks: disks.data,
+      links,
+      mappings: mappings?.filter(({ node }) => node === guest.node),
+      disks,
     },
-    deniedAsHidden(mappings, 'resource mappings'),
-    deniedAsHidden(disks, 'pools and disks'),
-    links,
+    gaps,
   );
 }
 

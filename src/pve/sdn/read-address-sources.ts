@@ -3,6 +3,7 @@ import { boolOf, byText, listOf, textOf, vmidOf } from '../../api/lenient.ts';
 import {
   attempt,
   deniedAsHidden,
+  gather,
   mergeGaps,
   NO_GAPS,
   optional,
@@ -70,30 +71,31 @@ export async function readAddressSources(
   inventory: Inventory,
   query: { readonly addresses: boolean; readonly vnets: boolean },
 ): Promise<Reading<AddressSources>> {
-  const [ipam, membership, networks, vnets] = await Promise.all([
-    query.addresses ? readIpam(call) : nothing<Ipam>({ entries: [], foreign: [] }),
-    query.addresses ? readMembership(call) : nothing<readonly NodeAddress[]>([]),
-    readNetworks(call, inventory),
-    query.vnets ? readVlansOfVnets(call) : nothing<readonly VlanOfVnet[]>([]),
-  ]);
+  const { data, ...gaps } = await gather({
+    ipam: query.addresses ? readIpam(call) : nothing<Ipam>({ entries: [], foreign: [] }),
+    membership: query.addresses ? readMembership(call) : nothing<readonly NodeAddress[]>([]),
+    networks: readNetworks(call, inventory),
+    vnets: query.vnets ? readVlansOfVnets(call) : nothing<readonly VlanOfVnet[]>([]),
+  });
+  const { ipam, membership, networks, vnets } = data;
   return {
     data: {
-      ipam: ipam.data.entries,
-      foreignIpams: ipam.data.foreign,
+      ipam: ipam.entries,
+      foreignIpams: ipam.foreign,
       nodes: [
-        ...membership.data,
-        ...networks.data.flatMap(({ node, interfaces }) =>
+        ...membership,
+        ...networks.flatMap(({ node, interfaces }) =>
           interfaces.flatMap(({ name, addresses }) =>
             addresses.map((address) => ({ node, address, at: name, source: 'node network' as const })),
           ),
         ),
       ],
-      nodeVlans: networks.data.flatMap(({ node, interfaces }) =>
+      nodeVlans: networks.flatMap(({ node, interfaces }) =>
         interfaces.flatMap(({ name, vlanId }) => (vlanId === undefined ? [] : [{ node, at: name, vlan: vlanId }])),
       ),
-      vnets: vnets.data,
+      vnets,
     },
-    ...mergeGaps(ipam, membership, networks, vnets),
+    ...gaps,
   };
 }
 
@@ -113,17 +115,15 @@ export interface Ipam {
  */
 export async function readIpam(call: Call): Promise<Reading<Ipam>> {
   if (!atLeast(await call.release(), '8.1')) return { data: { entries: [], foreign: [] }, ...NO_GAPS };
-  const [listed, status, visible] = await Promise.all([
+  const { data, ...gaps } = await gather({
     // Without the SDN packages there is no IPAM, so its absence isn't reported as missing data.
-    optional(async () => listOf((await call.get('/cluster/sdn/ipams', {})).data, 'IPAMs')),
-    optional(async () => parseIpamStatus((await call.get('/cluster/sdn/ipams/{ipam}/status', { ipam: 'pve' })).data)),
-    call.rights.canSeeAll({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'addresses in the SDN IPAM' }),
-  ]);
-  const foreign = (listed.data ?? []).flatMap((row) => (textOf(row['type']) === 'pve' ? [] : (textOf(row['ipam']) ?? [])));
-  return {
-    data: { entries: status.data ?? [], foreign: foreign.sort(byText) },
-    ...mergeGaps(listed, status, visible),
-  };
+    listed: optional(async () => listOf((await call.get('/cluster/sdn/ipams', {})).data, 'IPAMs')),
+    status: optional(async () => parseIpamStatus((await call.get('/cluster/sdn/ipams/{ipam}/status', { ipam: 'pve' })).data)),
+    visible: call.rights.canSeeAll({ privilege: 'SDN.Audit', under: '/sdn/zones', what: 'addresses in the SDN IPAM' }),
+  });
+  const { listed, status } = data;
+  const foreign = (listed ?? []).flatMap((row) => (textOf(row['type']) === 'pve' ? [] : (textOf(row['ipam']) ?? [])));
+  return { data: { entries: status ?? [], foreign: foreign.sort(byText) }, ...gaps };
 }
 
 /** Parses a `/cluster/sdn/ipams/pve/status` response, skipping rows without an address. */

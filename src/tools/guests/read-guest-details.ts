@@ -1,4 +1,4 @@
-import { attempt, deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
@@ -116,13 +116,13 @@ export async function readGuestDetails(
   const isContainer = guest.type === 'lxc';
   const isClustered = inventory.nodes.length > 1;
 
-  const snapshotsRead = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
-  const featuresRead = named('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
-  const replicationRead = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
+  const snapshots = readIf(isWanted('snapshots'), () => readSnapshots(call, guest));
+  const features = named('snapshots') ? readGuestFeatures(call, guest) : NOT_ASKED;
+  const replication = readIf(named('replication') || (isWanted('replication') && isClustered), () =>
     readGuestReplication(call, guest),
   );
   // They tell whether HA has moved it away from its disks, which bears on every section.
-  const tasksRead = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
+  const tasks = isWanted('tasks') || guest.haState === 'error' ? readAllTasks(call, guest, inventory, isBrief) : NOT_ASKED;
   const containerRead = isContainer && isWanted('network') ? readContainerAddresses(call, guest) : Promise.resolve(NOT_ASKED);
   const pending = await readIf(sections === undefined || NEED_CONFIG.some(named), () => readPending(call, guest));
   const parsed = pending.data && parseGuestConfig(pending.data.running, guest.type);
@@ -132,61 +132,36 @@ export async function readGuestDetails(
   const rawRead = readIf(hasRawLines, () => readGuestConfig(call, guest, { current: true }));
 
   const filtered = isContainer && config === undefined ? true : (config?.nics.some((nic) => nic.firewall) ?? false);
-  const firewallRead = readIf(isWanted('firewall') && filtered, () =>
+  const firewall = readIf(isWanted('firewall') && filtered, () =>
     readFirewallOptions(call, { scope: 'guest', ...where, type: guest.type }),
   );
-  const cloudInitRead = readIf(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
+  const cloudInit = readIf(named('cloudinit') && config !== undefined && hasCloudInit(guest, config), () =>
     readCloudInitNetwork(call, guest),
   );
-  const backupsRead = isWanted('backups')
+  const backups = isWanted('backups')
     ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough: named('backups'), config })
     : NOT_ASKED;
   const fromGuest = isContainer
     ? containerRead.then((addresses) => ({ agent: undefined, live: addresses.data, gaps: addresses }))
     : queryAgent(call, guest, config, { network: isWanted('network'), agent: isWanted('agent'), everything: named('agent') });
 
-  const [snapshots, possible, cloudInit, replication, tasks, firewall, backups, inside, raw] = await Promise.all([
-    snapshotsRead,
-    featuresRead,
-    cloudInitRead,
-    replicationRead,
-    tasksRead,
-    firewallRead,
-    backupsRead,
+  const [parts, inside, raw] = await Promise.all([
+    gather({ snapshots, features, cloudInit, replication, tasks, firewall, backups }),
     fromGuest,
     rawRead,
   ]);
   // That a guest can't be asked for its addresses matters only to someone who asked for them.
   const insideGaps = inside.gaps.isByDesign === true && !named('network') ? NO_GAPS : inside.gaps;
-  return {
-    data: {
-      config: config && { ...config, rawLines: raw.data?.rawLines ?? [] },
-      pending: pending.data,
-      network: isWanted('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
-      agent: inside.agent,
-      snapshots: snapshots.data,
-      features: possible.data,
-      cloudInit: cloudInit.data,
-      backups: backups.data,
-      replication: replication.data,
-      firewall: firewall.data,
-      tasks: tasks.data,
-      live,
-    },
-    ...mergeGaps(
-      pending,
-      jobs,
-      snapshots,
-      possible,
-      cloudInit,
-      replication,
-      tasks,
-      firewall,
-      backups,
-      deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports'),
-      raw,
-    ),
+  const hidden = deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports');
+  const details = {
+    ...parts.data,
+    config: config && { ...config, rawLines: raw.data?.rawLines ?? [] },
+    pending: pending.data,
+    network: isWanted('network') ? assembleNetwork(config?.nics, inside.live) : undefined,
+    agent: inside.agent,
+    live,
   };
+  return withGaps(details, pending, jobs, parts, hidden, raw);
 }
 
 /** Whether a start failed on another node says little about the next one on this node. */

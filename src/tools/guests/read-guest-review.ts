@@ -1,7 +1,7 @@
 /** What get_guest adds to a guest's details: what happened to it lately, and what the health checks find. */
 
 import { within } from '../../api/call.ts';
-import { attemptPart, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptPart, gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
@@ -69,35 +69,38 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     isSlowOrFrozen: HALTED.has(guest.status) || figures.length > 0,
   };
   const soon = within(call, LIMIT_MS.optionalPart);
-  const [trouble, inherited, change, history, digests, recovered] = await Promise.all([
-    readTaskTrouble(call, question),
-    readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
-    isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
-    isDefault && !isBrief ? attemptPart(soon, 'Its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
-    isDefault && isOnline(inventory.nodes, guest.node)
-      ? attemptPart(soon, `The journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
-      : NOT_ASKED,
-    isBrief ? NOT_ASKED : attemptPart(soon, 'Whether HA has recovered it', readRecovery(call, question)),
-  ]);
-  const digest = digests.data?.[0];
+  const { data, ...unread } = await gather({
+    trouble: readTaskTrouble(call, question),
+    inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
+    change: isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
+    history:
+      isDefault && !isBrief ? attemptPart(soon, 'Its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
+    digests:
+      isDefault && isOnline(inventory.nodes, guest.node)
+        ? attemptPart(soon, `The journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+        : NOT_ASKED,
+    recovered: isBrief ? NOT_ASKED : attemptPart(soon, 'Whether HA has recovered it', readRecovery(call, question)),
+  });
+  const { trouble, inherited, change, history, digests, recovered } = data;
+  const digest = digests?.[0];
   const since = idFreedAt(details.tasks ?? []);
   const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
   const evidence = {
     ...question,
-    ...trouble.data,
+    ...trouble,
     nowMs: call.now(),
-    inherited: inherited.data,
+    inherited,
     figures,
-    recovered: recovered.data,
+    recovered,
     loop: startLoopIn(details.tasks ?? [], loggedStarts, inventory.readAt, guest),
-    lastChange: withStopTime(change.data, digest?.guestStops.get(guest.vmid)),
-    history: (history.data ?? []).filter(({ observation }) => observation.from > since),
+    lastChange: withStopTime(change, digest?.guestStops.get(guest.vmid)),
+    history: (history ?? []).filter(({ observation }) => observation.from > since),
   };
   const journal = digest === undefined ? NOT_ASKED : await readJournalOf(call, digest, evidence, since);
   const examined = isDefault ? await examine(call, evidence, journal.data) : NOT_ASKED;
   const { data: examination } = examined;
   const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
-  const gaps = mergeGaps(asked, trouble, inherited, change, history, digests, recovered, journal, examined, around);
+  const gaps = mergeGaps(asked, unread, journal, examined, around);
   const review = { ...evidence, loads: around.data, journal: journal.data, examination };
   return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps));
 }

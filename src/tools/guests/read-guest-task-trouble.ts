@@ -1,6 +1,6 @@
 /** What a guest's tasks and their logs say went wrong. */
 
-import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { readStartFacts } from '../../models/placement/read-start-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -47,16 +47,17 @@ export async function readTaskTrouble(call: Call, question: GuestQuestion): Prom
   const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
   const mayStart = sections === undefined && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
-  const [start, evidence, logged, lockHolder] = await Promise.all([
-    mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
-    readEvidence(call, inventory.guests, { explain: open.filter(isTroubled), max: MAX_LOGS, quote }),
-    searchesLogs ? readLoggedTrouble(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
-    isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
-  ]);
-  const { causes, excerpt: text } = evidence.data;
+  const { data, ...gaps } = await gather({
+    start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
+    evidence: readEvidence(call, inventory.guests, { explain: open.filter(isTroubled), max: MAX_LOGS, quote }),
+    logged: searchesLogs ? readLoggedTrouble(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
+    lockHolder: isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
+  });
+  const { start, evidence, logged, lockHolder } = data;
+  const { causes, excerpt: text } = evidence;
   const excerpt = quote && call.logExcerpts ? { of: quote, text } : undefined;
-  const trouble = { ...logged.data, open, failed, causes, excerpt, start: start.data, lockHolder: lockHolder.data };
-  return withGaps(trouble, start, evidence, logged, lockHolder);
+  const trouble = { ...logged, open, failed, causes, excerpt, start, lockHolder };
+  return withGaps(trouble, gaps);
 }
 
 async function readLockHolderOf(

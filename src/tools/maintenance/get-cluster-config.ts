@@ -5,8 +5,9 @@ import { fanOut } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
-  deniedAsHidden,
   type Gaps,
+  gather,
+  hiddenAs,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -101,63 +102,63 @@ export const getClusterConfig = defineTool({
     const named = new Set<Section>(args.sections ?? []);
     const wanted = new Set<Section>(named.size === 0 ? DEFAULT_SECTIONS : named);
     const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
-    const [options, corosync, notifications, metrics, realms, syncs, mappings, acme, models] = await Promise.all([
-      wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
-      read('corosync', () => readCorosync(call)),
-      read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
-      read('metrics', () => readMetrics(call, named.has('metrics'))),
-      read('realms', () => attempt({}, () => readRealms(call))),
-      read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
-      read('mappings', () => attemptReading(() => readMappings(call))),
-      read('acme', () => readAcme(call, named.has('acme'))),
-      read('cpu_models', () => ifSupported(() => readModels(call))),
-    ]);
-    const gaps: Gaps = mergeGaps(
-      options,
-      deniedAsHidden(corosync, 'corosync configuration'),
-      deniedAsHidden(notifications, 'notification targets and matchers'),
-      deniedAsHidden(metrics, 'metric servers'),
-      realms,
-      deniedAsHidden(syncs, 'realm syncs'),
-      mappings,
-      acme,
-      models,
-    );
+    const { data, ...gaps } = await gather({
+      options: wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
+      corosync: hiddenAs(
+        'corosync configuration',
+        read('corosync', () => readCorosync(call)),
+      ),
+      notifications: hiddenAs(
+        'notification targets and matchers',
+        read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
+      ),
+      metrics: hiddenAs(
+        'metric servers',
+        read('metrics', () => readMetrics(call, named.has('metrics'))),
+      ),
+      realms: read('realms', () => attempt({}, () => readRealms(call))),
+      syncs: hiddenAs(
+        'realm syncs',
+        read('realms', () => ifSupported(() => attempt({}, () => readRealmSyncs(call)))),
+      ),
+      mappings: read('mappings', () => attemptReading(() => readMappings(call))),
+      acme: read('acme', () => readAcme(call, named.has('acme'))),
+      models: read('cpu_models', () => ifSupported(() => readModels(call))),
+    });
+    const { options, corosync, notifications, metrics, realms, syncs, mappings, acme, models } = data;
     return {
-      headline: headline(wanted, gaps, corosync.data),
+      headline: headline(wanted, gaps, corosync),
       sections: {
-        options:
-          options.data === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.data.values.entries()),
-        corosync: corosync.data === undefined || corosync.data === 'standalone' ? undefined : corosync.data.record,
-        members: corosync.data === undefined || corosync.data === 'standalone' ? undefined : corosync.data.members,
-        targets: notifications.data?.targets.map((t) => ({
+        options: options === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.values.entries()),
+        corosync: corosync === undefined || corosync === 'standalone' ? undefined : corosync.record,
+        members: corosync === undefined || corosync === 'standalone' ? undefined : corosync.members,
+        targets: notifications?.targets.map((t) => ({
           ...t,
           target: t.name,
         })),
-        matchers: notifications.data?.matchers.map((m) => ({
+        matchers: notifications?.matchers.map((m) => ({
           ...m,
           matcher: m.name,
           when: expressionText(m.when),
         })),
-        metric_servers: metrics.data,
-        realms: realms.data?.map((r) => ({
+        metric_servers: metrics,
+        realms: realms?.map((r) => ({
           ...r,
           default: r.isDefault ? true : undefined,
         })),
-        realm_syncs: syncs.data?.map((s) => ({
+        realm_syncs: syncs?.map((s) => ({
           ...s,
           last_run: s.lastRun,
           next_run: s.nextRun,
         })),
-        mappings: mappings.data?.map((m) => ({ ...m, mapping: m.id })),
-        acme:
-          acme.data?.accounts === undefined ? undefined : { accounts: acme.data.accounts, authorities: acme.data.authorities },
-        acme_plugins: acme.data?.plugins?.map((p) => ({ ...p, plugin: p.id })),
-        cpu_models: models.data?.map((m) => ({ model: m.name, based_on: m.basedOn, flags: m.flags })),
-        notes: options.data === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.data.notes ?? '').text,
+        mappings: mappings?.map((m) => ({ ...m, mapping: m.id })),
+        acme: acme?.accounts === undefined ? undefined : { accounts: acme.accounts, authorities: acme.authorities },
+        acme_plugins: acme?.plugins?.map((p) => ({ ...p, plugin: p.id })),
+        cpu_models: models?.map((m) => ({ model: m.name, based_on: m.basedOn, flags: m.flags })),
+        notes: options === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.notes ?? '').text,
       },
       gaps,
-      notes: corosync.data === 'standalone' ? ['This is a standalone node, so there is no corosync configuration.'] : [],
+      notes: corosync === 'standalone' ? ['This is a standalone node, so there is no corosync configuration.'] : [],
     };
   },
 });

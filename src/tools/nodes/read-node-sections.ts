@@ -1,6 +1,6 @@
 /** Reads the sections of get_node_status that take a request or two each, and turns them into records and notes. */
 
-import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { attempt, gather, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
@@ -58,46 +58,47 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
   const readIf = <T>(isWanted: boolean, reader: (c: Call, n: string) => Promise<T>) =>
     isWanted ? attempt({ node }, () => reader(call, node)) : NOT_ASKED;
   const wants = (section: Section): boolean => wanted.includes(section);
-  const readings = await Promise.all([
-    readIf(wants('status'), readNodeStatus),
-    readIf(wants('services'), readServices),
-    readIf(wants('time'), readNodeClock),
-    readIf(wants('versions'), readNodeVersions),
-    readIf(wants('subscription'), readSubscription),
-    readIf(wants('dns'), readDns),
-    readIf(wants('pressure'), readPressure),
-    readIf(wants('config') || wants('notes'), readNodeConfig),
-    readIf(wants('hosts'), readHosts),
-    readIf(wants('netstat'), readNetstat),
-    readIf(wants('backup_defaults'), readBackupDefaults),
-  ]);
-  const [status, services, clock, versions, subscription, dns, pressure, config, hosts, netstat, backup] = readings;
+  const pressureRead = readIf(wants('pressure'), readPressure);
+  const { data, ...gaps } = await gather({
+    status: readIf(wants('status'), readNodeStatus),
+    services: readIf(wants('services'), readServices),
+    clock: readIf(wants('time'), readNodeClock),
+    versions: readIf(wants('versions'), readNodeVersions),
+    subscription: readIf(wants('subscription'), readSubscription),
+    dns: readIf(wants('dns'), readDns),
+    pressure: pressureRead,
+    config: readIf(wants('config') || wants('notes'), readNodeConfig),
+    hosts: readIf(wants('hosts'), readHosts),
+    netstat: readIf(wants('netstat'), readNetstat),
+    backup: readIf(wants('backup_defaults'), readBackupDefaults),
+  });
+  const { status, services, clock, versions, subscription, dns, pressure, config, hosts, netstat, backup } = data;
   return {
-    status: status.data,
-    services: services.data,
-    clock: clock.data,
-    clockFault: clock.data && clockFault(clock.data, (name) => thresholdOf(call.session.health.thresholds, name)),
+    status,
+    services,
+    clock,
+    clockFault: clock && clockFault(clock, (name) => thresholdOf(call.session.health.thresholds, name)),
     sections: {
-      services_not_running: services.data && serviceRows(services.data),
-      time: clock.data && clockRecord(clock.data),
-      versions: versions.data && versionRecord(versions.data),
-      packages: versions.data && packageRows(versions.data),
-      subscription: subscription.data && subscriptionRecord(subscription.data),
-      dns: dns.data,
-      pressure: pressure.data && pressureRecord(pressure.data),
-      config: config.data && wants('config') ? Object.fromEntries(config.data.values.entries()) : undefined,
-      notes: config.data && wants('notes') ? scrubFreeText(config.data.notes ?? '').text : undefined,
-      hosts: hosts.data,
-      netstat: netstat.data,
-      backup_defaults: backup.data && Object.fromEntries(backup.data),
+      services_not_running: services && serviceRows(services),
+      time: clock && clockRecord(clock),
+      versions: versions && versionRecord(versions),
+      packages: versions && packageRows(versions),
+      subscription: subscription && subscriptionRecord(subscription),
+      dns,
+      pressure: pressure && pressureRecord(pressure),
+      config: config && wants('config') ? Object.fromEntries(config.values.entries()) : undefined,
+      notes: config && wants('notes') ? scrubFreeText(config.notes ?? '').text : undefined,
+      hosts,
+      netstat,
+      backup_defaults: backup && Object.fromEntries(backup),
     },
     notes: [
-      ...(services.data === undefined ? [] : [serviceNote(services.data)]),
-      ...(versions.data === undefined ? [] : versionNotes(versions.data)),
-      ...(wants('pressure') && pressure.data === undefined && pressure.problems.length === 0
+      ...(services === undefined ? [] : [serviceNote(services)]),
+      ...(versions === undefined ? [] : versionNotes(versions)),
+      ...(wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0
         ? ['Pressure: no samples on this node. Releases before 9.0 never have any.']
         : []),
     ],
-    gaps: mergeGaps(...readings),
+    gaps,
   };
 }

@@ -1,6 +1,15 @@
 /** How a node is doing: what the health checks find, what loads it, and what has happened to it lately. */
 
-import { attempt, attemptReading, complete, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  complete,
+  deniedAsHidden,
+  gather,
+  NOT_ASKED,
+  type Reading,
+  withGaps,
+} from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { examineSubject, type SubjectExamination } from '../../health/subject/examine-subject.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -37,13 +46,14 @@ export async function readNodeState(
 ): Promise<Reading<NodeState>> {
   const name = node.node;
   const { thresholds } = call.session.health;
-  const [caches, ioDelay, past] = await Promise.all([
-    readZfsCaches(call, [name]),
+  const { data, ...gaps } = await gather({
+    caches: readZfsCaches(call, [name]),
     // The status has no figure if the API worker hasn't measured before.
-    status.ioWait === undefined ? attempt({ node: name }, () => readRecentIoDelay(call, name)) : complete(status.ioWait),
-    readNodePast(call, inventory, name),
-  ]);
-  const waitsNow = (ioDelay.data ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
+    ioDelay: status.ioWait === undefined ? attempt({ node: name }, () => readRecentIoDelay(call, name)) : complete(status.ioWait),
+    past: readNodePast(call, inventory, name),
+  });
+  const { caches, ioDelay, past } = data;
+  const waitsNow = (ioDelay ?? 0) * 100 >= thresholdOf(thresholds, 'io-wait-warning');
   const aged = withAges(call.session, inventory, new Map(status.uptime === undefined ? [] : [[name, status.uptime]]));
   const examined = await examineSubject(call, aged, {
     isNode: true,
@@ -54,7 +64,7 @@ export async function readNodeState(
 
   const { findings } = examined.data;
   const waitsForDisks = waitsNow || isShortOf('disks', findings);
-  const signs = { findings, ioDelay: ioDelay.data, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past.data)) };
+  const signs = { findings, ioDelay, waitsForDisks, isCpuBusy: isBusy(node, hasCpuRisen(past)) };
   const loaded = await readLoads(call, inventory, node, signs);
   const loads = [...containersAtLimit(activeOn(node, inventory), thresholdOf(thresholds, 'guest-memory')), ...loaded.data];
   const tasks =
@@ -63,12 +73,12 @@ export async function readNodeState(
       : await attemptReading(() => readTasks(call, inventory, { node: name, states: ['running'], perNode: MAX_RUNNING }));
   const state = {
     examination: examined.data,
-    past: past.data,
-    ioDelay: ioDelay.data,
-    cache: caches.data.get(name),
+    past,
+    ioDelay,
+    cache: caches.get(name),
     waitsForDisks,
     loads,
     running: tasks.data?.tasks.filter((task) => task.state === 'running' && !does(task, 'console')) ?? [],
   };
-  return withGaps(state, caches, ioDelay, past, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
+  return withGaps(state, gaps, examined, loaded, deniedAsHidden(tasks, 'running tasks'));
 }
