@@ -234,7 +234,7 @@ function withinText({ interval }: Observation): string {
 
 /** For the headline of get_metrics. */
 export function leadText(one: Circumstances): string {
-  const { observation, guests, beganAtStart, recurs } = one;
+  const { observation, guests, beganAtStart, target, recurs } = one;
   const task = leadingTask(one);
   const isShortened = 'series' in observation;
   const what = observationText(isShortened ? { ...observation, along: [] } : observation);
@@ -243,8 +243,16 @@ export function leadText(one: Circumstances): string {
   if (beganAtStart) parts.push(startText(one));
   if (task !== undefined) parts.push(tasksThenText(observation, [task]));
   // Beside a task, it is no news that no guest rose.
-  if (guests !== undefined && (guests.risen.length > 0 || task === undefined)) parts.push(`${risenText(guests)} rose with it`);
+  if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
+    parts.push(target.kind === 'storage' ? writersText(guests) : `${risenText(guests)} rose with it`);
   return parts.join('; ');
+}
+
+/** Behind a slow climb, even the busiest writer does little. And a guest can write much, but to another storage. */
+function writersText(guests: Compared): string {
+  return guests.risen.length === 0
+    ? `${risenText(guests)} wrote enough to it to explain that`
+    : `of the guests with disks on it, ${risenText(guests)} wrote most then`;
 }
 
 function risenText({ risen, compared }: Compared): string {
