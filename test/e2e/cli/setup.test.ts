@@ -87,8 +87,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect(`SHA-256      ${demo.fingerprint}`);
     await pinIt(t);
     await giveToken(t, 'auditor');
-    await t.expect('pveum role add MCPLogView');
     await t.expect("judged by their tasks' logs");
+    await t.expect('pveum role add MCPLogView');
     await t.expect('token is set up correctly');
     await t.expect('Where should the settings be saved?');
     expect(existsSync(join(home, '.config'))).toBe(false);
