@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test, vi } from 'vitest';
 import { clusterAt, openSmallServer } from '../../test/support/small-server.ts';
 import { createCall } from '../pve/api/call.ts';
 import { pve } from '../pve/api/product.ts';
