@@ -8,7 +8,7 @@ import { callTool, openHttp } from '../support/http.ts';
 import { connectClient, serverEnv } from '../support/server-process.ts';
 import { isCostly, type Question, TABLE, wrongLines } from './outage-table.ts';
 
-const demo = await startDemoCluster({ authDelayMs: 300, coarseHistory: true });
+const demo = await startDemoCluster({ release: '9.2.11', authDelayMs: 300, coarseHistory: true });
 afterAll(() => demo.close());
 
 type Ask = (...question: Question) => Promise<string>;

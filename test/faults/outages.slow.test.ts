@@ -6,7 +6,7 @@ import { CLUSTER_AND_NODES, isCostly, KINDS, lacksIn, type Question, TABLE, wron
 
 let demo: DemoCluster;
 beforeAll(async () => {
-  demo = await startDemoCluster({ authDelayMs: 300, entryNodes: ['pve1', 'pve2'], coarseHistory: true });
+  demo = await startDemoCluster({ release: '9.2.11', authDelayMs: 300, entryNodes: ['pve1', 'pve2'], coarseHistory: true });
 });
 afterEach(() => demo.faults.clear());
 afterAll(() => demo.close());
