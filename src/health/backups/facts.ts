@@ -166,7 +166,9 @@ export const backupFacts = {
 function unlistedOmissions(found: ClusterBackups | undefined): readonly Omission[] {
   const places = found?.places.filter(({ state }) => state === 'logs').map(({ storage }) => ({ storage })) ?? [];
   const why = "this token can't list them, and task logs only show that they were made";
-  return places.length === 0 ? [] : [{ what: 'whether backups still exist', why, places, skipped: 'unable', isByDesign: true }];
+  return places.length === 0
+    ? []
+    : [{ what: 'whether logged backups still exist', why, places, skipped: 'unable', isByDesign: true }];
 }
 
 interface FoundBackups extends ClusterBackups {
