@@ -10,6 +10,8 @@ import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
 import { type SavedGuest, savedGuests } from './saved-guests.ts';
 
 const HEAD_LINES = 10;
+/** Enough for a run of a thousand VMs. */
+export const MAX_BACKUP_LINES = 150_000;
 
 export interface BackupLog {
   readonly task: Task;
@@ -44,9 +46,9 @@ export interface GuestRun {
 /** Each guest's runs, newest first, by vmid. */
 export type RunsByGuest = ReadonlyMap<number, readonly GuestRun[]>;
 
-/** Source: GET /nodes/{node}/tasks/{upid}/log; one request, and up to five for a job of hundreds of guests. */
-export async function readBackupLog(call: Call, task: Task, maxLines?: number): Promise<BackupLog> {
-  const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid, maxLines);
+/** Source: GET /nodes/{node}/tasks/{upid}/log; one request for every 5,000 lines, which is about 70 VMs. */
+export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> {
+  const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid, MAX_BACKUP_LINES);
   const isWhole = lines.length >= total;
   // The search of a very long log leaves out its beginning, which the session has cached.
   const head = (isWhole ? lines : (await readTaskLogPage(call, task.node, task.upid)).lines).slice(0, HEAD_LINES);

@@ -12,6 +12,7 @@ import { isVague, linesOfBackup } from '../tasks/task-failure.ts';
 import {
   type BackupLog,
   type GuestRun,
+  MAX_BACKUP_LINES,
   mayHaveMade,
   mayHold,
   type RunsByGuest,
@@ -19,6 +20,9 @@ import {
   runsByGuest,
 } from './read-backup-log.ts';
 import { historyQuery } from './read-last-runs.ts';
+
+/** A longer log counts as several. */
+const USUAL_LINES = 3_000;
 
 /** Results of backup runs, including runs whose backups have since been pruned. */
 export interface BackupRuns {
@@ -59,13 +63,7 @@ export async function readBackupRuns(call: Call, inventory: Inventory, query: Ru
   const ended = data.tasks.filter((task) => task.state !== 'running' && ranSince(task, since));
   const isCut = data.more && data.tasks.every((task) => ranSince(task, since));
   const relevant = worthReading(ended, vmids);
-  const out = await fanOut(
-    call,
-    nodeByNode(relevant).slice(0, query.logs),
-    ({ node }) => ({ node }),
-    (task) => readBackupLog(call, task),
-  );
-  const logs = out.results.map(({ data: log }) => log);
+  const { data: logs, ...unreadLogs } = await readNewestLogs(call, relevant, query.logs);
   const logOf = new Map(logs.map((log) => [log.task, log]));
   const oldest = new Map<string, number>();
   const lost = new Set<string>();
@@ -89,7 +87,35 @@ export async function readBackupRuns(call: Call, inventory: Inventory, query: Ru
   const shortened = [...data.keptSince].flatMap(([node, time]) => (isCut || time !== undefined ? [node] : []));
   const withMoreFailures = new Set([...missed.map(({ node }) => node), ...shortened]);
   const runs = { byGuest: runsByGuest(ended, logs), tasks: ended, logs, knownSince, unread, withMoreFailures };
-  return withGaps(runs, gaps, out.gaps, reach.gaps);
+  return withGaps(runs, gaps, unreadLogs, reach.gaps);
+}
+
+/** Reads fewer logs of a node whose newest is long, or its older runs would use up the time that the verdicts need. */
+async function readNewestLogs(call: Call, tasks: readonly Task[], most: number): Promise<Reading<readonly BackupLog[]>> {
+  const byNode = groupBy(nodeByNode(tasks).slice(0, most), ({ node }) => node);
+  const reads = [...byNode.values()].map(async (own) => {
+    const newest = await readLogs(call, own.slice(0, 1));
+    const affordable = Math.floor((most * USUAL_LINES) / (newest.data[0]?.length || 1));
+    return [newest, await readLogs(call, own.slice(1, affordable))];
+  });
+  const readings = (await Promise.all(reads)).flat();
+  return withGaps(
+    readings.flatMap(({ data }) => data),
+    ...readings,
+  );
+}
+
+async function readLogs(call: Call, tasks: readonly Task[]): Promise<Reading<readonly BackupLog[]>> {
+  const { results, gaps } = await fanOut(
+    call,
+    tasks,
+    ({ node }) => ({ node }),
+    (task) => readBackupLog(call, task),
+  );
+  return withGaps(
+    results.map(({ data }) => data),
+    gaps,
+  );
 }
 
 /**
@@ -139,15 +165,10 @@ export async function withRunsThatMade(
   const makers = runs.unread
     .filter((task) => runs.logs.every((log) => log.task !== task))
     .filter((task) => missed.some(({ guest, time }) => mayHaveMade(task, guest, time)));
-  const out = await fanOut(
-    call,
-    makers.slice(0, max),
-    ({ node }) => ({ node }),
-    (task) => readBackupLog(call, task),
-  );
-  const logs = [...runs.logs, ...out.results.map(({ data }) => data)];
+  const further = await readLogs(call, makers.slice(0, max));
+  const logs = [...runs.logs, ...further.data];
   const unread = runs.unread.filter((task) => !logs.some((log) => log.task === task && log.isWhole));
-  return withGaps({ ...runs, byGuest: runsByGuest(runs.tasks, logs), logs, unread }, out.gaps);
+  return withGaps({ ...runs, byGuest: runsByGuest(runs.tasks, logs), logs, unread }, further);
 }
 
 /** Quotes a guest's part of the log of a run that failed to back it up. */
@@ -155,7 +176,7 @@ export async function readRunExcerpt(call: Call, vmid: number, run: GuestRun | u
   if (!call.logExcerpts || run?.ok !== false) return withGaps(undefined);
   const { node, upid } = run.task;
   return attempt({ node }, async () => {
-    const { lines } = await readTaskLogForSearch(call, node, upid);
+    const { lines } = await readTaskLogForSearch(call, node, upid, MAX_BACKUP_LINES);
     return quoted(taskExcerpt(linesOfBackup(lines, vmid)));
   });
 }

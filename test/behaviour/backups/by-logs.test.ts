@@ -189,6 +189,11 @@ test.each<[string, Cluster, string]>([
     },
     'stale',
   ],
+  [
+    'has a job on its own node only, while another is offline',
+    { runs: [good(5)], guest: MOVED, secondNode: 'offline', jobs: [{ ...NIGHTLY, node: 'n1' }] },
+    'stale',
+  ],
   ['fails here while another node is offline', { runs: [bad(), good(5)], guest: MOVED, secondNode: 'offline' }, 'stale'],
   ['is on a node that is offline', { runs: [good(5)], guest: { node: 'n2' }, secondNode: 'offline' }, 'hidden'],
   ['has the id of a VM that always failed', { runs: upTo(3).map(bad), guest: MOVED, created: NOW - HOUR }, 'hidden'],
@@ -287,10 +292,18 @@ test.each([
   expect((await ask({ runs, jobs: [] }, undefined, { fields: ['today'] })).guests).toMatchObject([{ today }]);
 });
 
+test('a guest that failed at the start of a long log is named', async () => {
+  const lines = [...failed(), ...saved(101, ...upTo(26_000).map(() => 'INFO: 1%'))];
+  const { answer } = await ask({ runs: [{ ...bad(), lines }] }, 'check_health', { check: ['B14'] });
+  expect(answer['findings']).toMatchObject([{ evidence: expect.stringContaining('no space left') }]);
+});
+
 test('500 guests cost one long log, and one refusal per storage', async () => {
   const vmids = upTo(500).map((at) => 100 + at);
   const lines = vmids.flatMap((vmid) => saved(vmid, ...upTo(55).map((done) => `INFO: ${done}%`)));
-  const { guests, count } = await ask({ vmids, runs: [{ ago: NIGHT, lines }] }, undefined, { limit: 500 });
+  const { guests, count } = await ask({ vmids, runs: upTo(7).map((day) => ({ ...good(day), lines })) }, undefined, {
+    limit: 500,
+  });
   expect(guests.filter((row) => row['last_backup'] !== undefined)).toHaveLength(500);
   expect(count('/prunebackups')).toBe(2);
   expect(count('/log')).toBeLessThan(15);

@@ -47,10 +47,11 @@ export function logStateOf(history: LogHistory, question: Question): LogState {
   return hasJobExisted(history, question) && hasGuestExisted(history, question) ? 'logged' : 'not-logged';
 }
 
-function mayHaveUnreadRun(history: LogHistory, { guest, dueSince, now }: Question): boolean {
+function mayHaveUnreadRun(history: LogHistory, { guest, job, dueSince, now }: Question): boolean {
   if (history.unread.some((task) => ranSince(task, dueSince) && mayHaveSaved(task, guest, now))) return true;
   const unlisted = [...history.listedSince].filter(([, since]) => since > dueSince).map(([node]) => node);
   if (unlisted.includes(guest.node)) return true;
+  if (job.node === guest.node) return false;
   const hasRunHere = now - (guest.uptime ?? 0) <= dueSince;
   const hasFailedHere = runsNaming(history, guest).some((task) => task.node === guest.node && ranSince(task, dueSince));
   return unlisted.length > 0 && !hasRunHere && !hasFailedHere;

@@ -5,7 +5,7 @@ import { within } from '../../../api/call.ts';
 import { attemptPart, attemptReading, complete, type Gaps, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import { type BackupLog, readBackupLog } from '../../../pve/backups/read-backup-log.ts';
+import { type BackupLog, MAX_BACKUP_LINES, readBackupLog } from '../../../pve/backups/read-backup-log.ts';
 import { readVisibleJobs, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest, Inventory } from '../../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
@@ -32,8 +32,6 @@ import {
 
 /** Maximum number of logs to read per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;
-/** Enough for a run of a thousand VMs. Once a node has sent this many lines, no further log of it is read. */
-const MAX_LINES = 150_000;
 /** Left for the reads that follow. */
 const RESERVE_MS = 1_000;
 
@@ -189,7 +187,7 @@ async function readLog(search: Search, task: Task): Promise<void> {
   const { node } = task;
   tried.add(task);
   if ([...tried].filter((one) => one.node === node).length >= MAX_LOGS) spent.add(node);
-  const read = readBackupLog(call, task, MAX_LINES).then(complete);
+  const read = readBackupLog(call, task).then(complete);
   const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - RESERVE_MS);
   const { data: log, ...gaps } = await attemptPart(within(call, ms), 'The log of a backup task', read, { node });
   search.gaps.push(gaps);
@@ -199,7 +197,7 @@ async function readLog(search: Search, task: Task): Promise<void> {
   for (const { vmid, result } of log.guests) if (result === 'failed') search.failing.add(vmid);
   for (const copy of loggedCopies(log, search)) copies.set(copy.vmid, [...(copies.get(copy.vmid) ?? []), copy]);
   const lines = sum(logs.filter((one) => one.task.node === node).map(({ length }) => length));
-  if (lines >= MAX_LINES) spent.add(node);
+  if (lines >= MAX_BACKUP_LINES) spent.add(node);
 }
 
 function historyOf(search: Search): LogHistory {
