@@ -1,5 +1,16 @@
 import { boolOf, listOf, textOf } from '../../api/lenient.ts';
-import { attempt, attemptReading, complete, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  complete,
+  type Gaps,
+  gather,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+  withGaps,
+} from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type FirewallOptions,
@@ -50,21 +61,21 @@ export interface GuestFirewall {
  * configurations and live addresses; VNets and their rules (SDN.Audit); the nodes' firewalls and networks (Sys.Audit).
  */
 export async function readPath(call: Call, target: Guest, source: Guest | undefined): Promise<Reading<PathReading>> {
-  const [datacenter, to, from] = await Promise.all([
-    readDatacenter(call),
-    readGuestFirewall(call, target),
-    source === undefined ? undefined : readGuestFirewall(call, source),
-  ]);
-  const fromData = from?.data;
-  const ends = fromData === undefined ? [to.data] : [fromData, to.data];
-  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, ends)]);
+  const { data: parts, ...gaps } = await gather({
+    datacenter: readDatacenter(call),
+    to: readGuestFirewall(call, target),
+    from: source === undefined ? NOT_ASKED : readGuestFirewall(call, source),
+  });
+  const { datacenter, to, from } = parts;
+  const ends = from === undefined ? [to] : [from, to];
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter, ends)]);
   const rules = [...[...ends, ...vnets.data].flatMap((level) => level.rules ?? []), ...forwardRulesOf(routing.data)];
-  const groups = await readUsedGroups(call, datacenter.data, rules);
+  const groups = await readUsedGroups(call, datacenter, rules);
   const all = withGroupRules(rules, groups.data);
   const [opened, ofTarget, ofSource] = await Promise.all([
-    openSets(call, datacenter.data.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
-    openGuestSets(call, to.data, all),
-    fromData === undefined ? undefined : openGuestSets(call, fromData, all),
+    openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
+    openGuestSets(call, to, all),
+    from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
   ]);
   const needsNetwork = opened.data.contents.has(MANAGEMENT) && opened.data.aliases?.has(LOCAL_NETWORK) !== true;
   const [toNetwork, fromNetwork] = await Promise.all(
@@ -73,19 +84,19 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     ),
   );
   const data: PathReading = {
-    datacenterOn: datacenter.data.on,
+    datacenterOn: datacenter.on,
     groups: groups.data,
     names: namesOf(opened.data, undefined, toNetwork?.data),
     vnets: vnets.data,
     routing: routing.data,
-    to: { firewall: to.data, names: namesOf(opened.data, ofTarget.data, toNetwork?.data) },
+    to: { firewall: to, names: namesOf(opened.data, ofTarget.data, toNetwork?.data) },
     from:
-      fromData === undefined || ofSource === undefined
+      from === undefined || ofSource.data === undefined
         ? undefined
-        : { firewall: fromData, names: namesOf(opened.data, ofSource.data, fromNetwork?.data) },
+        : { firewall: from, names: namesOf(opened.data, ofSource.data, fromNetwork?.data) },
   };
-  const sides = [from, ofSource, toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, datacenter, to, vnets, routing, groups, opened, ofTarget, ...sides);
+  const sides = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
+  return withGaps(data, gaps, vnets, routing, groups, opened, ofTarget, ofSource, ...sides);
 }
 
 /** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
@@ -103,44 +114,44 @@ export interface NodePathReading extends Omit<PathReading, 'to'> {
 
 /** Like `readPath`, for a packet bound for a node. It also reads the datacenter's rules and the cluster's links. */
 export async function readNodePath(call: Call, node: string, source: Guest | undefined): Promise<Reading<NodePathReading>> {
-  const [datacenter, shared, own, network, localNetwork, corosync, from] = await Promise.all([
-    readDatacenter(call),
-    attempt({}, () => readLevelRules(call, { scope: 'cluster' })),
-    attempt({ node }, () => readLevelRules(call, { scope: 'node', node })),
-    attemptReading(() => readNodeNetwork(call, node), { node }),
-    attemptReading(() => readLocalNetwork(call, node)),
-    attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
-    source === undefined ? undefined : readGuestFirewall(call, source),
-  ]);
-  const ends = from === undefined ? [] : [from.data];
+  const { data: parts, ...gaps } = await gather({
+    datacenter: readDatacenter(call),
+    shared: attempt({}, () => readLevelRules(call, { scope: 'cluster' })),
+    own: attempt({ node }, () => readLevelRules(call, { scope: 'node', node })),
+    network: attemptReading(() => readNodeNetwork(call, node), { node }),
+    localNetwork: attemptReading(() => readLocalNetwork(call, node)),
+    corosync: attempt({}, async () => parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data)),
+    from: source === undefined ? NOT_ASKED : readGuestFirewall(call, source),
+  });
+  const { datacenter, shared, own, network, localNetwork, corosync, from } = parts;
+  const ends = from === undefined ? [] : [from];
   // A guest reaches its own node without being forwarded.
   const remote = ends.filter(({ guest }) => guest.node !== node);
-  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter.data, remote)]);
-  const levels = [own.data, shared.data, ...ends, ...vnets.data];
+  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter, remote)]);
+  const levels = [own, shared, ...ends, ...vnets.data];
   const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(routing.data)];
-  const groups = await readUsedGroups(call, datacenter.data, rules);
+  const groups = await readUsedGroups(call, datacenter, rules);
   const all = withGroupRules(rules, groups.data);
   const [opened, ofSource] = await Promise.all([
-    openSets(call, datacenter.data.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
-    from === undefined ? undefined : openGuestSets(call, from.data, all),
+    openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
+    from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
   ]);
   const data: NodePathReading = {
-    datacenterOn: datacenter.data.on,
+    datacenterOn: datacenter.on,
     groups: groups.data,
-    names: namesOf(opened.data, undefined, localNetwork.data),
+    names: namesOf(opened.data, undefined, localNetwork),
     vnets: vnets.data,
     routing: { ...routing.data, routers: routing.data.routers.filter((router) => router.node !== node) },
     to: {
       node,
-      interfaces: network.data?.interfaces ?? [],
-      own: own.data,
-      datacenter: shared.data,
-      corosync: corosync.data ?? [],
+      interfaces: network?.interfaces ?? [],
+      own,
+      datacenter: shared,
+      corosync: corosync ?? [],
     },
-    from: from && { firewall: from.data, names: namesOf(opened.data, ofSource?.data, localNetwork.data) },
+    from: from && { firewall: from, names: namesOf(opened.data, ofSource.data, localNetwork) },
   };
-  const ofSender = [from, ofSource].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, datacenter, shared, own, network, localNetwork, corosync, vnets, routing, groups, opened, ...ofSender);
+  return withGaps(data, gaps, vnets, routing, groups, opened, ofSource);
 }
 
 async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: readonly GuestFirewall[]): Promise<Reading<Routing>> {

@@ -1,7 +1,7 @@
 import { cleaned, commentOf, namedRows } from '../../answer/shown-text.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
-import { attempt, complete, mergeGaps, type Reading } from '../../api/reading.ts';
+import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Expression, expressionOf, texts } from './match-expression.ts';
 
@@ -38,14 +38,14 @@ const KINDS = ['sendmail', 'smtp', 'gotify', 'webhook'] as const;
  * Source: GET /cluster/notifications/targets, /matchers, /endpoints/{kind} (Mapping.Audit on /mapping/notifications).
  */
 export async function readNotifications(call: Call, places: boolean): Promise<Reading<Notifications | undefined>> {
-  const [targets, matchers] = await Promise.all([
-    attempt({}, async () => listOf((await call.get('/cluster/notifications/targets', {})).data, 'notification targets')),
-    attempt({}, async () => parseMatchers((await call.get('/cluster/notifications/matchers', {})).data)),
-  ]);
-  const gaps = mergeGaps(targets, matchers);
-  if (targets.data === undefined || matchers.data === undefined) return { data: undefined, ...gaps };
+  const { data, ...gaps } = await gather({
+    targets: attempt({}, async () => listOf((await call.get('/cluster/notifications/targets', {})).data, 'notification targets')),
+    matchers: attempt({}, async () => parseMatchers((await call.get('/cluster/notifications/matchers', {})).data)),
+  });
+  const { targets, matchers } = data;
+  if (targets === undefined || matchers === undefined) return { data: undefined, ...gaps };
   const found = places ? await readPlaces(call) : complete(new Map<string, string>());
-  return { data: { targets: parseTargets(targets.data, found.data), matchers: matchers.data }, ...mergeGaps(gaps, found) };
+  return { data: { targets: parseTargets(targets, found.data), matchers }, ...mergeGaps(gaps, found) };
 }
 
 async function readPlaces(call: Call): Promise<Reading<ReadonlyMap<string, string>>> {
