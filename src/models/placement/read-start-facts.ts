@@ -1,6 +1,15 @@
 import { shortList } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, NO_GAPS, type Reading, truncationGaps, unreadGaps, withGaps } from '../../api/reading.ts';
+import {
+  attemptReading,
+  gather,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+  truncationGaps,
+  unreadGaps,
+  withGaps,
+} from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
@@ -43,31 +52,29 @@ export async function readStartFacts(
   const node = inventory.nodes.find((n) => n.node === guest.node);
   const last = withoutRefusedRequests(guest, tasks).find((task) => does(task, 'start', 'resume', 'ha-start'));
   const failed = last?.state === 'failed' ? last : undefined;
-  const [definitions, disks, images, taken, caches, causes] = await Promise.all([
-    attemptReading(() => readStorageDefinitions(call)),
-    readMissingDisks(call, guest, inventory, config),
-    readMissingImages(call, inventory, [{ guest, config }]),
-    readOwnDevicesInUse(call, guest, inventory, config),
-    readZfsCaches(call, shortMemory({ guest, node }) === undefined ? [] : [guest.node]),
-    failed === undefined ? undefined : readCauses(call, [failed], inventory.guests),
-  ]);
+  const definitions = attemptReading(() => readStorageDefinitions(call));
+  const { data, ...gaps } = await gather({
+    defined: definitions,
+    disks: readMissingDisks(call, guest, inventory, config),
+    images: readMissingImages(call, inventory, [{ guest, config }]),
+    taken: readOwnDevicesInUse(call, guest, inventory, config),
+    caches: readZfsCaches(call, shortMemory({ guest, node }) === undefined ? [] : [guest.node]),
+    causes: failed === undefined ? NOT_ASKED : readCauses(call, [failed], inventory.guests),
+  });
+  const { defined, disks, images, taken, caches, causes } = data;
   return withGaps(
     {
       guest,
       config,
       node,
-      zfsCaches: caches.data,
-      lost: [...disks.data, ...(images.data.get(guest.vmid) ?? [])],
-      definitions: definitions.coverage === 'complete' ? definitions.data : undefined,
-      storages: mergeStorages(inventory, definitions.data ?? []),
-      taken: taken.data,
-      failure: failed === undefined ? undefined : { start: failed.start, why: causes?.data.get(failed.upid) ?? failed.status },
+      zfsCaches: caches,
+      lost: [...disks, ...(images.get(guest.vmid) ?? [])],
+      definitions: (await definitions).coverage === 'complete' ? defined : undefined,
+      storages: mergeStorages(inventory, defined ?? []),
+      taken,
+      failure: failed === undefined ? undefined : { start: failed.start, why: causes?.get(failed.upid) ?? failed.status },
     },
-    definitions,
-    disks,
-    images,
-    taken,
-    caches,
+    gaps,
   );
 }
 
