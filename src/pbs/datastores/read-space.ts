@@ -8,18 +8,7 @@ import { forecastOf, historySpanOf } from './forecast.ts';
 import { type Datastore, isReadable } from './read-datastores.ts';
 
 /** The space of a datastore's file system in bytes, which includes files that aren't backups. */
-export interface Space {
-  readonly used: number;
-  readonly free: number;
-  /** Used plus free. The reported total also counts reserved blocks, which backups can't use. */
-  readonly total: number;
-  /** The server's forecast from the last 30 days; undefined if usage isn't growing or the history is too short. */
-  readonly fullAt: number | undefined;
-  /** The datastore has existed for at least this many seconds. */
-  readonly knownFor: number;
-  /** The figures of the last good garbage collection, unparsed. */
-  readonly collected: Raw;
-}
+export type Space = Readonly<NonNullable<ReturnType<typeof spaceOf>>>;
 
 /** Reads the space of each datastore that can be opened, keyed by name. */
 export async function readSpace(
@@ -70,15 +59,19 @@ async function readOneByOne(call: ServerCall, names: readonly string[]): Promise
 }
 
 /** Without the privilege, the sizes are absent, 0 or (before 3.1.3) -1. */
-function spaceOf(row: Raw, now: number): Space | undefined {
+function spaceOf(row: Raw, now: number) {
   const [used = -1, free = -1] = [numberOf(row['used']), numberOf(row['avail'])];
   if (used < 0 || free < 0 || used + free === 0) return undefined;
   return {
     used,
     free,
+    /** Used plus free. The reported total also counts reserved blocks, which backups can't use. */
     total: used + free,
+    /** The server's forecast from the last 30 days; undefined if usage isn't growing or the history is too short. */
     fullAt: forecastOf(row, used / (used + free), now),
+    /** The datastore has existed for at least this many seconds. */
     knownFor: historySpanOf(row),
+    /** The figures of the last good garbage collection, unparsed. */
     collected: rawOf(row['gc-status']),
   };
 }

@@ -55,20 +55,15 @@ export async function readTapeJobs(call: ServerCall): Promise<Reading<readonly T
 }
 
 /** Another backup server that sync jobs connect to. */
-export interface Remote {
-  readonly name: string;
-  readonly host: string;
-  readonly port: number;
-  /** In upper case. Absent if its certificate is trusted anyway. */
-  readonly fingerprint: string | undefined;
-}
+export type Remote = Readonly<Awaited<ReturnType<typeof readRemotes>>[number]>;
 
 /** Lists the remotes of the sync jobs that the token can see. */
-export async function readRemotes(call: ServerCall): Promise<readonly Remote[]> {
+export async function readRemotes(call: ServerCall) {
   return listOf((await call.get('/config/remote', {})).data, 'the remotes').map((row) => ({
     name: textOf(row['name']) ?? '',
     host: textOf(row['host']) ?? '',
     port: intOf(row['port']) ?? 8007,
+    /** In upper case. Absent if its certificate is trusted anyway. */
     fingerprint: textOf(row['fingerprint'])?.toUpperCase(),
   }));
 }

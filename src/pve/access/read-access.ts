@@ -37,16 +37,9 @@ export interface AccessUser {
   readonly tokens: readonly AccessToken[];
 }
 
-export interface AccessGroup {
-  readonly group: string;
-  readonly members: readonly string[];
-}
+export type AccessGroup = Readonly<ReturnType<typeof parseGroups>[number]>;
 
-export interface AccessRole {
-  readonly role: string;
-  readonly builtIn: boolean;
-  readonly privileges: ReadonlySet<string>;
-}
+export type AccessRole = Readonly<ReturnType<typeof parseAccessRoles>[number]>;
 
 export interface SecondFactors {
   readonly user: string;
@@ -160,7 +153,7 @@ function expiryOf(value: unknown): number | 'never' | undefined {
   return numberOf(value ?? 0) === 0 ? 'never' : timeOf(value);
 }
 
-export function parseGroups(data: unknown): readonly AccessGroup[] {
+export function parseGroups(data: unknown) {
   return listOf(data, 'groups')
     .flatMap((row) => {
       const group = textOf(row['groupid']);
@@ -171,7 +164,7 @@ export function parseGroups(data: unknown): readonly AccessGroup[] {
     .sort((a, b) => byText(a.group, b.group));
 }
 
-export function parseAccessRoles(data: unknown): readonly AccessRole[] {
+export function parseAccessRoles(data: unknown) {
   const privileges = parseRoles(data);
   return listOf(data, 'roles')
     .flatMap((row) => {

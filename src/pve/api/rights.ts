@@ -12,13 +12,7 @@ import type { Privilege } from './privileges.ts';
 /** Maps each privilege held on a path to whether it propagates. */
 export type HeldPrivileges = ReadonlyMap<string, boolean>;
 
-export interface AclRow {
-  readonly path: string;
-  readonly type: string;
-  readonly ugid: string;
-  readonly role: string;
-  readonly propagate: boolean;
-}
+export type AclRow = Readonly<ReturnType<typeof parseAcl>[number]>;
 
 /** Identifies an object type, for checking whether the token can see all objects of that type. */
 interface CoverageQuery {
@@ -199,7 +193,7 @@ export function parsePermissions(data: unknown): ReadonlyMap<string, HeldPrivile
 }
 
 /** Parses `/access/acl`, skipping entries without a path, name or role. */
-export function parseAcl(data: unknown): readonly AclRow[] {
+export function parseAcl(data: unknown) {
   return listOf(data, 'the access control list').flatMap((row) => {
     const path = textOf(row['path']);
     const ugid = textOf(row['ugid']);

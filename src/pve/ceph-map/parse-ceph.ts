@@ -83,29 +83,9 @@ export interface CephVersion {
   readonly who: readonly string[];
 }
 
-export interface CephOsd {
-  readonly id: number;
-  readonly host: string | undefined;
-  readonly deviceClass: string | undefined;
-  readonly up: boolean | undefined;
-  readonly in: boolean | undefined;
-  readonly weight: number | undefined;
-  /** The OSD's reweight value, from 0 to 1, which scales its share of the data. */
-  readonly reweight: number | undefined;
-  readonly groups: number | undefined;
-  readonly size: number | undefined;
-  readonly used: number | undefined;
-  readonly usedShare: number | undefined;
-  /** In milliseconds. */
-  readonly applyLatency: number | undefined;
-  readonly commitLatency: number | undefined;
-  readonly version: string | undefined;
-}
+export type CephOsd = Readonly<NonNullable<ReturnType<typeof osdOf>>>;
 
-export interface CephOsdTree {
-  readonly osds: readonly CephOsd[];
-  readonly flags: readonly string[];
-}
+export type CephOsdTree = Readonly<ReturnType<typeof parseCephOsds>>;
 
 /** A monitor, manager or metadata server. */
 export interface CephDaemon {
@@ -285,7 +265,7 @@ export function parseCephVersions(data: unknown): readonly CephVersion[] {
 }
 
 /** Flattens the tree returned by `/nodes/{node}/ceph/osd`. */
-export function parseCephOsds(data: unknown): CephOsdTree {
+export function parseCephOsds(data: unknown) {
   const all = rawOf(data);
   const osds: CephOsd[] = [];
   collect(all['root'], undefined, osds, 0);
@@ -309,7 +289,7 @@ function collect(value: unknown, host: string | undefined, into: CephOsd[], dept
   for (const child of rowsOf(row['children'])) collect(child, below, into, depth + 1);
 }
 
-function osdOf(row: Raw, host: string | undefined): CephOsd | undefined {
+function osdOf(row: Raw, host: string | undefined) {
   const id = intOf(row['id']) ?? intOf(textOf(row['name'])?.replace(/^osd\./, ''));
   if (id === undefined) return undefined;
   const status = textOf(row['status']);
@@ -324,11 +304,13 @@ function osdOf(row: Raw, host: string | undefined): CephOsd | undefined {
     up: status === undefined ? undefined : status === 'up',
     in: boolOf(row['in']),
     weight: numberOf(row['crush_weight']),
+    /** The OSD's reweight value, from 0 to 1, which scales its share of the data. */
     reweight: numberOf(row['reweight']),
     groups: intOf(row['pgs']),
     size: figure('total_space'),
     used: figure('bytes_used'),
     usedShare: percent === undefined ? undefined : percent / 100,
+    /** In milliseconds. */
     applyLatency: figure('apply_latency_ms'),
     commitLatency: figure('commit_latency_ms'),
     version: textOf(row['ceph_version_short']),

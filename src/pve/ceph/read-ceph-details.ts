@@ -17,11 +17,7 @@ export function readCephDaemons(call: Call, nodes: readonly string[]): Promise<C
   });
 }
 
-export interface CephFileSystem {
-  readonly name: string;
-  readonly metadataPool: string | undefined;
-  readonly dataPools: readonly string[];
-}
+export type CephFileSystem = Readonly<ReturnType<typeof parseCephFileSystems>[number]>;
 
 /** Source: GET /nodes/{node}/ceph/fs. */
 export function readCephFileSystems(call: Call, nodes: readonly string[]): Promise<CephReading<readonly CephFileSystem[]>> {
@@ -31,7 +27,7 @@ export function readCephFileSystems(call: Call, nodes: readonly string[]): Promi
 }
 
 /** Releases up to 8.x report one data pool; later releases report a list. */
-export function parseCephFileSystems(data: unknown): readonly CephFileSystem[] {
+export function parseCephFileSystems(data: unknown) {
   return listOf(data, 'Ceph file systems')
     .flatMap((row) => {
       const name = short(row['name']);
@@ -57,13 +53,7 @@ export function readCephCrush(call: Call, nodes: readonly string[]): Promise<Cep
 }
 
 /** A setting in the monitors' database, as shown by `ceph config dump`. */
-export interface CephSetting {
-  readonly section: string;
-  readonly name: string;
-  readonly value: string | undefined;
-  /** Restricts the setting to matching daemons, e.g. `class:ssd` or `host:a`. */
-  readonly mask: string | undefined;
-}
+export type CephSetting = Readonly<ReturnType<typeof parseCephSettings>[number]>;
 
 export interface CephConfig {
   /** The contents of ceph.conf, with secrets redacted. */
@@ -82,7 +72,7 @@ export function readCephConfig(call: Call, nodes: readonly string[]): Promise<Ce
   });
 }
 
-export function parseCephSettings(data: unknown): readonly CephSetting[] {
+export function parseCephSettings(data: unknown) {
   return listOf(data, 'Ceph settings')
     .flatMap((row) => {
       const name = short(row['name']);
@@ -93,6 +83,7 @@ export function parseCephSettings(data: unknown): readonly CephSetting[] {
           section: short(row['section']) ?? 'global',
           name,
           value: value === undefined ? undefined : oneLine(value, 200),
+          /** Restricts the setting to matching daemons, e.g. `class:ssd` or `host:a`. */
           mask: short(row['mask']),
         },
       ];
@@ -100,21 +91,7 @@ export function parseCephSettings(data: unknown): readonly CephSetting[] {
     .sort((a, b) => byText(a.section, b.section) || byText(a.name, b.name) || byText(a.mask ?? '', b.mask ?? ''));
 }
 
-export interface CephOsdDetail {
-  /** The OSD's devices, e.g. `block on nvme0n1 (ssd)`. */
-  readonly devices: readonly string[];
-  readonly store: string | undefined;
-  readonly encrypted: boolean | undefined;
-  /** Memory usage in bytes; undefined while the OSD is down. */
-  readonly memory: number | undefined;
-  readonly front: string | undefined;
-  readonly back: string | undefined;
-  readonly version: string | undefined;
-  /** The OSD's LVM logical volume, in the form `vg/lv`. */
-  readonly volume: string | undefined;
-  /** Creation time, in epoch seconds. */
-  readonly created: number | undefined;
-}
+export type CephOsdDetail = Readonly<ReturnType<typeof parseCephOsdDetail>>;
 
 /**
  * Reads an OSD's device and daemon details from its host.
@@ -129,12 +106,13 @@ export async function readCephOsdDetail(call: Call, node: string, osdid: number)
   return { data: parseCephOsdDetail(metadata.data, volume.data), ...mergeGaps(metadata, volume) };
 }
 
-export function parseCephOsdDetail(metadata: unknown, volume: unknown): CephOsdDetail {
+export function parseCephOsdDetail(metadata: unknown, volume: unknown) {
   const osd = rawOf(rawOf(metadata)['osd']);
   const lv = rawOf(volume);
   const memory = numberOf(osd['mem_usage']);
   const path = [short(lv['vg_name']), short(lv['lv_name'])].filter((part) => part !== undefined).join('/');
   return {
+    /** The OSD's devices, e.g. `block on nvme0n1 (ssd)`. */
     devices: rowsOf(rawOf(metadata)['devices']).map((row) => {
       const type = short(row['type']);
       const on = short(row['physical_device']) ?? short(row['dev_node']) ?? 'unknown';
@@ -142,11 +120,14 @@ export function parseCephOsdDetail(metadata: unknown, volume: unknown): CephOsdD
     }),
     store: short(osd['osd_objectstore']),
     encrypted: boolOf(osd['encrypted']),
+    /** Memory usage in bytes; undefined while the OSD is down. */
     memory: memory === 0 ? undefined : memory,
     front: short(osd['front_addr']),
     back: short(osd['back_addr']),
     version: short(osd['version'])?.split(' ')[0],
+    /** The OSD's LVM logical volume, in the form `vg/lv`. */
     volume: path === '' ? undefined : path,
+    /** Creation time, in epoch seconds. */
     created: creationTime(lv['creation_time']),
   };
 }

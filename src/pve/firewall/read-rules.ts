@@ -9,34 +9,9 @@ import type { Call } from '../api/call.ts';
 import type { GuestType } from '../inventory/read-inventory.ts';
 import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';
 
-export interface FirewallRule {
-  /** The rule's position in the evaluation order. */
-  readonly pos: number;
-  readonly enabled: boolean;
-  /** `in`, `out`, `forward`, or `group` (then `action` is the group's name). */
-  readonly type: string;
-  readonly action: string;
-  readonly macro: string | undefined;
-  readonly proto: string | undefined;
-  readonly source: string | undefined;
-  readonly dest: string | undefined;
-  readonly sport: string | undefined;
-  readonly dport: string | undefined;
-  readonly icmpType: string | undefined;
-  readonly iface: string | undefined;
-  readonly log: string | undefined;
-  readonly comment: string | undefined;
-  /** Errors that the API reports for the rule, such as a missing IP set. */
-  readonly errors: string | undefined;
-  /** The settings that keep us from telling whom it matches, if there are any. */
-  readonly unknown: readonly string[] | undefined;
-}
+export type FirewallRule = Readonly<ReturnType<typeof parseFirewallRules>[number]>;
 
-export interface FirewallAlias {
-  readonly name: string;
-  readonly cidr: string;
-  readonly comment: string | undefined;
-}
+export type FirewallAlias = Readonly<ReturnType<typeof parseAliases>[number]>;
 
 export interface IpSet {
   readonly name: string;
@@ -83,13 +58,10 @@ export async function readFirewallRules(call: Call, level: FirewallLevel): Promi
 }
 
 /** The firewall rules of the datacenter, a node, a guest or a VNet, and the options that determine whether they apply. */
-export interface LevelRules {
-  readonly options: FirewallOptions;
-  readonly rules: readonly FirewallRule[];
-}
+export type LevelRules = Readonly<Awaited<ReturnType<typeof readLevelRules>>>;
 
 /** Reads a level's options and rules. Throws if either can't be read. */
-export async function readLevelRules(call: Call, level: FirewallLevel): Promise<LevelRules> {
+export async function readLevelRules(call: Call, level: FirewallLevel) {
   const [options, rules] = await awaitAll([readFirewallOptions(call, level), readFirewallRules(call, level)]);
   return { options, rules };
 }
@@ -161,10 +133,7 @@ export function limitGaps(count: number, most: number, what: string): Gaps {
 }
 
 /** A name, such as `SSH`, that rules can use in place of a service's ports. */
-export interface FirewallMacro {
-  readonly macro: string;
-  readonly description: string | undefined;
-}
+export type FirewallMacro = Readonly<ReturnType<typeof parseFirewallMacros>[number]>;
 
 /**
  * Lists the macros available in this Proxmox VE release. The API doesn't report their ports. Source: GET /cluster/firewall/macros.
@@ -173,7 +142,7 @@ export async function readFirewallMacros(call: Call): Promise<readonly FirewallM
   return parseFirewallMacros((await call.get('/cluster/firewall/macros', {})).data);
 }
 
-function parseFirewallMacros(data: unknown): readonly FirewallMacro[] {
+function parseFirewallMacros(data: unknown) {
   return listOf(data, 'firewall macros')
     .flatMap((row) => {
       const macro = textOf(row['macro']);
@@ -200,7 +169,7 @@ const RULE_KEYS: readonly string[] = 'pos enable macro proto source dest sport d
 const OF_RULE: KnownSettings = { keys: RULE_KEYS, choices: { type: RULE_TYPES, action: ['ACCEPT', 'DROP', 'REJECT'] } };
 const OF_GROUP_RULE: KnownSettings = { keys: [...RULE_KEYS, 'type', 'action'] };
 
-export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
+export function parseFirewallRules(data: unknown) {
   return listOf(data, 'firewall rules')
     .flatMap((row, index) => {
       const action = textOf(row['action']);
@@ -208,9 +177,11 @@ export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
       const errors = Object.entries(rawOf(row['errors'])).map(([key, text]) => `${key}: ${textOf(text) ?? ''}`);
       return [
         {
+          /** The rule's position in the evaluation order. */
           pos: intOf(row['pos']) ?? index,
           // Current releases always send `enable`; older ones leave it out for active rules.
           enabled: boolOf(row['enable']) ?? true,
+          /** `in`, `out`, `forward`, or `group` (then `action` is the group's name). */
           type: textOf(row['type']) ?? 'in',
           action,
           macro: textOf(row['macro']),
@@ -223,7 +194,9 @@ export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
           iface: textOf(row['iface']),
           log: textOf(row['log']) === 'nolog' ? undefined : textOf(row['log']),
           comment: comment(row['comment']),
+          /** Errors that the API reports for the rule, such as a missing IP set. */
           errors: errors.length === 0 ? undefined : cleanText(errors.join('; ')),
+          /** The settings that keep us from telling whom it matches, if there are any. */
           unknown: nonEmpty(unknownSettings(row, row['type'] === 'group' ? OF_GROUP_RULE : OF_RULE)),
         },
       ];
@@ -231,7 +204,7 @@ export function parseFirewallRules(data: unknown): readonly FirewallRule[] {
     .sort((a, b) => a.pos - b.pos);
 }
 
-function parseAliases(data: unknown): readonly FirewallAlias[] {
+function parseAliases(data: unknown) {
   return listOf(data, 'aliases')
     .flatMap((row) => {
       const name = textOf(row['name']);

@@ -3,13 +3,7 @@ import type { GuestType } from '../inventory/read-inventory.ts';
 import { compareKeys } from './guest-disks.ts';
 
 /** A guest's configured addresses. An address can also be `dhcp`, `auto` or `manual`. */
-interface StaticAddresses {
-  /** For example, `192.0.2.10/24`, `dhcp` or `manual`. */
-  readonly ip: string | undefined;
-  readonly ip6: string | undefined;
-  readonly gateway: string | undefined;
-  readonly gateway6: string | undefined;
-}
+type StaticAddresses = Readonly<ReturnType<typeof staticAddresses>>;
 
 /** One network interface in a guest's configuration. */
 export interface GuestNic extends StaticAddresses {
@@ -87,9 +81,10 @@ export function parseNics(config: ReadonlyMap<string, string>, type: GuestType):
 }
 
 /** Parses the addresses in a container's `netN` or a VM's cloud-init `ipconfigN`. */
-function staticAddresses(value: string | undefined): StaticAddresses {
+function staticAddresses(value: string | undefined) {
   const properties = propertiesOf(value);
   return {
+    /** For example, `192.0.2.10/24`, `dhcp` or `manual`. */
     ip: textOf(properties.get('ip')),
     ip6: textOf(properties.get('ip6')),
     gateway: textOf(properties.get('gw')),

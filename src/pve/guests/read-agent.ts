@@ -28,11 +28,7 @@ export interface GuestInterface {
 }
 
 /** What the guest OS reports about itself. */
-export interface OsInfo {
-  readonly name: string | undefined;
-  readonly kernel: string | undefined;
-  readonly machine: string | undefined;
-}
+export type OsInfo = Readonly<ReturnType<typeof parseOsInfo>>;
 
 /** A mounted file system in a VM. */
 export interface FileSystem {
@@ -48,10 +44,7 @@ export interface FileSystem {
 }
 
 /** CPUs as reported by the guest OS. */
-export interface GuestCpus {
-  readonly online: number;
-  readonly present: number;
-}
+export type GuestCpus = Readonly<NonNullable<ReturnType<typeof parseAgentCpus>>>;
 
 /** A logged-in user. */
 export interface GuestUser {
@@ -192,7 +185,7 @@ export function parseAgentInterfaces(data: unknown): readonly GuestInterface[] {
   });
 }
 
-export function parseOsInfo(data: unknown): OsInfo {
+export function parseOsInfo(data: unknown) {
   const result = resultOf(data);
   const named = [textOf(result['name']), textOf(result['version'])].filter((part) => part !== undefined).join(' ');
   return {
@@ -265,7 +258,7 @@ export function parseAgentClock(data: unknown, nowMs: number, tookMs: number): n
 }
 
 /** Windows and old agents don't report `online`, so it defaults to true. */
-export function parseAgentCpus(data: unknown): GuestCpus | undefined {
+export function parseAgentCpus(data: unknown) {
   const rows = rowsOf(rawOf(data)['result']);
   return rows.length === 0
     ? undefined

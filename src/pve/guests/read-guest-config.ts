@@ -10,11 +10,7 @@ import { type GuestDisk, isDiskKey, parseDisks } from './guest-disks.ts';
 import { type GuestNic, isNicKey, parseNics } from './guest-nics.ts';
 
 /** A public key for logging in to the guest. */
-interface SshKey {
-  readonly type: string;
-  readonly fingerprint: string | undefined;
-  readonly comment: string | undefined;
-}
+type SshKey = Readonly<ReturnType<typeof parseSshKeys>[number]>;
 
 export interface GuestConfig {
   readonly type: GuestType;
@@ -115,7 +111,7 @@ export function configValues(raw: Readonly<Record<string, unknown>>): ReadonlyMa
 }
 
 /** Redaction has already replaced the keys with summaries. */
-function parseSshKeys(value: unknown): readonly SshKey[] {
+function parseSshKeys(value: unknown) {
   return rowsOf(value).map((row) => ({
     type: textOf(row['type']) ?? 'unknown',
     fingerprint: textOf(row['fingerprint']),

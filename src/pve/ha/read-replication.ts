@@ -14,19 +14,7 @@ import { MAX_STATUS_CHARS } from '../tasks/read-tasks.ts';
 const DEFAULT_SCHEDULE = '*/15';
 
 /** A replication job's configuration. */
-export interface ReplicationJob {
-  /** The job ID, e.g. `100-0`. */
-  readonly id: string;
-  readonly vmid: number | undefined;
-  /** Node from which the guest's disks are copied; missing in some configurations. */
-  readonly source: string | undefined;
-  readonly target: string | undefined;
-  readonly schedule: string;
-  readonly disabled: boolean;
-  /** MB per second, if limited. */
-  readonly rate: number | undefined;
-  readonly comment: string | undefined;
-}
+export type ReplicationJob = Readonly<NonNullable<ReturnType<typeof jobOf>>>;
 
 /** The state of a job, as reported by its source node. */
 export interface ReplicationState {
@@ -169,17 +157,20 @@ export function parseReplicationRow(row: Raw): readonly { readonly job: Replicat
   ];
 }
 
-function jobOf(row: Raw): ReplicationJob | undefined {
+function jobOf(row: Raw) {
   const id = textOf(row['id']);
   if (id === undefined) return undefined;
   const comment = textOf(row['comment']);
   return {
+    /** The job ID, e.g. `100-0`. */
     id,
     vmid: vmidOf(row['guest']) ?? vmidOf(id.split('-')[0]),
+    /** Node from which the guest's disks are copied; missing in some configurations. */
     source: textOf(row['source']),
     target: textOf(row['target']),
     schedule: oneLine(textOf(row['schedule']) ?? DEFAULT_SCHEDULE, 60),
     disabled: boolOf(row['disable']) ?? false,
+    /** MB per second, if limited. */
     rate: numberOf(row['rate']),
     comment: comment === undefined ? undefined : lineOf(decoded(comment)),
   };

@@ -4,20 +4,7 @@ import { awaitAll } from '../../util/await-all.ts';
 import type { Call } from '../api/call.ts';
 import type { MappingEntry } from '../nodes/read-mappings.ts';
 
-export interface PciDevice {
-  /** PCI address, e.g. `0000:01:00.0`. */
-  readonly address: string;
-  /** `display`, `network`, `storage`, ... or the class code. */
-  readonly kind: string;
-  readonly vendor: string | undefined;
-  readonly device: string | undefined;
-  /** Vendor and device ID in the format used by resource mappings, e.g. `10de:2684`. */
-  readonly ids: string | undefined;
-  /** All devices in an IOMMU group must be passed through to the same guest. Undefined if the IOMMU is off. */
-  readonly iommuGroup: number | undefined;
-  /** Whether the device supports mediated devices (mdev), such as vGPUs. */
-  readonly mediated: boolean;
-}
+export type PciDevice = Readonly<ReturnType<typeof parsePciDevices>[number]>;
 
 /** Device types, keyed by the first byte of the class code. */
 const KINDS: Readonly<Record<string, string>> = {
@@ -49,17 +36,22 @@ export async function readPciDevices(call: Call, node: string): Promise<readonly
   return parsePciDevices((await call.get('/nodes/{node}/hardware/pci', { node })).data);
 }
 
-export function parsePciDevices(data: unknown): readonly PciDevice[] {
+export function parsePciDevices(data: unknown) {
   return namedRows(listOf(data, 'PCI devices'), 'id', (address, row) => {
     const group = intOf(row['iommugroup']);
     const code = cleaned(row['class'])?.replace(/^0x/, '');
     return {
+      /** PCI address, e.g. `0000:01:00.0`. */
       address,
+      /** `display`, `network`, `storage`, ... or the class code. */
       kind: (code === undefined ? undefined : KINDS[code.slice(0, 2).toLowerCase()]) ?? code ?? 'unknown',
       vendor: cleaned(row['vendor_name']) ?? cleaned(row['vendor']),
       device: cleaned(row['device_name']) ?? cleaned(row['device']),
+      /** Vendor and device ID in the format used by resource mappings, e.g. `10de:2684`. */
       ids: idsOf(row['vendor'], row['device']),
+      /** All devices in an IOMMU group must be passed through to the same guest. Undefined if the IOMMU is off. */
       iommuGroup: group === undefined || group < 0 ? undefined : group,
+      /** Whether the device supports mediated devices (mdev), such as vGPUs. */
       mediated: boolOf(row['mdev']) ?? false,
     };
   });
@@ -72,13 +64,7 @@ function idsOf(vendor: unknown, device: unknown): string | undefined {
 }
 
 /** A type of virtual device that a card can be split into. */
-export interface MediatedType {
-  readonly type: string;
-  readonly name: string | undefined;
-  /** Number of instances that can still be created. */
-  readonly available: number | undefined;
-  readonly description: string | undefined;
-}
+export type MediatedType = Readonly<ReturnType<typeof parseMediatedTypes>[number]>;
 
 /** Source: GET /nodes/{node}/hardware/pci/{pci-id-or-mapping}/mdev (Sys.Audit on /; 8.0 and later). */
 export async function readMediatedTypes(call: Call, node: string, address: string): Promise<readonly MediatedType[]> {
@@ -86,29 +72,17 @@ export async function readMediatedTypes(call: Call, node: string, address: strin
   return parseMediatedTypes(data);
 }
 
-export function parseMediatedTypes(data: unknown): readonly MediatedType[] {
-  return listOf(data, 'mediated types')
-    .flatMap((row) => {
-      const type = cleaned(row['type']);
-      if (type === undefined) return [];
-      return [
-        { type, name: cleaned(row['name']), available: intOf(row['available']), description: oneLineOf(row['description'], 160) },
-      ];
-    })
-    .sort((a, b) => byText(a.type, b.type));
+export function parseMediatedTypes(data: unknown) {
+  return namedRows(listOf(data, 'mediated types'), 'type', (type, row) => ({
+    type,
+    name: cleaned(row['name']),
+    /** Number of instances that can still be created. */
+    available: intOf(row['available']),
+    description: oneLineOf(row['description'], 160),
+  }));
 }
 
-export interface UsbDevice {
-  /** Bus and port in the format used by guest configurations, e.g. `1-2`; undefined if not reported. */
-  readonly port: string | undefined;
-  /** Vendor and product IDs, e.g. `10c4:ea60`. */
-  readonly ids: string | undefined;
-  readonly vendor: string | undefined;
-  readonly product: string | undefined;
-  readonly serial: string | undefined;
-  /** In Mbit/s. */
-  readonly speed: number | undefined;
-}
+export type UsbDevice = Readonly<ReturnType<typeof parseUsbDevices>[number]>;
 
 /** The USB device class for hubs, which can't be passed through to a guest. */
 const HUB_CLASS = 9;
@@ -118,18 +92,21 @@ export async function readUsbDevices(call: Call, node: string): Promise<readonly
   return parseUsbDevices((await call.get('/nodes/{node}/hardware/usb', { node })).data);
 }
 
-export function parseUsbDevices(data: unknown): readonly UsbDevice[] {
+export function parseUsbDevices(data: unknown) {
   return listOf(data, 'USB devices')
     .filter((row) => intOf(row['class']) !== HUB_CLASS)
     .map((row) => {
       const path = cleaned(row['usbpath']);
       const bus = intOf(row['busnum']);
       return {
+        /** Bus and port in the format used by guest configurations, e.g. `1-2`; undefined if not reported. */
         port: path === undefined || bus === undefined ? undefined : `${bus}-${path}`,
+        /** Vendor and product IDs, e.g. `10c4:ea60`. */
         ids: idsOf(row['vendid'], row['prodid']),
         vendor: cleaned(row['manufacturer']),
         product: cleaned(row['product']),
         serial: cleaned(row['serial']),
+        /** In Mbit/s. */
         speed: numberOf(row['speed']),
       };
     })

@@ -104,12 +104,7 @@ export function parseClusterStatus(data: unknown): ClusterStatus {
 }
 
 /** An external vote provider that breaks ties between cluster partitions. */
-export interface QDevice {
-  readonly state: string | undefined;
-  readonly algorithm: string | undefined;
-  readonly host: string | undefined;
-  readonly model: string | undefined;
-}
+export type QDevice = Readonly<NonNullable<ReturnType<typeof parseQDevice>>>;
 
 export interface CorosyncNode {
   readonly node: string;
@@ -184,7 +179,7 @@ export function parseCorosyncNodes(data: unknown): readonly CorosyncNode[] {
 }
 
 /** An empty response means that there is no QDevice, or that its service isn't running on the entry node. */
-export function parseQDevice(data: unknown): QDevice | undefined {
+export function parseQDevice(data: unknown) {
   const row = rawOf(data);
   const state = cleaned(row['State']);
   const model = cleaned(row['Model']);

@@ -89,18 +89,7 @@ export interface Node extends NodeState {
 }
 
 /** A storage as seen from one node. */
-export interface StorageRow {
-  readonly storage: string;
-  readonly node: string;
-  readonly plugin: string | undefined;
-  /** `inactive`: the node can't reach the storage. `unknown`: the node is offline or not reporting. */
-  readonly status: ReturnType<typeof storageStatus>;
-  readonly shared: boolean;
-  readonly content: readonly string[];
-  /** Used and total space, in bytes. */
-  readonly used: number | undefined;
-  readonly total: number | undefined;
-}
+export type StorageRow = Readonly<ReturnType<typeof parseStorage>[number]>;
 
 /** A snapshot of `/cluster/resources`, grouped by resource type and sorted. */
 export interface Inventory {
@@ -307,7 +296,7 @@ function parseNode(row: Raw, node: string): Node {
   };
 }
 
-function parseStorage(row: Raw, node: string, state: NodeState): readonly StorageRow[] {
+function parseStorage(row: Raw, node: string, state: NodeState) {
   const storage = textOf(row['storage']) ?? textOf(row['id'])?.split('/').at(-1);
   if (storage === undefined) return [];
   const total = numberOf(row['maxdisk']);
@@ -316,9 +305,11 @@ function parseStorage(row: Raw, node: string, state: NodeState): readonly Storag
       storage,
       node,
       plugin: textOf(row['plugintype']),
+      /** `inactive`: the node can't reach the storage. `unknown`: the node is offline or not reporting. */
       status: storageStatus(textOf(row['status']), state),
       shared: boolOf(row['shared']) ?? false,
       content: parseContent(row['content']),
+      /** Used and total space, in bytes. */
       used: total === undefined || total === 0 ? undefined : numberOf(row['disk']),
       total: total === 0 ? undefined : total,
     },

@@ -3,25 +3,19 @@ import { boolOf, listOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 
 /** A login realm: a source of user accounts, such as PAM or an LDAP directory. */
-export interface Realm {
-  readonly realm: string;
-  readonly type: string;
-  readonly isDefault: boolean;
-  /** Second factor that the realm requires. */
-  readonly tfa: string | undefined;
-  readonly comment: string | undefined;
-}
+export type Realm = Readonly<ReturnType<typeof parseRealms>[number]>;
 
 /** Source: GET /access/domains (no authentication needed). */
 export async function readRealms(call: Call): Promise<readonly Realm[]> {
   return parseRealms((await call.get('/access/domains', {})).data);
 }
 
-export function parseRealms(data: unknown): readonly Realm[] {
+export function parseRealms(data: unknown) {
   return namedRows(listOf(data, 'realms'), 'realm', (realm, row) => ({
     realm,
     type: cleaned(row['type']) ?? 'unknown',
     isDefault: boolOf(row['default']) ?? false,
+    /** Second factor that the realm requires. */
     tfa: cleaned(row['tfa']),
     comment: commentOf(row['comment']),
   }));

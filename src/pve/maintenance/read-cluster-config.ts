@@ -22,20 +22,14 @@ export function parseDatacenterOptions(data: unknown): DatacenterOptions {
 }
 
 /** Corosync's cluster communication settings. */
-export interface Totem {
-  readonly clusterName: string | undefined;
-  readonly configVersion: number | undefined;
-  readonly encrypted: boolean | undefined;
-  readonly linkMode: string | undefined;
-  readonly ipVersion: string | undefined;
-}
+export type Totem = Readonly<ReturnType<typeof parseTotem>>;
 
 /** Source: GET /cluster/config/totem (Sys.Audit on /). */
 export async function readTotem(call: Call): Promise<Totem> {
   return parseTotem((await call.get('/cluster/config/totem', {})).data);
 }
 
-export function parseTotem(data: unknown): Totem {
+export function parseTotem(data: unknown) {
   const row = rawOf(data);
   const secure = cleaned(row['secauth']);
   return {
@@ -100,28 +94,20 @@ function attributesOf(value: unknown): string | undefined {
 }
 
 /** A scheduled job that syncs users and groups from a directory. */
-export interface RealmSync {
-  readonly id: string;
-  readonly realm: string | undefined;
-  readonly schedule: string | undefined;
-  readonly enabled: boolean;
-  /** In epoch seconds. */
-  readonly lastRun: number | undefined;
-  readonly nextRun: number | undefined;
-  readonly comment: string | undefined;
-}
+export type RealmSync = Readonly<ReturnType<typeof parseRealmSyncs>[number]>;
 
 /** Source: GET /cluster/jobs/realm-sync (Sys.Audit on /). */
 export async function readRealmSyncs(call: Call): Promise<readonly RealmSync[]> {
   return parseRealmSyncs((await call.get('/cluster/jobs/realm-sync', {})).data);
 }
 
-export function parseRealmSyncs(data: unknown): readonly RealmSync[] {
+export function parseRealmSyncs(data: unknown) {
   return namedRows(listOf(data, 'realm syncs'), 'id', (id, row) => ({
     id,
     realm: cleaned(row['realm']),
     schedule: cleaned(row['schedule']),
     enabled: boolOf(row['enabled']) ?? true,
+    /** In epoch seconds. */
     lastRun: timeOf(row['last-run']),
     nextRun: timeOf(row['next-run']),
     comment: commentOf(row['comment']),
@@ -129,12 +115,7 @@ export function parseRealmSyncs(data: unknown): readonly RealmSync[] {
 }
 
 /** An ACME challenge plugin, used for domain validation. */
-export interface AcmePlugin {
-  readonly id: string;
-  readonly type: string | undefined;
-  /** Short name of the DNS provider's API, such as `cf`. */
-  readonly api: string | undefined;
-}
+export type AcmePlugin = Readonly<ReturnType<typeof parseAcmePlugins>[number]>;
 
 /** Reads the ACME account names. Source: GET /cluster/acme/account (any user). */
 export async function readAcmeAccounts(call: Call): Promise<readonly string[]> {
@@ -156,27 +137,24 @@ export async function readAcmePlugins(call: Call): Promise<readonly AcmePlugin[]
   return parseAcmePlugins((await call.get('/cluster/acme/plugins', {})).data);
 }
 
-export function parseAcmePlugins(data: unknown): readonly AcmePlugin[] {
+export function parseAcmePlugins(data: unknown) {
   return namedRows(listOf(data, 'ACME plugins'), 'plugin', (id, row) => ({
     id,
     type: cleaned(row['type']),
+    /** Short name of the DNS provider's API, such as `cf`. */
     api: cleaned(row['api']),
   }));
 }
 
 /** A custom CPU model. */
-export interface CpuModel {
-  readonly name: string;
-  readonly basedOn: string | undefined;
-  readonly flags: string | undefined;
-}
+export type CpuModel = Readonly<ReturnType<typeof parseCustomCpuModels>[number]>;
 
 /** Source: GET /cluster/qemu/custom-cpu-models (9.2+; rows need Mapping.Audit on /mapping/cpu/{model}). */
 export async function readCustomCpuModels(call: Call): Promise<readonly CpuModel[]> {
   return parseCustomCpuModels((await call.get('/cluster/qemu/custom-cpu-models', {})).data);
 }
 
-export function parseCustomCpuModels(data: unknown): readonly CpuModel[] {
+export function parseCustomCpuModels(data: unknown) {
   return namedRows(listOf(data, 'CPU models'), 'cputype', (name, row) => ({
     name,
     basedOn: cleaned(row['reported-model']),

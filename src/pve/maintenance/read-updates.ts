@@ -77,13 +77,7 @@ export function findDrift(nodes: readonly { readonly node: string; readonly vers
   });
 }
 
-export interface Repository {
-  /** The source line with secrets redacted, such as `http://download.proxmox.com/debian/pve trixie pve-no-subscription`. */
-  readonly source: string;
-  readonly enabled: boolean;
-  readonly file: string | undefined;
-  readonly comment: string | undefined;
-}
+export type Repository = Readonly<ReturnType<typeof parseRepository>>;
 
 interface RepositoryRemark {
   /** What it concerns, such as `debian.sources bookworm`. An entry's position won't do, because it changes. */
@@ -172,9 +166,10 @@ function mixedReleases(entries: readonly Entry[]): readonly RepositoryRemark[] {
       ];
 }
 
-function parseRepository(row: Raw, file: string | undefined): Repository {
+function parseRepository(row: Raw, file: string | undefined) {
   const words = [row['URIs'], row['Suites'], row['Components']].flatMap((list) => texts(list));
   return {
+    /** The source line with secrets redacted, such as `http://download.proxmox.com/debian/pve trixie pve-no-subscription`. */
     source: oneLine(scrubFreeText(words.join(' ')).text, 200),
     // A repository without this field is enabled.
     enabled: boolOf(row['Enabled']) ?? true,

@@ -1,4 +1,4 @@
-import { cleaned } from '../../answer/shown-text.ts';
+import { cleaned, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, byText, listOf, numberOf, type Raw, textOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import { healthOf, lifeLeftOf, type Smart } from './read-smart.ts';
@@ -86,24 +86,18 @@ export function diskNamed(name: string, disks: readonly Disk[]): Disk | undefine
 }
 
 /** A directory mounted by a dedicated systemd unit. */
-export interface MountedDirectory {
-  readonly path: string;
-  readonly device: string | undefined;
-  readonly type: string | undefined;
-  readonly options: string | undefined;
-}
+export type MountedDirectory = Readonly<ReturnType<typeof parseDirectories>[number]>;
 
 /** Source: GET /nodes/{node}/disks/directory (Sys.Audit on /). */
 export async function readDirectories(call: Call, node: string): Promise<readonly MountedDirectory[]> {
   return parseDirectories((await call.get('/nodes/{node}/disks/directory', { node })).data);
 }
 
-export function parseDirectories(data: unknown): readonly MountedDirectory[] {
-  return listOf(data, 'directories')
-    .flatMap((row) => {
-      const path = cleaned(row['path']);
-      if (path === undefined) return [];
-      return [{ path, device: cleaned(row['device']), type: cleaned(row['type']), options: cleaned(row['options']) }];
-    })
-    .sort((a, b) => byText(a.path, b.path));
+export function parseDirectories(data: unknown) {
+  return namedRows(listOf(data, 'directories'), 'path', (path, row) => ({
+    path,
+    device: cleaned(row['device']),
+    type: cleaned(row['type']),
+    options: cleaned(row['options']),
+  }));
 }

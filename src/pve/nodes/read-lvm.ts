@@ -2,14 +2,7 @@ import { cleaned, namedRows } from '../../answer/shown-text.ts';
 import { byText, listOf, numberOf, rawOf, rowsOf, timeOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 
-export interface VolumeGroup {
-  readonly name: string;
-  /** In bytes. */
-  readonly size: number | undefined;
-  readonly free: number | undefined;
-  readonly volumes: number | undefined;
-  readonly devices: readonly string[];
-}
+export type VolumeGroup = Readonly<ReturnType<typeof parseVolumeGroups>[number]>;
 
 /** Source: GET /nodes/{node}/disks/lvm (Sys.Audit on /). */
 export async function readVolumeGroups(call: Call, node: string): Promise<readonly VolumeGroup[]> {
@@ -17,9 +10,10 @@ export async function readVolumeGroups(call: Call, node: string): Promise<readon
 }
 
 /** The response is a tree, with volume groups under the root and devices under each group. */
-export function parseVolumeGroups(data: unknown): readonly VolumeGroup[] {
+export function parseVolumeGroups(data: unknown) {
   return namedRows(listOf(rawOf(data)['children'], 'volume groups'), 'name', (name, row) => ({
     name,
+    /** In bytes. */
     size: numberOf(row['size']),
     free: numberOf(row['free']),
     volumes: numberOf(row['lvcount']),
@@ -35,17 +29,7 @@ export function missingDevices({ devices }: VolumeGroup): number {
 }
 
 /** A thin pool. If its data or metadata is full, nothing can be written to its volumes. */
-export interface ThinPool {
-  /** In the form `vg/lv`. */
-  readonly name: string;
-  /** In bytes. */
-  readonly size: number | undefined;
-  readonly used: number | undefined;
-  readonly metadataSize: number | undefined;
-  readonly metadataUsed: number | undefined;
-  /** In epoch seconds. */
-  readonly created: number | undefined;
-}
+export type ThinPool = Readonly<ReturnType<typeof parseThinPools>[number]>;
 
 /** LVM shows 100% only when the last block has gone. */
 export function isUsedUp(used: number | undefined, size: number | undefined): boolean {
@@ -57,18 +41,21 @@ export async function readThinPools(call: Call, node: string): Promise<readonly 
   return parseThinPools((await call.get('/nodes/{node}/disks/lvmthin', { node })).data);
 }
 
-export function parseThinPools(data: unknown): readonly ThinPool[] {
+export function parseThinPools(data: unknown) {
   return listOf(data, 'thin pools')
     .flatMap((row) => {
       const lv = cleaned(row['lv']);
       if (lv === undefined) return [];
       return [
         {
+          /** In the form `vg/lv`. */
           name: `${cleaned(row['vg']) ?? '?'}/${lv}`,
+          /** In bytes. */
           size: numberOf(row['lv_size']),
           used: numberOf(row['used']),
           metadataSize: numberOf(row['metadata_size']),
           metadataUsed: numberOf(row['metadata_used']),
+          /** In epoch seconds. */
           created: timeOf(row['ctime']),
         },
       ];

@@ -6,10 +6,7 @@ import type { Call } from '../api/call.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 
 /** Used and total memory or disk space, in bytes. */
-interface Usage {
-  readonly used: number | undefined;
-  readonly total: number | undefined;
-}
+type Usage = Readonly<ReturnType<typeof usageOf>>;
 
 /** A node's self-reported status. */
 export interface NodeStatus {
@@ -80,7 +77,7 @@ export function parseNodeStatus(data: unknown): NodeStatus {
   };
 }
 
-function usageOf(value: unknown): Usage {
+function usageOf(value: unknown) {
   const row = rawOf(value);
   return { used: numberOf(row['used']), total: numberOf(row['total']) };
 }
@@ -93,53 +90,40 @@ function managerVersion(text: string | undefined): string | undefined {
 }
 
 /** A support subscription. Only the product part of its key is visible. */
-export interface Subscription {
-  /** For example, `active`, `notfound`, `new`, `expired`, `invalid` or `suspended`. */
-  readonly status: string;
-  readonly level: string | undefined;
-  readonly product: string | undefined;
-  readonly key: string | undefined;
-  readonly sockets: number | undefined;
-  /** The subscription's registration date and next due date, such as `2026-06-01`. */
-  readonly registered: string | undefined;
-  readonly due: string | undefined;
-  /** When the subscription was last verified with the Proxmox shop, in epoch seconds. */
-  readonly checked: number | undefined;
-  readonly message: string | undefined;
-}
+export type Subscription = Readonly<ReturnType<typeof parseSubscription>>;
 
 /** Source: GET /nodes/{node}/subscription (any user; the key needs Sys.Audit). */
 export async function readSubscription(call: Call, node: string): Promise<Subscription> {
   return parseSubscription((await call.get('/nodes/{node}/subscription', { node })).data);
 }
 
-export function parseSubscription(data: unknown): Subscription {
+export function parseSubscription(data: unknown) {
   const row = rawOf(data);
   return {
+    /** For example, `active`, `notfound`, `new`, `expired`, `invalid` or `suspended`. */
     status: (cleaned(row['status']) ?? 'unknown').toLowerCase(),
     level: cleaned(row['level']),
     product: cleaned(row['productname']),
     key: cleaned(row['key']),
     sockets: intOf(row['sockets']),
     // Keep only the date, because the time has no time zone.
+    /** The subscription's registration date and next due date, such as `2026-06-01`. */
     registered: cleaned(row['regdate'])?.split(' ')[0],
     due: cleaned(row['nextduedate']),
+    /** When the subscription was last verified with the Proxmox shop, in epoch seconds. */
     checked: timeOf(row['checktime']),
     message: cleaned(row['message']),
   };
 }
 
-export interface Dns {
-  readonly search: string | undefined;
-  readonly servers: readonly string[];
-}
+export type Dns = Readonly<ReturnType<typeof parseDns>>;
 
 /** Source: GET /nodes/{node}/dns (Sys.Audit on /nodes/{node}). */
 export async function readDns(call: Call, node: string): Promise<Dns> {
   return parseDns((await call.get('/nodes/{node}/dns', { node })).data);
 }
 
-export function parseDns(data: unknown): Dns {
+export function parseDns(data: unknown) {
   const row = rawOf(data);
   return {
     search: cleaned(row['search']),
@@ -151,15 +135,7 @@ export function parseDns(data: unknown): Dns {
  * A node's time, and how far it differs from our clock and the entry node's. The API returns whole seconds, so differences under
  * two seconds are not significant.
  */
-export interface NodeClock {
-  readonly timezone: string | undefined;
-  /** The node's time, epoch seconds. */
-  readonly time: number | undefined;
-  /** How far the node's clock is ahead of the local clock, in seconds. */
-  readonly ahead: number | undefined;
-  /** How far the node's clock is ahead of the entry node's, in seconds. */
-  readonly aheadOfEntry: number | undefined;
-}
+export type NodeClock = Readonly<ReturnType<typeof parseNodeClock>>;
 
 /** Source: GET /nodes/{node}/time (Sys.Audit on /nodes/{node}); the entry node's time comes from the Date header. */
 export const readNodeClock = oncePerCall(
@@ -176,15 +152,18 @@ export const readNodeClock = oncePerCall(
  * @param tookMs duration of the request; the node read its clock at some point during it
  * @param entryOffsetMs how far the entry node's clock is ahead of ours, in milliseconds
  */
-export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, entryOffsetMs: number | undefined): NodeClock {
+export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, entryOffsetMs: number | undefined) {
   const row = rawOf(data);
   const time = timeOf(row['time']);
   // The node's time and the Date header are truncated to whole seconds, not rounded, so on average half a second is lost.
   const ahead = time === undefined ? undefined : time + 0.5 - (askedMs + tookMs / 2) / 1000;
   return {
     timezone: cleaned(row['timezone']),
+    /** The node's time, epoch seconds. */
     time,
+    /** How far the node's clock is ahead of the local clock, in seconds. */
     ahead: ahead === undefined ? undefined : clockDifference(ahead, tookMs),
+    /** How far the node's clock is ahead of the entry node's, in seconds. */
     aheadOfEntry:
       ahead === undefined || entryOffsetMs === undefined
         ? undefined
@@ -193,15 +172,7 @@ export function parseNodeClock(data: unknown, askedMs: number, tookMs: number, e
 }
 
 /** Pressure stall information: the fraction (0..1) of the last minute that tasks spent waiting for each resource. */
-export interface Pressure {
-  /** When the sample was taken, in epoch seconds. */
-  readonly time: number | undefined;
-  readonly cpuSome: number | undefined;
-  readonly memorySome: number | undefined;
-  readonly memoryFull: number | undefined;
-  readonly ioSome: number | undefined;
-  readonly ioFull: number | undefined;
-}
+export type Pressure = Readonly<NonNullable<ReturnType<typeof parsePressure>>>;
 
 /**
  * Reads a node's latest pressure values. Returns undefined on releases before 9.0, which don't record them.
@@ -212,7 +183,7 @@ export async function readPressure(call: Call, node: string): Promise<Pressure |
   return parsePressure((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data);
 }
 
-export function parsePressure(data: unknown): Pressure | undefined {
+export function parsePressure(data: unknown) {
   const samples = listOf(data, 'metrics')
     .filter((row) => numberOf(row['pressurecpusome']) !== undefined || numberOf(row['pressureiosome']) !== undefined)
     .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0));
@@ -224,6 +195,7 @@ export function parsePressure(data: unknown): Pressure | undefined {
     return value === undefined ? undefined : value / 100;
   };
   return {
+    /** When the sample was taken, in epoch seconds. */
     time: timeOf(last['time']),
     cpuSome: share('pressurecpusome'),
     memorySome: share('pressurememorysome'),
@@ -233,19 +205,14 @@ export function parsePressure(data: unknown): Pressure | undefined {
   };
 }
 
-export interface NodeConfig {
-  /** The node's notes, with line breaks preserved and secrets redacted. */
-  readonly notes: string | undefined;
-  /** All other settings, each value on one line. */
-  readonly values: ReadonlyMap<string, string>;
-}
+export type NodeConfig = Readonly<ReturnType<typeof parseNodeConfig>>;
 
 /** Source: GET /nodes/{node}/config (Sys.Audit on /). */
 export async function readNodeConfig(call: Call, node: string): Promise<NodeConfig> {
   return parseNodeConfig((await call.get('/nodes/{node}/config', { node })).data);
 }
 
-export function parseNodeConfig(data: unknown): NodeConfig {
+export function parseNodeConfig(data: unknown) {
   const row = rawOf(data);
   const values = new Map<string, string>();
   for (const key of Object.keys(row).sort(byText)) {
@@ -253,7 +220,12 @@ export function parseNodeConfig(data: unknown): NodeConfig {
     // The digest is only needed when writing the configuration.
     if (value !== undefined && key !== 'description' && key !== 'digest') values.set(cleanText(key), value);
   }
-  return { notes: textOf(row['description']), values };
+  return {
+    /** The node's notes, with line breaks preserved and secrets redacted. */
+    notes: textOf(row['description']),
+    /** All other settings, each value on one line. */
+    values,
+  };
 }
 
 /** The node's hosts file. Source: GET /nodes/{node}/hosts (Sys.Audit on /). */
@@ -262,24 +234,19 @@ export async function readHosts(call: Call, node: string): Promise<string> {
 }
 
 /** Bytes sent and received on one guest interface since it came up. */
-export interface Traffic {
-  readonly vmid: number | undefined;
-  readonly device: string | undefined;
-  /** `received` and `sent` are from the guest's point of view. */
-  readonly received: number | undefined;
-  readonly sent: number | undefined;
-}
+export type Traffic = Readonly<ReturnType<typeof parseNetstat>[number]>;
 
 /** Source: GET /nodes/{node}/netstat (Sys.Audit on /nodes/{node}). */
 export async function readNetstat(call: Call, node: string): Promise<readonly Traffic[]> {
   return parseNetstat((await call.get('/nodes/{node}/netstat', { node })).data);
 }
 
-export function parseNetstat(data: unknown): readonly Traffic[] {
+export function parseNetstat(data: unknown) {
   return listOf(data, 'network traffic')
     .map((row) => ({
       vmid: vmidOf(row['vmid']),
       device: cleaned(row['dev']),
+      /** `received` and `sent` are from the guest's point of view. */
       received: numberOf(row['in']),
       sent: numberOf(row['out']),
     }))

@@ -13,12 +13,7 @@ export interface Package {
 }
 
 /** The core Proxmox VE packages on a node. */
-export interface NodeVersions {
-  readonly packages: readonly Package[];
-  readonly manager: string | undefined;
-  readonly runningKernel: string | undefined;
-  readonly newestKernel: string | undefined;
-}
+export type NodeVersions = Readonly<ReturnType<typeof parseNodeVersions>>;
 
 /**
  * Reads the versions of the core Proxmox VE packages.
@@ -29,7 +24,7 @@ export async function readNodeVersions(call: Call, node: string): Promise<NodeVe
   return parseNodeVersions((await call.get('/nodes/{node}/apt/versions', { node })).data);
 }
 
-export function parseNodeVersions(data: unknown): NodeVersions {
+export function parseNodeVersions(data: unknown) {
   const rows = listOf(data, 'package versions');
   const packages = rows.flatMap(packageOf).sort((a, b) => byText(a.name, b.name));
   const first = (key: string): string | undefined => rows.map((row) => cleaned(row[key])).find((value) => value !== undefined);

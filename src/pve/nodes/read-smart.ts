@@ -22,14 +22,7 @@ export interface SmartAttribute {
   readonly failed: string | undefined;
 }
 
-export interface Smart {
-  readonly health: string | undefined;
-  readonly lifeLeft: number | undefined;
-  /** The SMART attribute table, as reported by SATA and most other disks. */
-  readonly attributes: readonly SmartAttribute[];
-  /** The plain-text report that NVMe and SAS disks return instead of an attribute table. */
-  readonly text: string | undefined;
-}
+export type Smart = Readonly<ReturnType<typeof parseSmart>>;
 
 /** Normalises `sda` or `/dev/sda` to a device path. Rejects any other format before a request is sent. */
 export function devicePath(disk: string): string {
@@ -65,11 +58,12 @@ export function isBlank({ health, attributes }: Smart): boolean {
   return health === undefined && attributes.length === 0;
 }
 
-export function parseSmart(data: unknown): Smart {
+export function parseSmart(data: unknown) {
   const row = rawOf(data);
   return {
     health: healthOf(row['health']),
     lifeLeft: lifeLeftOf(row['wearout']),
+    /** The SMART attribute table, as reported by SATA and most other disks. */
     attributes: rowsOf(row['attributes']).flatMap((a) => {
       const name = cleaned(a['name']);
       if (name === undefined) return [];
@@ -85,6 +79,7 @@ export function parseSmart(data: unknown): Smart {
         },
       ];
     }),
+    /** The plain-text report that NVMe and SAS disks return instead of an attribute table. */
     text: textOf(row['text'])?.trim(),
   };
 }

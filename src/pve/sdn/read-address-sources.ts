@@ -24,15 +24,7 @@ import { readSdn } from './read-sdn.ts';
 export const MAX_NETWORK_READS = 32;
 
 /** An address assigned by the built-in IPAM. */
-export interface IpamEntry {
-  readonly ip: string;
-  readonly mac: string | undefined;
-  readonly vmid: number | undefined;
-  readonly hostName: string | undefined;
-  readonly vnet: string | undefined;
-  /** True if this is the subnet's gateway address rather than a guest's. */
-  readonly gateway: boolean;
-}
+export type IpamEntry = Readonly<ReturnType<typeof parseIpamStatus>[number]>;
 
 interface NodeAddress {
   readonly node: string;
@@ -127,7 +119,7 @@ export async function readIpam(call: Call): Promise<Reading<Ipam>> {
 }
 
 /** Parses a `/cluster/sdn/ipams/pve/status` response, skipping rows without an address. */
-export function parseIpamStatus(data: unknown): readonly IpamEntry[] {
+export function parseIpamStatus(data: unknown) {
   return listOf(data, 'IPAM addresses').flatMap((row) => {
     const ip = textOf(row['ip']);
     if (ip === undefined) return [];
@@ -140,6 +132,7 @@ export function parseIpamStatus(data: unknown): readonly IpamEntry[] {
         vmid: vmidOf(row['vmid']),
         hostName: hostName === undefined ? undefined : oneLine(hostName, 80),
         vnet: vnet === undefined ? undefined : oneLine(vnet, 40),
+        /** True if this is the subnet's gateway address rather than a guest's. */
         gateway: boolOf(row['gateway']) ?? false,
       },
     ];

@@ -3,26 +3,12 @@ import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
 import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { type Expression, expressionOf, texts } from './match-expression.ts';
+import { expressionOf, texts } from './match-expression.ts';
 
-export interface NotificationTarget {
-  readonly name: string;
-  /** The target type: `sendmail`, `smtp`, `gotify` or `webhook`. */
-  readonly type: string;
-  readonly enabled: boolean;
-  readonly comment: string | undefined;
-  /** The server, recipients or URL host; undefined if not read. Never contains secrets. */
-  readonly destination: string | undefined;
-}
+export type NotificationTarget = Readonly<ReturnType<typeof parseTargets>[number]>;
 
 /** A rule that routes matching notifications to targets. */
-export interface NotificationMatcher {
-  readonly name: string;
-  readonly enabled: boolean;
-  readonly targets: readonly string[];
-  readonly when: Expression;
-  readonly comment: string | undefined;
-}
+export type NotificationMatcher = Readonly<ReturnType<typeof parseMatchers>[number]>;
 
 export interface Notifications {
   readonly targets: readonly NotificationTarget[];
@@ -84,17 +70,19 @@ export function parsePlaces(data: unknown): ReadonlyMap<string, string> {
   );
 }
 
-export function parseTargets(data: unknown, places: ReadonlyMap<string, string>): readonly NotificationTarget[] {
+export function parseTargets(data: unknown, places: ReadonlyMap<string, string>) {
   return namedRows(listOf(data, 'notification targets'), 'name', (name, row) => ({
     name,
+    /** The target type: `sendmail`, `smtp`, `gotify` or `webhook`. */
     type: cleaned(row['type']) ?? 'unknown',
     enabled: boolOf(row['disable']) !== true,
     comment: commentOf(row['comment']),
+    /** The server, recipients or URL host; undefined if not read. Never contains secrets. */
     destination: places.get(name),
   }));
 }
 
-export function parseMatchers(data: unknown): readonly NotificationMatcher[] {
+export function parseMatchers(data: unknown) {
   return namedRows(listOf(data, 'notification matchers'), 'name', (name, row) => ({
     name,
     enabled: boolOf(row['disable']) !== true,

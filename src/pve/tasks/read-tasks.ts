@@ -222,23 +222,18 @@ async function readNodeTasks(
 }
 
 /** State of one task as its node reports it. */
-export interface TaskStatus {
-  readonly state: TaskState;
-  /** The API's exit status on one line, without secrets; undefined while the task runs. */
-  readonly exitStatus: string | undefined;
-  /** In seconds since the epoch. */
-  readonly start: number | undefined;
-  readonly pid: number | undefined;
-}
+export type TaskStatus = Readonly<Awaited<ReturnType<typeof readTaskStatus>>>;
 
 /** Source: GET /nodes/{node}/tasks/{upid}/status. */
-export async function readTaskStatus(call: Call, node: string, upid: string): Promise<TaskStatus> {
+export async function readTaskStatus(call: Call, node: string, upid: string) {
   const row = rawOf((await call.get('/nodes/{node}/tasks/{upid}/status', { node, upid })).data);
   const running = textOf(row['status']) === 'running';
   const exit = textOf(row['exitstatus']);
   return {
     state: running ? 'running' : taskState(parseUpid(upid)?.type ?? '', exit, true),
+    /** The API's exit status on one line, without secrets; undefined while the task runs. */
     exitStatus: exit === undefined ? undefined : statusText(exit),
+    /** In seconds since the epoch. */
     start: timeOf(row['starttime']),
     pid: intOf(row['pid']),
   };
