@@ -169,8 +169,8 @@ export interface Finding extends Advice {
   readonly lasted?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
   readonly isBeingMended?: boolean | undefined;
-  /** Set if writes fail on the storage that it is about, or on those that rest on its object. They are then not called available. */
-  readonly stopsWrites?: 'all' | 'some' | undefined;
+  /** Set if writes fail on the storage that it is about, or on those that rest on its object; `maybe` if it can't be traced to them. */
+  readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
   /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;
   /** Overrides the check's default stake. */

@@ -3,7 +3,7 @@
 import type { StateAdvice } from './finding.ts';
 
 /** Whether a pool in this state can be neither read nor written. */
-export function hasStopped(health: string | undefined): boolean {
+function hasStopped(health: string | undefined): boolean {
   return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
 }
 

@@ -9,7 +9,7 @@ import { type Child, h } from './tree.ts';
 
 const MAX_ROWS = 8;
 
-/** Lists the cluster's storages and the backup servers' datastores: those that fill up soonest first, then the fullest. */
+/** Lists the cluster's storages and the backup servers' datastores: those whose writes fail, then by time left and usage. */
 export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms): Child {
   const source = 'Capacity' in replies ? replies['Capacity'] : replies['Health'];
   const answer = answerOf(source);
@@ -17,11 +17,15 @@ export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms
   const datastores = rows(answerOf(replies['Health']), 'datastores');
   const isMeasured = (row: Row): boolean => number(row, 'used_pct') !== undefined;
   const all = [...rows(answer, 'storages'), ...datastores.filter(isMeasured)].sort(
-    (a, b) => timeLeft(a) - timeLeft(b) || (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0),
+    (a, b) =>
+      Number(failsWrites(b)) - Number(failsWrites(a)) ||
+      timeLeft(a) - timeLeft(b) ||
+      (number(b, 'used_pct') ?? 0) - (number(a, 'used_pct') ?? 0),
   );
   const own = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
   // Storages on one file system have the same figures, and one finding between them.
-  const level = (row: Row) => worstOf(all.filter((other) => other === row || isTwin(other, row)).map(own));
+  const level = (row: Row) =>
+    failsWrites(row) ? 'bad' : worstOf(all.filter((other) => other === row || isTwin(other, row)).map(own));
   const places = items(answer['problems']).flatMap((problem) => items(record(problem)['where']).map(record));
   const away = [
     ...new Set(places.flatMap((each) => text(each, 'storage') ?? [])),
@@ -30,9 +34,9 @@ export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms
   const body = [
     table(
       [
-        ['Storage', (row) => label(place, row)],
+        ['Storage', (row) => [label(place, row), failsWrites(row) && [' ', h('b.bad', text(row, 'state'))]]],
         ...used('Used', 'used_pct', { level }),
-        ['Free', (row) => formatBytes(number(row, 'free_bytes') ?? 0), 'n.h'],
+        ['Free', freeText, 'n.h'],
         [
           'Full in',
           (row) => (timeLeft(row) < FORECAST_REACH ? h('span', { class: level(row) }, roughDuration(timeLeft(row))) : '–'),
@@ -47,6 +51,15 @@ export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms
   const [first] = all;
   if (first === undefined) return part(place, 'Storage', emptyMessage(answer), body);
   return part(place, 'Storage', heading(first), body, bar(number(first, 'used_pct'), level(first)));
+}
+
+function failsWrites(row: Row): boolean {
+  return row['state'] === 'unwritable' || row['state'] === 'impaired';
+}
+
+function freeText(row: Row): string {
+  const free = number(row, 'free_bytes');
+  return free === undefined ? '–' : formatBytes(free);
 }
 
 function isTwin(a: Row, b: Row): boolean {
@@ -75,6 +88,7 @@ function heading(first: Row): string {
   const host = text(first, 'node') ?? text(first, 'server');
   const name = host === undefined ? nameOf(first) : `${nameOf(first)} on ${host}`;
   const left = timeLeft(first);
+  if (failsWrites(first)) return `${name} is ${text(first, 'state')}`;
   if (left <= 0) return `${name} is full`;
   if (left < DAY / 2) return `${name} will be full today`;
   // Without a forecast, "none fills up" would go further than the evidence.

@@ -6,8 +6,8 @@ import { toolNamed } from './tool-named.ts';
 type Row = Record<string, unknown>;
 
 /** Calls a tool on the cluster, with a token that sees everything, and returns its structured output. */
-export async function askSmall(cluster: SmallCluster, tool: string, args: Row = {}): Promise<ToolOutcome> {
-  const responses = responsesOf(cluster, Math.floor(Date.now() / 1000));
+export async function askSmall(cluster: SmallCluster, tool: string, args: Row = {}, further: Row = {}): Promise<ToolOutcome> {
+  const responses = { ...responsesOf(cluster, Math.floor(Date.now() / 1000)), ...further };
   const { session } = stubCall(
     (path, params, query) => {
       if (path === '/access/permissions') return { [String(query['path'] ?? '/')]: PRIVILEGES };

@@ -61,8 +61,8 @@ export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: 
       'make sure that your backups are current and see which member is missing or has errors; reconnect it and scrub, or replace only that one if the profile is redundant',
     command: 'ssh <node> btrfs filesystem show',
   },
-  'read-only': { is: 'read-only', ...READ_ONLY },
-  unreadable: { is: 'unreadable', ...DISK_GONE },
+  'read-only': { is: 'read-only', ...READ_ONLY, stopsWrites: 'all' },
+  unreadable: { is: 'unreadable', ...DISK_GONE, stopsWrites: 'all' },
   'pool-read-only': {
     is: 'read-only',
     happened: 'Thin pool is read-only',

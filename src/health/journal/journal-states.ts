@@ -123,7 +123,7 @@ function isTidiedUp({ state, stoppedAt }: Open): boolean {
 
 /** The API doesn't say which device a directory or a thin pool's number stands for. */
 function mayHold(finding: Finding, storages: readonly string[]): Finding {
-  const untraced = { ...finding, stopsWrites: undefined };
+  const untraced: Finding = { ...finding, stopsWrites: finding.stopsWrites && 'maybe' };
   if (storages.length === 0) return untraced;
   const words = `it may hold ${storages.length === 1 ? 'storage' : 'storages'} ${inSentence(storages)}`;
   return adding({ ...untraced, on: { ...finding.on, storages } }, words);

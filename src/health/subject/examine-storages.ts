@@ -9,6 +9,7 @@ import { type Dependencies, readDependencies } from '../../pve/needs/read-depend
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { SilentStorage } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
+import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { FactName } from '../all-facts.ts';
@@ -22,7 +23,7 @@ import type { Examined } from './examine-subject.ts';
 import { poolFacts } from './examine-subject.ts';
 import { readWithLoggedStates } from './logged-states.ts';
 import { isAbout } from './subject.ts';
-import { type JudgedDependency, storagesAffectedBy, withWriteStops } from './write-stops.ts';
+import { storagesAffectedBy, writeStopsOf } from './write-stops.ts';
 
 const OF_CEPH: readonly FactName[] = ['ceph', 'cephPools', 'cephParts', 'silentMonitors'];
 /** What a list of storages has read already. */
@@ -45,21 +46,33 @@ const CONCLUSIVE: ReadonlySet<string> = new Set(
 
 interface StorageList {
   readonly storages: readonly Storage[];
-  readonly silent: readonly SilentStorage[];
+  readonly silent?: readonly SilentStorage[];
   /** The only node to look from. */
-  readonly node: string | undefined;
+  readonly node?: string | undefined;
 }
 
 interface ExaminedStorages extends Examined {
   /** The storages whose writes fail, also on the nodes that weren't examined in full. */
-  readonly stopped: readonly JudgedDependency[];
+  readonly stops: readonly WriteStop[];
 }
 
-/** A storage with a finding, or with an alarm about its pool, is examined in full, from one node. */
+/** Whether these storages take writes, for an answer that shows no findings. */
+export async function readWriteStops(
+  call: Call,
+  inventory: Inventory,
+  list: StorageList,
+): Promise<Reading<readonly WriteStop[]>> {
+  if (list.storages.length === 0) return withGaps([]);
+  const examined = await examineStorages(call, inventory, list, 'verdicts');
+  return withGaps(examined.data.stops, examined);
+}
+
+/** To find the causes, a storage with a finding, or with an alarm about its pool, is examined in full, from one node. */
 export async function examineStorages(
   call: Call,
   inventory: Inventory,
-  { storages, silent, node }: StorageList,
+  { storages, silent = [], node }: StorageList,
+  wanted: 'verdicts' | 'causes',
 ): Promise<Reading<ExaminedStorages>> {
   const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
   const concerns = (found: Judged, storage: Storage, from: string): boolean =>
@@ -83,24 +96,19 @@ export async function examineStorages(
     }),
   );
   const ofPools = screened.filter((found) => found.severity !== 'info' && !findings.includes(found));
-  const onBadPools = ofPools.flatMap((found) =>
-    [...pools.data].flatMap(([from, ofNode]) => {
-      const affected = storagesAffectedBy(found, ofNode);
-      return affected.length === 0 ? [] : [{ node: from, storages: affected }];
-    }),
-  );
+  const onBadPools = ofPools
+    .flatMap((found) => [...pools.data.values()].flatMap((ofNode) => storagesAffectedBy(found, ofNode)))
+    .map((place) => ({ node: place.node, storages: [place.storage] }));
+  const suspects = wanted === 'causes' ? [...onBadPools, ...logged.data, ...operations] : logged.data;
   const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
-  const examined = await examineOperations(call, inventory, [...onBadPools, ...logged.data, ...operations], {
-    home,
-    withoutNode: true,
-  });
+  const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
   const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
   const all = distinctFindings([...examined.data.findings, ...conclusive]);
   const judged = [...pools.data.values()].flatMap((ofNode) =>
-    withWriteStops(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
+    writeStopsOf(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
   );
-  const stopped = [...judged, ...examined.data.dependencies].filter(({ writeStop }) => writeStop !== undefined);
-  return withGaps({ ...examined.data, findings: all, stopped }, examined, pools, logged);
+  const stops = [...judged, ...examined.data.dependencies.flatMap(({ writeStop }) => writeStop ?? [])];
+  return withGaps({ ...examined.data, findings: all, stops }, examined, pools, logged);
 }
 
 /** What the storages rest on, node by node. */

@@ -12,6 +12,7 @@ const DATA = { storage: 'data', type: 'dir', path: '/mnt/data', content: 'images
 const READ_ONLY = 'EXT4-fs (sdb1): Remounting filesystem read-only';
 const Shown = z.object({
   storages: z.array(z.object({ storage: z.string(), state: z.string() })).default([]),
+  candidates: z.array(z.object({ fits: z.string() })).default([]),
   findings: z.array(z.object({ id: z.string() })).default([]),
 });
 
@@ -36,11 +37,12 @@ async function ask(tool: string, args: object, line: string, { nodes = ['n1'], d
     return ofNode[path.replace('/nodes/{node}/', '')] ?? responses[path.replace(/\{(\w+)\}/g, (_, name) => params[name])] ?? [];
   });
   const run = (form) => runTool(toolNamed(tool), args, session, { form, maxChars: 100_000 });
-  const { storages, findings } = Shown.parse((await run('structured')).structured);
+  const { storages, findings, candidates } = Shown.parse((await run('structured')).structured);
   return {
     isShown: findings.some(({ id }) => id === 'PVE-N18'),
     stopped: storages.filter(({ state }) => state !== 'available').map(({ storage }) => storage),
     isAllClear: (await run('text')).text.includes('all available'),
+    fits: candidates[0]?.fits,
     journals: [...journals],
   };
 }
@@ -63,6 +65,12 @@ test('the storages of a volume group on a failed array take no writes', async ()
 
 test('a list of several nodes reads only the journals that its storages need', async () => {
   expect(await ask('list_storage', {}, READ_ONLY, { nodes: ['n1', 'n2'] })).toMatchObject({ isShown: true, journals: ['n1'] });
+});
+
+test('a disk may not fit on a directory whose file system may be read-only', async () => {
+  const fits = async (line: string) => (await ask('check_capacity', { disk: '1M', storage: 'data' }, line)).fits;
+  expect(await fits(READ_ONLY)).toBe('unknown');
+  expect(await fits('md/raid1:md0: active with 1 out of 2 mirrors')).toBe('yes');
 });
 
 test('get_guest shows a read-only file system only for a guest that may be on it', async () => {

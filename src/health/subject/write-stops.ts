@@ -3,11 +3,8 @@
 import type { Found } from '../../findings/check.ts';
 import { type Dependency, dependenciesOf } from '../../pve/needs/dependencies.ts';
 import type { Dependencies } from '../../pve/needs/read-dependencies.ts';
+import { STOPPED_STATES, stopOf, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { isAbout } from './subject.ts';
-
-/** What such a storage is called instead, the worse first. An `impaired` one fails only some writes. */
-export const WRITE_STOPS = ['unwritable', 'impaired'] as const;
-type WriteStop = (typeof WRITE_STOPS)[number];
 
 export interface JudgedDependency extends Dependency {
   readonly writeStop?: WriteStop | undefined;
@@ -19,20 +16,26 @@ export interface JudgedDependency extends Dependency {
  * @param findings the accepted ones too, because accepting a fault doesn't end it
  */
 export function withWriteStops(dependencies: Dependencies, findings: readonly Found[]): readonly JudgedDependency[] {
-  const stoppedBy = (extent: 'all' | 'some'): readonly string[] =>
-    findings.filter(({ finding }) => finding.stopsWrites === extent).flatMap((found) => storagesAffectedBy(found, dependencies));
-  const stopped = { unwritable: stoppedBy('all'), impaired: stoppedBy('some') };
+  const stops = writeStopsOf(dependencies, findings);
   return dependencies.list.map((one) => {
-    const writeStop = WRITE_STOPS.find((state) => one.kind === 'storage' && stopped[state].includes(one.name));
-    return writeStop === undefined ? one : { ...one, writeStop, figures: writeStop };
+    const writeStop = one.kind === 'storage' ? stopOf({ storage: one.name, nodes: [one.node ?? ''] }, stops) : undefined;
+    return writeStop === undefined ? one : { ...one, writeStop, figures: STOPPED_STATES[writeStop.extent] ?? one.figures };
+  });
+}
+
+export function writeStopsOf(dependencies: Dependencies, findings: readonly Found[]): readonly WriteStop[] {
+  return findings.flatMap((found) => {
+    const extent = found.finding.stopsWrites;
+    if (extent === undefined) return [];
+    return storagesAffectedBy(found, dependencies).map((place) => ({ ...place, extent, cause: found.finding }));
   });
 }
 
 /** The active storages that a finding is about, or that rest on what it is about. */
-export function storagesAffectedBy(found: Found, { list, parts }: Dependencies): readonly string[] {
+export function storagesAffectedBy(found: Found, { list, parts }: Dependencies): readonly Pick<WriteStop, 'storage' | 'node'>[] {
   return list.flatMap(({ kind, name, node, isMissing }) => {
     if (kind !== 'storage' || node === undefined || isMissing === true) return [];
     const beneath = dependenciesOf({ node, storages: [name], withoutNode: true }, parts);
-    return beneath.some((one) => isAbout(found, one)) ? [name] : [];
+    return beneath.some((one) => isAbout(found, one)) ? [{ storage: name, node }] : [];
   });
 }

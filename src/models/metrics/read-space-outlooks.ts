@@ -2,13 +2,13 @@ import { shareOf } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { forecastStorages, type StorageForecast } from './forecast.ts';
 import { readStorageHistories } from './read-storage-histories.ts';
 
 /** From this usage on, a file system's reserve may be all that is left. */
-const NEARLY_FULL = 0.85;
+export const NEARLY_FULL = 0.85;
 
 /**
  * Forecasts when storages will be full. Asking a node for free space makes it touch all its storages, which is slow if one hangs,
@@ -26,6 +26,6 @@ export async function readSpaceOutlooks(
       ({ storage, forecast }) => forecast?.trend === 'growing' || (shareOf(storage.used, storage.total) ?? 0) >= NEARLY_FULL,
     )
     .map(({ storage }) => storage);
-  const free = await readFreeSpace(call, tight, inventory);
-  return withGaps(forecastStorages(histories.data, free.data), free, histories);
+  const space = await readFreeSpace(call, tight, inventory);
+  return withGaps(forecastStorages(histories.data, space.data.free), space, histories);
 }

@@ -17,6 +17,7 @@ import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
 import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
 import { addressesByNode, type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -37,8 +38,8 @@ export interface SnapshotVolumes {
 
 /** Whatever is absent wasn't read. The model then answers `unknown` wherever it would matter. */
 export interface PlacementFacts {
-  /** By node, the pools beneath a migrating guest's storages that take no writes. */
-  readonly stoppedPools?: ReadonlyMap<string, readonly string[]>;
+  /** The checks' verdicts on the local storages that guests would move to. */
+  readonly writeStops?: readonly WriteStop[];
   readonly inventory: Inventory;
   readonly release: Release;
   /** Whether the inventory is known to list every guest. */

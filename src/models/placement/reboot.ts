@@ -3,6 +3,7 @@
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
 import { fencedWith } from './fencing.ts';
 import { isNeeded } from './guest-dependencies.ts';
@@ -62,8 +63,8 @@ export interface RebootFacts extends BootFacts {
   /** Undefined if it wasn't read. */
   readonly policy: ShutdownPolicy | undefined;
   readonly pending: ReadonlyMap<number, readonly PendingChange[]>;
-  /** The pools beneath its running guests that take no writes. */
-  readonly stoppedPools?: readonly string[];
+  /** The checks' verdicts on the storages of its running guests. */
+  readonly writeStops?: readonly WriteStop[];
 }
 
 export interface Reboot extends ClusterWithoutNode {
@@ -77,7 +78,7 @@ export interface Reboot extends ClusterWithoutNode {
   readonly unread: readonly Guest[];
   readonly findings: readonly BootFinding[];
   readonly isCutShort: boolean;
-  readonly stoppedPools: readonly string[];
+  readonly writeStops: readonly WriteStop[];
 }
 
 type Plan = Pick<Step, 'action' | 'to' | 'obstacles' | 'isHaActing'>;
@@ -104,7 +105,7 @@ export function rebootOf(facts: RebootFacts): Reboot {
     stalled: guestsWithDisksOn(model, others, lostStorages),
     unread: running.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
     findings: bootFindings(model, node, starting, facts),
-    stoppedPools: facts.stoppedPools ?? [],
+    writeStops: facts.writeStops ?? [],
     isCutShort: facts.isCutShort === true,
   };
   return { ...reboot, verdict: verdictFor(reboot) };
@@ -121,7 +122,7 @@ function verdictFor(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   if (steps.some(({ staysOff }) => staysOff !== undefined)) return 'no';
   if (findings.some(({ isHarmful }) => isHarmful)) return 'no';
   if (quorum === 'unknown' || ceph !== undefined || stalled.length > 0) return 'unknown';
-  if (reboot.stoppedPools.length > 0) return 'unknown';
+  if (reboot.writeStops.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';
   return 'yes';

@@ -22,20 +22,12 @@ export interface SilentStorage {
   readonly suspects: readonly Storage[];
 }
 
-interface LiveState {
+export interface LiveState {
   /** In bytes. It can be less than the unused space, because file systems and pools keep a reserve. */
   readonly free: ReadonlyMap<Storage, number>;
   readonly silent: readonly SilentStorage[];
-}
-
-/** Reads the available space on each storage, in bytes. Only the node knows this value. */
-export async function readFreeSpace(
-  call: Call,
-  storages: readonly Storage[],
-  inventory: Inventory,
-): Promise<Reading<ReadonlyMap<Storage, number>>> {
-  const { data, ...gaps } = await readLiveState(call, storages, inventory);
-  return { data: data.free, ...gaps };
+  /** Whether every node that was needed has answered. */
+  readonly isConfirmed: boolean;
 }
 
 /**
@@ -43,7 +35,11 @@ export async function readFreeSpace(
  *
  * Source: GET /nodes/{node}/storage, one request per node involved (rows need Datastore.Audit).
  */
-async function readLiveState(call: Call, storages: readonly Storage[], inventory: Inventory): Promise<Reading<LiveState>> {
+export async function readVerifiedState(
+  call: Call,
+  storages: readonly Storage[],
+  inventory: Inventory,
+): Promise<Reading<LiveState>> {
   const online = new Set(onlineNodes(inventory));
   const available = storages.filter((s) => s.state === 'available');
   const nodes = new Set(available.flatMap((s) => (s.shared ? [] : s.nodes)));
@@ -85,18 +81,10 @@ async function readLiveState(call: Call, storages: readonly Storage[], inventory
     if (hangs) silent.push({ node, how: 'hangs', suspects: offRoot.length > 0 ? offRoot : here });
     else if (stuck.has(node)) silent.push({ node, how: 'unasked', suspects: here });
   }
-  return withGaps({ free, silent }, out.gaps);
-}
-
-/** The same, but no storage is blamed on a node that is slow as a whole. */
-export async function readVerifiedState(
-  call: Call,
-  storages: readonly Storage[],
-  inventory: Inventory,
-): Promise<Reading<LiveState>> {
-  const { data, ...gaps } = await readLiveState(call, storages, inventory);
-  const excused = await Promise.all(data.silent.map(({ node, how }) => how === 'hangs' && isSlow(call, node)));
-  return withGaps({ ...data, silent: data.silent.filter((_, index) => !excused[index]) }, gaps);
+  // No storage is blamed on a node that is slow as a whole.
+  const excused = await Promise.all(silent.map(({ node, how }) => how === 'hangs' && isSlow(call, node)));
+  const isConfirmed = out.gaps.problems.length === 0 && out.gaps.why === undefined;
+  return withGaps({ free, silent: silent.filter((_, index) => !excused[index]), isConfirmed }, out.gaps);
 }
 
 /** It asks the session, because a health check that has waited for a storage sends nothing more. */

@@ -232,6 +232,7 @@ export interface Storage {
   readonly reports?: readonly StorageRow[] | undefined;
   readonly mountPoint?: string | undefined;
   readonly sparse?: boolean | undefined;
+  readonly ceph?: CephPlace | undefined;
   readonly place: string | undefined;
   readonly retention: string | undefined;
   readonly namespace: string | undefined;
@@ -297,6 +298,7 @@ function mergeRows(rows: readonly StorageRow[], first: StorageRow, definition: S
     reports: good,
     mountPoint: definition?.mountPoint,
     sparse: definition?.sparse,
+    ceph: definition?.ceph,
     place: definition?.place,
     retention: definition?.retention,
     namespace: definition?.namespace,

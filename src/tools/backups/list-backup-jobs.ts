@@ -1,12 +1,14 @@
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import { attemptReading, deniedAsHidden, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { noRoomText, readFreeSpace } from '../../pve/storage/read-space.ts';
+import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
+import { noRoomText } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { failureRecipients, routeOf } from '../../pve/tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
@@ -126,9 +128,6 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** The usage ratio at which to start checking how much writable space a storage has left. */
-const NEARLY_FULL = 0.85;
-
 /** Reports anything that prevents jobs from writing to their storages. */
 async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
   // A job runs on the nodes that host its guests, so only those nodes need access to the storage.
@@ -140,7 +139,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
   };
   const targets = mergeStorages(inventory, []).filter((s) => writers(s).length > 0);
   const full = targets.filter((s) => (shareOf(s.used, s.total) ?? 0) >= NEARLY_FULL);
-  const { data: free, ...gaps } = await readFreeSpace(call, full, inventory);
+  const { data: space, ...gaps } = await readFreeSpace(call, full, inventory);
   const messages = targets.flatMap((s) => {
     const where = s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
     if (s.state === 'inactive') {
@@ -149,7 +148,7 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
         `${where} can't be reached, so ${failing.length === 1 ? 'job' : 'jobs'} ${failing.join(', ')} will fail${s.shared ? '' : ' on that node'}.`,
       ];
     }
-    return free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${noRoomText(s)}.`] : [];
+    return space.free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${noRoomText(s)}.`] : [];
   });
   return { data: messages, ...gaps };
 }

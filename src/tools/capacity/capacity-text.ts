@@ -5,7 +5,8 @@ import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Failover, NodeOutlook } from '../../models/placement/capacity.ts';
 import { type Model, memoryNote } from '../../models/placement/model.ts';
 import { unknownRuleText } from '../../pve/ha/rule-status.ts';
-import type { Storage } from '../../pve/storage/read-storage.ts';
+import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
+import { stopOf, stopText, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { DAY } from '../../util/time/durations.ts';
 
 /** The headline mentions a storage only if it will be full within this time. */
@@ -73,6 +74,18 @@ function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undef
       `if ${fatal.length === online.length && onNode === undefined ? 'one more node' : fatal.join(' or ')} fails, quorum is lost and no guest can start`,
     );
   return words;
+}
+
+export function stoppedClauses(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
+  const stopped = storages.filter((s) => stopOf(s, stops)?.extent === 'all');
+  return stopped.length === 0 ? [] : [`writes fail on ${shortList(stopped.map(storageLabel))}`];
+}
+
+export function stoppedNotes(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
+  return storages.flatMap((storage) => {
+    const stop = stopOf(storage, stops);
+    return stop === undefined ? [] : [`${placeName(storage)} ${stopText(stop)}.`];
+  });
 }
 
 /** Lists thin pools that are running out of metadata space. Neither forecasts nor storage usage reveal this. */

@@ -168,9 +168,9 @@ describe('check_capacity', () => {
     const big = await openHarness({ nodes: 5, guests: 500 });
     try {
       const { stats, text } = await big.call('check_capacity');
-      // Expected requests: the inventory, storage definitions and privileges, plus two per node for its status and thin pools,
+      // Expected requests: the inventory, storage definitions and privileges, plus its status and its pools for each node,
       // and one per storage for its history.
-      expect(stats.requests).toBeLessThanOrEqual(45);
+      expect(stats.requests).toBeLessThanOrEqual(48);
       expect(text.length).toBeLessThanOrEqual(10_000);
     } finally {
       await big.close();

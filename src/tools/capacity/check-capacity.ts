@@ -4,6 +4,7 @@ import { counted, FORECAST_REACH, shareOf } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { forecastStorages, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { readStorageHistories } from '../../models/metrics/read-storage-histories.ts';
 import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
@@ -13,14 +14,16 @@ import type { Call } from '../../pve/api/call.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
+import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
-import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import { withLiveState } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
+import { stateAndRoom, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, storage } from '../common/params.ts';
-import { headlineOf, overviewNotes, storageHeadline, tightPools } from './capacity-text.ts';
+import { headlineOf, overviewNotes, stoppedClauses, stoppedNotes, storageHeadline, tightPools } from './capacity-text.ts';
 import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts';
 import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 
@@ -58,6 +61,7 @@ const storageColumns = {
   full_in: forecast(),
   trend: text('growing, flat, shrinking, noisy or short-history'),
   confidence: text('how reliable full_in is'),
+  state: text('as in list_storage; empty if available'),
 };
 
 export const checkCapacity = defineTool({
@@ -137,7 +141,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   // Include other storages on the same file system, because they use up the same free space.
   const sharing = byFileSystem(merged).filter((group) => group.some((s) => wanted.includes(s)));
   const measured = [...new Set([...sharing.flat(), ...wanted])];
-  const [histories, free, placement, thin] = await Promise.all([
+  const [histories, space, placement, thin] = await Promise.all([
     readStorageHistories(call, measured, inventory),
     // Put the requested node's storages first, so that shared storages are queried through that node.
     readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
@@ -146,19 +150,29 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       ? readThinPoolUse(call, inventory, definitions.data, onNode)
       : { data: [], ...NO_GAPS },
   ]);
-  const forecasts = forecastStorages(histories.data, free.data).filter(({ storage }) => wanted.includes(storage));
+  const { free, silent } = space.data;
+  const stops = await readWriteStops(call, inventory, {
+    storages: wanted.map((s) => withLiveState(s, silent)),
+    silent,
+    node: onNode,
+  });
+  const forecasts = forecastStorages(histories.data, free).filter(({ storage }) => wanted.includes(storage));
   const model = placement?.data;
   const outlooks = model === undefined ? [] : outlooksOf(model).filter((n) => onNode === undefined || n.node === onNode);
   const running = inventory.guests.filter((g) => isActive(g) && (onNode === undefined || g.node === onNode)).length;
+  const rows = forecasts
+    .filter((f) => f.storage.total !== undefined)
+    .map((f) => storageRow({ ...f, storage: withLiveState(f.storage, silent) }, stops.data));
   return {
     headline: [
       about ? headlineOf(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageHeadline(forecasts),
+      ...stoppedClauses(wanted, stops.data),
       ...tightPools(thin.data, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
     ].join('; '),
     sections: {
       cluster: about && onNode === undefined ? clusterRecord(outlooks) : undefined,
       nodes: about ? outlooks.map(nodeRow) : undefined,
-      storages: { rows: forecasts.filter((f) => f.storage.total !== undefined).map(storageRow), key: soonestFirst },
+      storages: { rows, key: soonestFirst },
       thin_pools: thin.data.length === 0 ? undefined : thin.data.map(thinRow),
     },
     gaps: mergeGaps(
@@ -167,11 +181,15 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       placement ?? NO_GAPS,
       definitions,
       histories,
-      free,
+      space,
+      stops,
       thin,
       inactive(wanted),
     ),
-    notes: overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
+    notes: [
+      ...stoppedNotes(wanted, stops.data),
+      ...overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
+    ],
     next:
       about && running > 0
         ? [see('check_capacity', `deep=true finds oversized and undersized guests (reads ${counted(running, 'guest')})`)]
@@ -247,9 +265,14 @@ function guestList(guests: readonly Guest[], name: (guest: Guest) => string): re
   return [...guests.slice(0, MAX_NAMED).map(name), ...(rest > 0 ? [`${rest} more`] : [])];
 }
 
-function storageRow({ storage: s, free, forecast: f }: StorageForecast): RowOf<typeof storageColumns> {
+function storageRow(
+  { storage: s, free: reported, forecast: f }: StorageForecast,
+  stops: readonly WriteStop[],
+): RowOf<typeof storageColumns> {
+  const { state, free } = stateAndRoom(s, stops, reported);
   return {
     ...s,
+    state: state === 'available' ? undefined : state,
     type: s.plugin,
     node: s.shared ? undefined : s.nodes[0],
     used: shareOf(s.used, s.total),
@@ -261,9 +284,9 @@ function storageRow({ storage: s, free, forecast: f }: StorageForecast): RowOf<t
   };
 }
 
-/** Sorts storages by time until full, then by usage, highest first. */
+/** Puts the storages that are out of order first, then sorts by time until full, then by usage, highest first. */
 function soonestFirst(row: RowOf<typeof storageColumns>): readonly (string | number)[] {
-  return [row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
+  return [Number(row.state === undefined), row.full_in ?? Number.MAX_VALUE, -(row.used ?? 0), row.storage ?? '', row.node ?? ''];
 }
 
 function thinRow(p: ThinPoolUse) {

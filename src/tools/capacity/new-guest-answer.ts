@@ -5,6 +5,7 @@ import { formatBytes, shareOf, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { sizeOf } from '../../api/lenient.ts';
 import { mergeGaps } from '../../api/reading.ts';
+import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import type { FailoverVerdict } from '../../models/placement/capacity.ts';
 import { quorumWithout } from '../../models/placement/fencing.ts';
 import { type Model, memoryNote } from '../../models/placement/model.ts';
@@ -17,14 +18,15 @@ import {
   worstFailover,
 } from '../../models/placement/new-guest.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
-import { readStoppedPools } from '../../models/placement/read-stopped-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
-import { readFreeSpace } from '../../pve/storage/read-space.ts';
+import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { storageLabel } from '../../pve/storage/read-storage.ts';
 import { nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { stopOf } from '../../pve/storage/write-stop.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { stoppedNotes } from './capacity-text.ts';
 
 const MAX_SPACES = 12;
 
@@ -76,23 +78,25 @@ export async function newGuestAnswer(
   onNode?: string,
 ) {
   const { disk } = wish;
-  const [placement, free, guests, figures] = await Promise.all([
+  const [placement, live, guests, figures] = await Promise.all([
     readPlacement(call, inventory),
     readFreeSpace(call, disk === undefined ? [] : storages, inventory),
     guestCoverage(call),
     nodeCoverage(call, inventory),
   ]);
   const model = placement.data;
-  const roomy = spacesFor(model, disk ?? 0, storages, free.data).flatMap(({ storage, fits }) => (fits ? [storage] : []));
-  const pools = await Promise.all(
-    roomy.map(async (on) => ({ on, ...(await readStoppedPools(call, inventory, on.nodes[0] ?? '', [on.storage])) })),
-  );
-  const stopped = pools.filter(({ data }) => data.length > 0);
-  const writable = new Map(free.data);
+  const { free, silent } = live.data;
+  const roomy = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits }) => (fits ? [storage] : []));
+  const stops = await readWriteStops(call, inventory, { storages: roomy, silent, node: onNode });
+  const writable = new Map(free);
   const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
   const unmounted = roomy.filter((on) => nodesWithoutMount(on, zfsPools, inventory.nodes).length > 0);
   for (const on of unmounted) writable.delete(on);
-  for (const { on } of stopped) writable.set(on, 0);
+  for (const on of roomy) {
+    const extent = stopOf(on, stops.data)?.extent;
+    if (extent === 'all') writable.set(on, 0);
+    else if (extent !== undefined) writable.delete(on);
+  }
   const spaces = disk === undefined ? [] : spacesFor(model, disk, storages, writable);
   const hosts = model.online.filter(({ node }) => onNode === undefined || node === onNode);
   const candidates = candidatesFor(model, hosts, wish, spaces);
@@ -111,9 +115,9 @@ export async function newGuestAnswer(
       candidate_storages: storageRows?.slice(0, MAX_SPACES),
     },
     inExport: { candidate_storages: storageRows },
-    gaps: mergeGaps(figures, guests, placement, free, ...pools),
+    gaps: mergeGaps(figures, guests, placement, live, stops),
     notes: [
-      ...stopped.map(({ on, data }) => `Nothing fits on ${storageLabel(on)}: ${shortList(data)} takes no writes.`),
+      ...stoppedNotes(roomy, stops.data),
       ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),
       ...(wish.memory === undefined ? [] : [memoryNote(model)]),
       ...(disk === undefined

@@ -99,9 +99,9 @@ function startClauses(review: GuestReview): Clauses {
 
 /** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
 function writeStopClauses({ guest, examination }: GuestReview, cause: Clauses): Clauses {
-  const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined);
+  const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined && writeStop.extent !== 'maybe');
   if (stopped === undefined || !isActive(guest)) return [];
-  return cause.flatMap((clause) => [`storage ${stopped.name} is ${stopped.writeStop}; ${clause}`, clause]);
+  return cause.flatMap((clause) => [`storage ${stopped.name} is ${stopped.figures}; ${clause}`, clause]);
 }
 
 /** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */

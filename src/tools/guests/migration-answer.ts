@@ -4,12 +4,12 @@ import { bytes, record, table, text, whole } from '../../answer/spec.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { describeRecovery } from '../../models/placement/loss-text.ts';
 import { effectOf, isStopped, type Migration, migrationOf, type TargetNode } from '../../models/placement/migration.ts';
-import { memoryNote, modelOf } from '../../models/placement/model.ts';
+import { memoryNote } from '../../models/placement/model.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
-import { readStoppedPools } from '../../models/placement/read-stopped-pools.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { judgeTargets } from '../common/judge-targets.ts';
 
 export const migrationOutput = {
   migration: record({
@@ -36,13 +36,10 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
   const guests = isBase ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const storages = model.facts.configs?.get(guest.vmid)?.disks.flatMap(({ storage }) => storage ?? []) ?? [];
   const open = migrationOf(model, guest).targets.filter(({ live, offline }) => live !== 'no' || offline !== 'no');
-  const pools = await Promise.all(
-    open.map(async ({ host: { node } }) => ({ node, ...(await readStoppedPools(call, inventory, node, storages)) })),
-  );
-  const withPools = modelOf({ ...model.facts, stoppedPools: new Map(pools.map(({ node, data }) => [node, data])) });
-  return withGaps(migrationOf(withPools, guest), gaps, ...pools, offlineGaps(inventory, new Set([guest.node])));
+  const nodes = open.map(({ host }) => host.node);
+  const judged = await judgeTargets(call, model, [guest], nodes);
+  return withGaps(migrationOf(judged.data, guest), gaps, judged, offlineGaps(inventory, new Set([guest.node])));
 }
 
 /** @param targets the targets to show */

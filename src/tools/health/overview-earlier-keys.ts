@@ -5,8 +5,11 @@ import { shareOf } from '../../answer/units.ts';
 import { byText, vmidOf } from '../../api/lenient.ts';
 import { optional, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
+import { writeStopsOf } from '../../health/subject/write-stops.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { dependenciesOf } from '../../pve/needs/dependencies.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
+import { stateAndRoom, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 
@@ -38,7 +41,14 @@ export const EARLIER = {
   },
   sections: {
     storages: deprecated(
-      table({ storage: text(), nodes: list(), state: text(), used: percent(), free: bytes(), total: bytes() }),
+      table({
+        storage: text(),
+        nodes: list(),
+        state: text(),
+        used: percent(),
+        free: bytes('unused, with any reserve; list_storage shows what can be written'),
+        total: bytes(),
+      }),
     ),
     tasks: deprecated(
       table({ state: text(), type: text(), id: text(), node: text(), user: text(), start: time(), status: text() }),
@@ -72,8 +82,24 @@ function tally(words: readonly string[]): readonly string[] | undefined {
   return nonEmpty(counts);
 }
 
+/** From what the checks have read already. */
+function writeStopsIn({ inventory, facts, verdict }: Examination): readonly WriteStop[] {
+  return inventory.nodes.flatMap(({ node }) => {
+    const pools = {
+      zfs: facts.zfsPools.data?.get(node),
+      thin: facts.thinPools.data?.get(node),
+      groups: facts.volumeGroups.data?.get(node),
+    };
+    const parts = { inventory, definitions: facts.definitions.data ?? [], ...pools };
+    const list = dependenciesOf({ node, storages: 'all' }, parts);
+    return writeStopsOf({ list, parts }, [...verdict.findings, ...verdict.accepted]);
+  });
+}
+
 /** The unreachable and the fullest storages; the running and the failed tasks. */
-export function earlierSections({ facts: { storages, running, ended } }: Examination) {
+export function earlierSections(examination: Examination) {
+  const { storages, running, ended } = examination.facts;
+  const stops = writeStopsIn(examination);
   const all = storages.data ?? [];
   const nodesOf = ({ shared, nodes }: Storage): readonly string[] => (shared ? ['shared'] : nodes);
   const unreachable = [
@@ -85,7 +111,7 @@ export function earlierSections({ facts: { storages, running, ended } }: Examina
   const fullest = all
     .flatMap((s) =>
       s.state === 'available' && s.total !== undefined && s.used !== undefined
-        ? [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), free: Math.max(0, s.total - s.used) }]
+        ? [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), ...stateAndRoom(s, stops, Math.max(0, s.total - s.used)) }]
         : [],
     )
     .sort((a, b) => (b.used ?? 0) - (a.used ?? 0));

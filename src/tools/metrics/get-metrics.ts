@@ -160,6 +160,7 @@ export const getMetrics = defineTool({
               ),
             ]
           : []),
+        ...(target.kind === 'storage' ? [see('list_storage', `node=${target.node} shows how much can still be written.`)] : []),
         ...(call.journal === 'allowed' ? journalSteps(target, asked, circumstances.data, onset) : []),
       ],
     };

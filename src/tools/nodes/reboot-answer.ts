@@ -6,13 +6,13 @@ import { fanOut } from '../../api/fan-out.ts';
 import { propertiesOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { Found } from '../../findings/check.ts';
+import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import { unseenServersNote } from '../../models/placement/lost-storages.ts';
 import { configuredGuests, memoryNote } from '../../models/placement/model.ts';
 import { type BootChecks, byCheckAndObject } from '../../models/placement/next-boot.ts';
 import { readPlacementOf } from '../../models/placement/read-placement.ts';
 import { readMissingImages } from '../../models/placement/read-start-facts.ts';
-import { readStoppedPools } from '../../models/placement/read-stopped-pools.ts';
 import {
   ACTIONS,
   type Action,
@@ -30,10 +30,13 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
+import { STOP_WORDS, stopOf } from '../../pve/storage/write-stop.ts';
 import { describeServer } from '../../pve/storage-map/map-text.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { judgeTargets, storagesUsedBy } from '../common/judge-targets.ts';
 
 const POLICIES: Readonly<Record<ShutdownPolicy, string>> = {
   migrate: 'HA moves its guests away first, and the shutdown waits until all have left',
@@ -106,17 +109,21 @@ export async function readReboot(
   const policy = options.data === undefined || model.ha === undefined ? undefined : isPolicy(named) ? named : 'conditional';
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
   const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
-  const used = configuredGuests(model, running).flatMap(({ config }) => config.disks.flatMap(({ storage }) => storage ?? []));
-  const pools = await readStoppedPools(call, inventory, node, used);
-  const onCeph = [...(model.facts.stoppages ?? [])].filter(([storage]) => used.includes(storage));
-  const stoppedPools = [...pools.data, ...onCeph.map(([storage, { why }]) => `storage ${storage} (${why})`)];
+  const used = storagesUsedBy(model, running);
+  const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) => used.includes(s.storage));
+  const others = model.online.map((host) => host.node).filter((name) => name !== node);
+  const [stops, judged] = await Promise.all([
+    readWriteStops(call, inventory, { storages, node }),
+    judgeTargets(call, model, running, others),
+  ]);
+  const writeStops = storages.flatMap((storage) => stopOf(storage, stops.data) ?? []);
   const report = {
-    ...rebootOf({ model, node, policy, pending: changes, lostImages: images.data, stoppedPools, ...checked.data }),
+    ...rebootOf({ model: judged.data, node, policy, pending: changes, lostImages: images.data, writeStops, ...checked.data }),
     tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
     hasNetworkChanges: network.data?.data.pending !== undefined,
     setPolicy: policy,
   };
-  return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, pools, checked);
+  return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, stops, judged, checked);
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {
@@ -194,7 +201,8 @@ function dangersOf(reboot: Reboot): string[] {
   if (harms.length > 0) parts.push(`at boot: ${titlesOf(harms)}`);
   if (undecided.length > 0) parts.push(`unknown what HA does with ${vmidsOf(undecided)}`);
   if (unread.length > 0) parts.push(`${vmidsOf(unread)} not checked`);
-  for (const pool of reboot.stoppedPools) parts.push(`${pool} takes no writes, so its guests may not come back`);
+  for (const { storage, extent } of reboot.writeStops)
+    parts.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
   if (reboot.isCutShort) parts.push('some checks for the next start are incomplete');
   if (!model.facts.allGuests) parts.push('some guests may be hidden');
   return parts;

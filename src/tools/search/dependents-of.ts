@@ -1,10 +1,11 @@
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { dependentGuest } from '../../models/placement/dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from '../../models/placement/impact.ts';
 import { describeLostStorages } from '../../models/placement/loss-text.ts';
 import { configuredGuests } from '../../models/placement/model.ts';
+import { lossOf } from '../../models/placement/node-loss.ts';
 import {
   candidateGuests,
   type DependencyTarget,
@@ -16,10 +17,11 @@ import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
-import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';
 import type { PageRequest } from '../common/define-tool.ts';
+import { judgeTargets } from '../common/judge-targets.ts';
 
 /** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, as cursor paging requires. */
 const RUNNING = 1;
@@ -35,6 +37,18 @@ export interface Dependents {
   readonly next: readonly Words[];
 }
 
+/** HA can't start a guest from a replica whose storage takes no writes. */
+async function withJudgedReplicas(call: Call, facts: Reading<ImpactFacts>): Promise<Reading<ImpactFacts>> {
+  const { loss, target, inventory, replication = [] } = facts.data;
+  if (loss === undefined) return facts;
+  const guests = inventory.guests.filter(
+    ({ node, vmid }) => node === target.id && replication.some(({ job }) => job.vmid === vmid),
+  );
+  const nodes = onlineNodes(inventory).filter((node) => node !== target.id && replication.some(({ job }) => job.target === node));
+  const judged = await judgeTargets(call, loss.model, guests, nodes);
+  return withGaps({ ...facts.data, loss: lossOf(judged.data, target.id) }, facts, judged);
+}
+
 /**
  * Finds the dependents of a node, storage, bridge, VNet, VLAN or mapping. Sends one request per candidate guest, running guests
  * first. If time runs out, returns a cursor for the rest.
@@ -44,7 +58,7 @@ export async function dependentsOf(call: Call, text: string, page: PageRequest):
   const inventory = await readInventory(call);
   const nodes = inventory.nodes.map(({ node }) => node);
   const target = typed.kind === 'node' ? { ...typed, id: speltAs(typed.id, nodes) } : typed;
-  const facts = await readImpactFacts(call, target, inventory);
+  const facts = await withJudgedReplicas(call, await readImpactFacts(call, target, inventory));
   const candidates = candidateGuests(facts.data);
   const readable = new Set(readableGuests(inventory).map((g) => g.vmid));
   const rows: { key: SortKey; dependent: Dependent }[] = [];

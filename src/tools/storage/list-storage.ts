@@ -5,12 +5,11 @@ import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { isAbout } from '../../health/subject/subject.ts';
-import { type JudgedDependency, WRITE_STOPS } from '../../health/subject/write-stops.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import { readCephStorages } from '../../pve/needs/ceph-storages.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
+import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
@@ -23,6 +22,7 @@ import {
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
+import { STOPPED_STATES, stateAndRoom } from '../../pve/storage/write-stop.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -39,8 +39,9 @@ import {
   stepToFacts,
   worstFinding,
 } from '../common/show-findings.ts';
-import { copiesNotes, withinCeph } from './storage-on-ceph.ts';
+import { copiesNotes } from './storage-on-ceph.ts';
 
+const WRITE_STOPS = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
 
 export const listStorage = defineTool({
@@ -94,19 +95,21 @@ export const listStorage = defineTool({
     const wanted = args.state === 'unwritable' || args.state === 'impaired' ? 'available' : args.state;
     const wantsSpace = wanted === undefined || wanted === 'available';
     const defined = wantsSpace ? definitions.data.filter(({ storage }) => reported.some((s) => s.storage === storage)) : [];
-    const [live, ceph] = await Promise.all([
-      readVerifiedState(call, wantsSpace ? reported : reported.filter((s) => s.shared), inventory),
-      readCephStorages(call, inventory, defined),
-    ]);
-    const { silent } = live.data;
+    const shared = reported.filter((s) => s.shared);
+    const measured = wantsSpace ? await readFreeSpace(call, reported, inventory) : undefined;
+    const live = measured ?? (await readVerifiedState(call, shared, inventory));
+    const { silent, isConfirmed } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
     const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
-    const { data: examined, ...unexamined } = await examineStorages(call, inventory, { storages: candidates, silent, node });
-    const stateOf = (storage: Storage): string => writeStopOf(storage, examined.stopped) ?? storage.state;
-    const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
-    const free = new Map(
-      [...withinCeph(live.data.free, ceph.data, defined)].map(([s, left]) => [s, stateOf(s) === 'unwritable' ? 0 : left]),
+    const { data: examined, ...unexamined } = await examineStorages(
+      call,
+      inventory,
+      { storages: candidates, silent, node },
+      'causes',
     );
+    const stateOf = (storage: Storage): string => stateAndRoom(storage, examined.stops).state;
+    const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
+    const free = new Map(found.map((s) => [s, stateAndRoom(s, examined.stops, live.data.free.get(s)).free]));
     const unsure =
       args.state === undefined || args.state === 'disabled'
         ? []
@@ -118,12 +121,11 @@ export const listStorage = defineTool({
     const away = found.filter((s) => hasState(s, 'inactive'));
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
-    const gaps = mergeGaps(definitions, live, ceph, reportGaps(inventory, asked), unexamined, journal);
+    const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
     const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
     const space = room(found, free);
     // The inventory goes on calling a storage available for five minutes after it has stopped answering.
-    const isConfirmed = live.problems.length === 0 && live.why === undefined;
     const states = args.state === undefined ? counts(found, stateOf, isInDoubt || !isConfirmed) : ` (state: ${args.state})`;
     const opening = `${amount(found, all, definitions)}${states}${isConfirmed ? '' : "; some states couldn't be confirmed"}`;
     const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
@@ -156,7 +158,7 @@ export const listStorage = defineTool({
       ],
       notes: [
         ...line.notes,
-        ...copiesNotes(ceph.data, defined),
+        ...copiesNotes(measured?.data.map, defined),
         ...(worst === undefined ? [] : space.map(asSentence)),
         ...infoNotes(examined),
         ...(sharing.length === 0
@@ -176,12 +178,6 @@ export const listStorage = defineTool({
 /** A shared storage can be available on some nodes, and inactive on others. */
 function hasState(storage: Storage, state: Storage['state']): boolean {
   return storage.state === state || (state === 'inactive' && storage.unreachableFrom.length > 0);
-}
-
-/** A shared storage has one row, which shows the worst that any of its nodes has. */
-function writeStopOf({ storage, nodes }: Storage, stopped: readonly JudgedDependency[]): string | undefined {
-  const own = stopped.filter(({ name, node = '' }) => name === storage && nodes.includes(node));
-  return WRITE_STOPS.find((state) => own.some(({ writeStop }) => writeStop === state));
 }
 
 /** Sort order of storage states. Within a state, the fullest storage comes first. */
@@ -247,12 +243,12 @@ function amount(found: readonly Storage[], all: readonly Storage[], definitions:
 }
 
 /** The free space, with each file system counted once; nothing if there is none or it is unknown. */
-function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number>): readonly string[] {
+function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number | undefined>): readonly string[] {
   const sum = (of: readonly Storage[]): number => byFileSystem(of).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
   const left = sum(storages);
   if (left === 0) return [];
   const forBackups = sum(storages.filter((s) => s.content.includes('backup')));
-  const least = storages.some((s) => s.state === 'available' && !free.has(s)) ? 'at least ' : '';
+  const least = storages.some((s) => s.state === 'available' && free.get(s) === undefined) ? 'at least ' : '';
   const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
   return [`${least}${formatBytes(left)} free in total${backups}`];
 }

@@ -3,6 +3,7 @@
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { shortenError } from '../../../logs/error-line.ts';
 import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
+import { stopOf, stopText } from '../../../pve/storage/write-stop.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import type { Replica } from '../model.ts';
 import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
@@ -36,7 +37,8 @@ export const LOCAL_STORAGE_RULES: readonly Rule<GuestOnTarget>[] = [
   ['storages', 'unknown', 'unknown', 'yes', (t) => transferThat(t, 'live', 'unknown')],
   ['storages', 'yes', 'no', 'yes', (t) => unlessLive(t, 'no')],
   ['storages', 'yes', 'unknown', 'yes', (t) => unlessLive(t, 'unknown')],
-  ['storages', 'no', 'no', 'no', stoppedPool],
+  ['storages', 'no', 'no', 'no', (t) => failingWrites(t, true)],
+  ['storages', 'unknown', 'unknown', 'unknown', (t) => failingWrites(t, false)],
   ['target storage', 'yes', 'yes', 'yes', (t) => transferThat(t, 'offline', 'yes') ?? transferThat(t, 'live', 'yes')],
   // Thin volumes may need less than their full size.
   ['space', 'risky', 'risky', 'yes', tooLittleSpace],
@@ -71,9 +73,11 @@ function storagesOf({ parsed }: GuestOnTarget, applies: (volume: Volume) => bool
   return [...new Set(parsed.volumes.filter(applies).flatMap(({ on }) => on?.storage ?? []))];
 }
 
-function stoppedPool({ parsed, host }: GuestOnTarget): string | undefined {
-  const [pool] = parsed.model.facts.stoppedPools?.get(host.node) ?? [];
-  return pool && `${pool} on ${host.node} takes no writes`;
+function failingWrites({ parsed, host }: GuestOnTarget, isCertain: boolean): string | undefined {
+  const stop = copiedVolumes(parsed)
+    .flatMap(({ storage = '' }) => stopOf({ storage, nodes: [host.node] }, parsed.model.facts.writeStops) ?? [])
+    .find(({ extent }) => (extent === 'all') === isCertain);
+  return stop && `storage ${stop.storage} on ${host.node} ${stopText(stop)}`;
 }
 
 function storagesThat(state: 'missing' | 'unknown', onTarget: GuestOnTarget, storages: readonly string[]): string | undefined {

@@ -4,6 +4,7 @@ import { inSentence } from '../../../answer/units.ts';
 import { atLeast } from '../../../api/release.ts';
 import type { StorageRow } from '../../../pve/inventory/read-inventory.ts';
 import { LUN_PLUGINS } from '../../../pve/inventory/storage-kinds.ts';
+import { stopOf } from '../../../pve/storage/write-stop.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { type MoveVerdict, RANK } from '../verdict.ts';
 import { type GuestOnTarget, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
@@ -45,7 +46,10 @@ export interface Transfer {
 export function transferOf({ parsed, host }: GuestOnTarget, volumes: readonly Volume[], way: 'live' | 'offline'): Transfer {
   if (parsed.model.ha?.resources.has(parsed.guest.vmid) === true)
     return { verdict: 'no', detail: `${volumeNames(volumes)}: ${host.node} lacks that storage, and HA can't choose another` };
-  const writable = [...host.storages.values()].filter(({ storage }) => parsed.model.facts.stoppages?.has(storage) !== true);
+  const { stoppages, writeStops } = parsed.model.facts;
+  const writable = [...host.storages.values()]
+    .filter(({ storage }) => stoppages?.has(storage) !== true)
+    .filter(({ storage }) => stopOf({ storage, nodes: [host.node] }, writeStops) === undefined);
   const chosen = new Set<string>();
   let unknown: Transfer | undefined;
   for (const together of groupBy(volumes, ({ storage }) => storage).values()) {

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { askLive } from '../../../test/support/live-cluster.ts';
-import { GIB } from '../../../test/support/small-cluster.ts';
+import { rowsOf } from '../../../src/api/lenient.ts';
+import { askSmall } from '../../support/ask-small-cluster.ts';
+import { askLive } from '../../support/live-cluster.ts';
+import { GIB } from '../../support/small-cluster.ts';
 
 const ZFS = { type: 'zfspool', pool: 'tank/guests' };
 const THIN = { type: 'lvmthin', vgname: 'pve', thinpool: 'data' };
@@ -61,4 +63,27 @@ test.each([
   const directory = { type: 'dir', path };
   const { answer } = await askLive(twoNodesWith(directory), 'check_capacity', { disk: '10G', node: 'n1' });
   expect(answer).toMatchObject({ candidates: [{ fits }] });
+});
+
+test.each([
+  ['SUSPENDED', []],
+  ['DEGRADED', ['n2']],
+])('with a pool there that is %s, a reboot plan moves a guest to %j', async (health, nodes) => {
+  const { answer } = await askLive(twoNodesWith(ZFS, health), 'get_node_status', { node: 'n1', sections: ['reboot'] });
+  expect(rowsOf(answer['reboot_guests']).flatMap(({ to }) => to ?? [])).toEqual(nodes);
+});
+
+test.each([
+  ['SUSPENDED', true],
+  ['DEGRADED', false],
+])("a replica on a pool that is %s is an obstacle at a node's loss: %s", async (health, isObstacle) => {
+  const guests = { 100: { ha: 'started', replicas: { n2: {} }, config: { scsi0: 'tank:vm-100-disk-0,size=1G' } } };
+  const pools = { '/nodes/n2/disks/zfs': [{ name: 'tank', health }] };
+  const { text } = await askSmall(
+    { nodes: { n1: {}, n2: {}, n3: {} }, guests },
+    'search_inventory',
+    { depends_on: 'node:n1' },
+    pools,
+  );
+  expect(text.includes('takes no writes'), text).toBe(isObstacle);
 });

@@ -1,0 +1,32 @@
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { readWriteStops } from '../../health/subject/examine-storages.ts';
+import { configuredGuests, type Model, modelOf } from '../../models/placement/model.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
+
+/** Gives a model the checks' verdicts on the local storages that these guests would need on these nodes. */
+export async function judgeTargets(
+  call: Call,
+  model: Model,
+  guests: readonly Guest[],
+  nodes: readonly string[],
+): Promise<Reading<Model>> {
+  const { inventory, storages: definitions = [] } = model.facts;
+  const local = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
+  const used = storagesUsedBy(model, guests).filter((name) => model.storages.get(name)?.shared !== true);
+  const storages = nodes.flatMap((node) => {
+    const here = storagesOf(node, local);
+    const same = here.filter(({ storage }) => used.includes(storage));
+    // If the node lacks one of them, any other could become the target storage.
+    return same.length < used.length ? here : same;
+  });
+  const stops = await readWriteStops(call, inventory, { storages });
+  return withGaps(modelOf({ ...model.facts, writeStops: stops.data }), stops);
+}
+
+export function storagesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {
+  const disks = configuredGuests(model, guests).flatMap(({ config }) => config.disks);
+  const written = disks.filter(({ kind }) => kind !== 'cdrom');
+  return [...new Set(written.flatMap(({ storage }) => storage ?? []))];
+}
