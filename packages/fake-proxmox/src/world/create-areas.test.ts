@@ -115,10 +115,10 @@ describe('findings for the health checks', () => {
     const [first, second] = [versions('pve1'), versions('pve2')];
     expect(first.get('pve-manager')?.OldVersion).not.toBe(second.get('pve-manager')?.OldVersion);
     expect(first.get('smartmontools')).toEqual(second.get('smartmontools'));
-    const newest = 'proxmox-kernel-6.17.4-2-pve-signed';
+    const newest = 'proxmox-kernel-7.0.14-30-pve-signed';
     expect(second.get(newest)?.CurrentState).toBe('Installed');
     expect(second.get('proxmox-ve')?.RunningKernel).toBe('6.17.4-2-pve');
-    expect(first.get('proxmox-ve')?.RunningKernel).toBe('6.17.4-2-pve');
+    expect(first.get('proxmox-ve')?.RunningKernel).toBe('7.0.14-30-pve');
 
     expect(row('/nodes/pve2/time').time).toBe(now + 47);
     expect(row('/nodes/pve1/time')).toEqual({ localtime: now + 3600, time: now, timezone: 'Europe/Berlin' });
