@@ -60,8 +60,8 @@ export function otherEntries(config: GuestConfig): readonly (readonly [string, C
     if (SUMMARIZED.has(key) || isDiskOrNicKey(key, config.type)) continue;
     // Addresses from `ipconfigN` already appear in the interface's row.
     if (/^ipconfig\d+$/.test(key) && config.nics.some((nic) => nic.key === key.replace('ipconfig', 'net'))) continue;
-    // The summary already shows the creation time.
-    const shown = key === 'meta' ? value.replace(/(?:^|,)ctime=\d+/, '').replace(/^,/, '') : value;
+    // The summary already shows the creation time. `rtime`, when the guest got its uid, would be mistaken for it.
+    const shown = key === 'meta' ? value.replace(/(?:^|,)[cr]time=\d+/g, '').replace(/^,/, '') : value;
     if (shown !== '') rest[key] = shown;
   }
   for (const { key, value } of config.rawLines) {
