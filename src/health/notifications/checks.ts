@@ -16,11 +16,7 @@ import { type Check, defineCheck, type Undecided } from '../engine/define-check.
 /** A relay's outage or greylisting is over sooner. */
 const STUCK_MAIL_S = 2 * DAY;
 
-/** Nobody switches a job's notifications off by accident. */
-const SILENCED: Pick<Finding, 'severity' | 'remark'> = {
-  severity: 'info',
-  remark: "switch the job's notifications on under Datacenter > Backup, unless something else watches it",
-};
+const SWITCH_ON = "switch the job's notifications on under Datacenter > Backup, unless something else watches it";
 
 /** Health checks for notification targets, matchers and metric servers. */
 export const notificationChecks: readonly Check[] = [
@@ -147,7 +143,7 @@ export const notificationChecks: readonly Check[] = [
           ...unreported(failure, matchers),
           causedBy,
         })),
-        ...silenced.map((failure) => ({ ...unreported(failure, 'the job has notification-mode none'), ...SILENCED })),
+        ...silenced.map((failure) => ({ ...unreported(failure, 'the job has notification-mode none'), remark: SWITCH_ON })),
       ];
     },
   }),
@@ -225,7 +221,7 @@ export const notificationChecks: readonly Check[] = [
   }),
 ];
 
-interface Failure extends Omit<FailingJob, 'schedule'> {
+interface Failure extends FailingJob {
   readonly fault: string;
   readonly what: string;
 }

@@ -1,8 +1,5 @@
 /** The `group-filter` of sync and tape jobs: `type:vm`, `group:ct/200` or `regex:^vm/1`, each optionally after `exclude:`. */
-import { Script } from 'node:vm';
-import { LIMIT_MS } from '../../util/time/limits.ts';
-
-const MATCH_ALL = new Script('names.map((name) => pattern.test(name))');
+import { regexMatches } from '../../util/words/rust-regex.ts';
 
 /**
  * Decides for each group, such as `vm/100`, whether the filters select it: any include must match, and no exclude. The verdict is
@@ -32,13 +29,5 @@ function matchesOf(filter: string, names: readonly string[]): readonly boolean[]
   const [, kind, value = ''] = /^(type|group|regex):(.*)$/s.exec(filter) ?? [];
   if (kind === 'type') return names.map((name) => name.startsWith(`${value}/`));
   if (kind === 'group') return names.map((name) => name === value);
-  // Rust's POSIX classes and class operators would be read differently here, without an error.
-  if (kind === undefined || /\[:|&&|--|~~/.test(value)) return undefined;
-  try {
-    // The flag `u` turns escapes that only Rust knows into errors; `\-` and `\_` are harmless.
-    const pattern = new RegExp(value.replaceAll('\\-', '\\x2d').replaceAll('\\_', '_'), 'u');
-    return MATCH_ALL.runInNewContext({ pattern, names }, { timeout: LIMIT_MS.groupFilter });
-  } catch {
-    return undefined;
-  }
+  return kind === 'regex' ? regexMatches(value, names) : undefined;
 }

@@ -1,4 +1,5 @@
 import { type Coverage, runsWithin } from '../../util/time/schedule.ts';
+import { regexMatches } from '../../util/words/rust-regex.ts';
 import { unknownText } from '../inventory/unknown-settings.ts';
 import { type Condition, combined, type Expression, expressionText, plainValue, unknownIn } from './match-expression.ts';
 import type { NotificationMatcher, Notifications } from './read-notifications.ts';
@@ -10,7 +11,8 @@ export interface FailingJob {
   readonly id: string | undefined;
   /** The type of the notification: `vzdump`, `replication` or `fencing`. */
   readonly type: string;
-  readonly schedule: string | undefined;
+  /** Without one, it can fail at any hour. */
+  readonly schedule?: string | undefined;
 }
 
 /** Where a backup job's notifications go. No matcher sees its own mail. */
@@ -27,19 +29,15 @@ export function workingMatchers({ targets, matchers }: Notifications): readonly 
   return matchers.filter((matcher) => matcher.enabled && matcher.targets.some((name) => live.has(name)));
 }
 
-/** Whether it is certain that no matcher passes on a failure of the job, at whatever hour it fails. */
-export function isUnheard(job: Omit<FailingJob, 'schedule'>, notifications: Notifications): boolean {
-  return workingMatchers(notifications).every((matcher) => sendsFor(matcher.when, { ...job, schedule: undefined }) === 'never');
+/** Whether it is certain that no matcher passes on a failure of the job. */
+export function isUnheard(job: FailingJob, notifications: Notifications): boolean {
+  return workingMatchers(notifications).every((matcher) => sendsFor(matcher.when, job) === 'never');
 }
 
 /** The matchers whose unknown settings decide whether anyone hears of the job's failure. */
-export function undecidedMatchers(
-  job: Omit<FailingJob, 'schedule'>,
-  notifications: Notifications,
-): readonly NotificationMatcher[] {
-  const anyHour = { ...job, schedule: undefined };
-  const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, anyHour) !== 'never');
-  return possible.every(({ when }) => unknownIn(openPart(when, anyHour)).length > 0) ? possible : [];
+export function undecidedMatchers(job: FailingJob, notifications: Notifications): readonly NotificationMatcher[] {
+  const possible = workingMatchers(notifications).filter(({ when }) => sendsFor(when, job) !== 'never');
+  return possible.every(({ when }) => unknownIn(openPart(when, job)).length > 0) ? possible : [];
 }
 
 /** Describes who is notified when the job fails, e.g. `mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)`. */
@@ -110,8 +108,9 @@ function holds({ kind, value }: Condition, { id, type, schedule }: FailingJob): 
   if (name !== 'type' && name !== 'job-id') return 'sometimes';
   const own = name === 'type' ? type : id;
   if (own === undefined) return 'never';
-  if (how !== 'exact') return 'sometimes';
-  return wanted.split(/\s*,\s*/).includes(own) ? 'always' : 'never';
+  const matches = how === 'exact' ? wanted.split(/\s*,\s*/).includes(own) : regexMatches(wanted, [own])?.[0];
+  if (matches === undefined) return 'sometimes';
+  return matches ? 'always' : 'never';
 }
 
 /** An SMTP target talks to its server itself, without the node's Postfix. */

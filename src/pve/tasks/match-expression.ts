@@ -30,13 +30,19 @@ const OF_MATCHER: KnownSettings = {
 };
 const OF_OPERATOR: KnownSettings = { keys: ['all-of', 'any-of', 'one-of', 'not', 'constant', 'match'] };
 const OF_CONDITION: KnownSettings = { keys: ['severities', 'field', 'values', 'regex', 'schedule'], choices: { type: KINDS } };
+const KNOWN_VALUES: Readonly<Record<Condition['kind'], RegExp>> = {
+  // A list that has `error` takes a failure, whatever else it has.
+  severity: /\berror\b|^(?:info|notice|warning|unknown|[, ])*$/,
+  field: /^(?:exact|regex):[^=]+=./,
+  calendar: /./,
+};
 const UNREADABLE: Expression = { kind: 'unknown', settings: ['expression'] };
 
 export function expressionOf(matcher: Raw): Expression {
   const settings = unknownSettings(matcher, OF_MATCHER);
   if (settings.length > 0) return { kind: 'unknown', settings };
   if (matcher['expression']) return parseExpression(matcher['expression']);
-  const parts = KINDS.flatMap((kind) => texts(matcher[`match-${kind}`]).map((value) => ({ kind, value })));
+  const parts = KINDS.flatMap((kind) => texts(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
   // Without conditions, a matcher matches everything, even if it is inverted.
   if (parts.length === 0) return { kind: 'constant', matches: true };
   const part = combined(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
@@ -69,11 +75,15 @@ function parseCondition(row: Raw): Expression {
   const settings = unknownSettings(row, OF_CONDITION);
   if (settings.length > 0) return { kind: 'unknown', settings };
   const { type: kind, severities, schedule, field, values, regex } = row;
-  if (kind === 'severity') return { kind, value: texts(severities).join() };
-  if (kind === 'calendar') return { kind, value: texts(schedule).join() };
+  if (kind === 'severity') return conditionOf(kind, texts(severities).join());
+  if (kind === 'calendar') return conditionOf(kind, texts(schedule).join());
   if (kind !== 'field') return UNREADABLE;
   const how = regex === undefined ? 'exact' : 'regex';
-  return { kind, value: `${how}:${cleaned(field)}=${texts(regex ?? values).join()}` };
+  return conditionOf(kind, `${how}:${cleaned(field) ?? ''}=${texts(regex ?? values).join()}`);
+}
+
+function conditionOf(kind: Condition['kind'], value: string): Expression {
+  return KNOWN_VALUES[kind].test(value) ? { kind, value } : { kind: 'unknown', settings: [`${kind}=${value}`] };
 }
 
 export function combined(kind: Combination['kind'], parts: readonly Expression[]): Expression {

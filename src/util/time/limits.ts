@@ -52,7 +52,7 @@ export const LIMIT_MS = {
   /** A datastore's disks may be asleep. */
   spinUp: 15_000,
   /** The pattern is the administrator's, and one that the server matches in linear time can take years here. */
-  groupFilter: 200,
+  regex: 200,
 
   // Requests
   /** Short if there is another entry node to try, otherwise long enough for a distant node. */

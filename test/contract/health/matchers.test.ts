@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseMatchers, parseTargets } from '../../../src/pve/tasks/read-notifications.ts';
+import { gradesOf } from '../../support/findings-of.ts';
 import { type GivenFacts, job } from '../../support/health-facts.ts';
 import { expectUndecided, findingsOf, undecidedIn } from '../../support/undecided.ts';
 
@@ -19,6 +20,10 @@ test.each([
   [{ mode: 'most' }, 'mode=most'],
   [{ expression: '{"none-of":[]}' }, 'none-of'],
   [{ expression: 'severity = error' }, 'expression'],
+  [{ 'match-severity': 'critical' }, 'severity=critical'],
+  [{ 'match-severity': undefined, 'match-field': 'glob:type=vz*' }, 'glob:type=vz*'],
+  [{ expression: '{"match":{"type":"severity","severities":["critical"]}}' }, 'severity=critical'],
+  [{ expression: '{"match":{"type":"field","field":"type"}}' }, 'exact:type='],
 ])('a matcher with %j leaves open who hears of a failure', (more, setting) => {
   expectUndecided('PVE-M06', given([ONLY_INFO]), given([{ ...ONLY_INFO, ...more }]), setting);
 });
@@ -32,8 +37,8 @@ test('an unknown matcher may stand in for one whose target is gone', () => {
   expectUndecided('PVE-M02', given([{ target: 'gone' }, {}]), given([{ target: 'gone' }, NEW]), 'match-tag');
 });
 
-test('a job with notification-mode none is reported as a choice', () => {
-  expect(findingsOf('PVE-M06', given([{}], 'none'))).toMatchObject([{ fault: 'backup nightly', severity: 'info' }]);
+test('a job with notification-mode none tells nobody, whatever the matchers take', () => {
+  expect(gradesOf('M06', given([{}], 'none'))).toEqual(['warning']);
 });
 
 test('a job with an unknown notification-mode is not judged', () => {
