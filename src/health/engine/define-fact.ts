@@ -6,7 +6,6 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
-import type { Area } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
@@ -64,8 +63,6 @@ export interface HealthScope {
   readonly brief?: boolean | undefined;
   /** Set for an answer about one thing. It wakes no disk, and its first look lists only what its own node can reach. */
   readonly subject?: { readonly storages: readonly string[] | 'all'; readonly isFirstLook: boolean } | undefined;
-  /** The areas of the checks that were asked for. */
-  readonly areas?: ReadonlySet<Area> | undefined;
   /** Without a budget, guests are read in vmid order until time runs out. */
   readonly budget?: Budget | undefined;
   /** The guest that the call is limited to, if any. In that case, `node` is the node that hosts it. */

@@ -46,15 +46,15 @@ test('a journal without an attempt resolves nothing', async () => {
 });
 
 test('without the journal, only an older node is checked', async () => {
-  expect(await read(h.as('auditor'), [])).toMatchObject({ data: undefined, omissions: [{ skipped: 'absent' }] });
+  expect(await read(h.as('auditor'), [])).toMatchObject({ data: undefined, omissions: [{ skipped: 'unable' }] });
   const older = await openHarness({ ...SMALL, release: '9.2.11' });
   onTestFinished(() => older.close());
   expect(await read(older, [])).toEqual({ data: { failures: [], isConclusive: true }, omissions: [] });
 });
 
-test('a call about notifications counts a closed journal as a gap', async () => {
-  const { structured } = await h.as('auditor').call('check_health', { area: 'notifications' }, { form: 'structured' });
+test.each([{ area: 'notifications' }, {}])('check_health %j counts a closed journal as a gap', async (args) => {
+  const { structured } = await h.as('auditor').call('check_health', args, { form: 'structured' });
   expect(structured?.['incomplete_checks']).toContainEqual(
-    expect.objectContaining({ run: 'no', why: expect.stringContaining('Sys.Syslog') }),
+    expect.objectContaining({ checks: 'M08', run: 'no', why: expect.stringContaining('Sys.Syslog') }),
   );
 });

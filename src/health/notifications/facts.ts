@@ -4,7 +4,6 @@ import { atLeast, parseRelease } from '../../api/release.ts';
 import { type Undelivered, undeliveredIn } from '../../pve/backups/undelivered.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import type { Fact, Facts, ReadContext } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
 import { whole } from '../engine/readings.ts';
 import { journalFacts, readLastDay } from '../journal/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
@@ -42,11 +41,9 @@ async function readDeliveries(context: ReadContext): Promise<Fact<Deliveries>> {
   const hasOlderNodes = (statuses.data?.size ?? 0) > updated.length;
   const omissions = [...(hasOlderNodes ? runs.omissions : []), ...statuses.omissions, ...journals.omissions];
   const hasSource = digests.length > 0 || (hasOlderNodes && runs.data !== undefined);
-  // A closed journal is a choice, so only a call about notifications counts it as a gap.
-  const isAsked = context.areas?.size === 1;
-  if (!hasSource && failures.length === 0) return { data: undefined, omissions: isAsked ? omissions.map(asGap) : omissions };
+  if (!hasSource && failures.length === 0) return { data: undefined, omissions };
   const hasSent = attempts.length > 0 || logs.some(({ task }) => !updated.includes(task.node));
-  return { data: { failures, isConclusive: hasSent && digests.length === updated.length }, omissions: omissions.map(asGap) };
+  return { data: { failures, isConclusive: hasSent && digests.length === updated.length }, omissions };
 }
 
 function hasWorker(version = ''): boolean {
@@ -59,12 +56,7 @@ async function readJournals(context: ReadContext, nodes: readonly string[]): Pro
   if (nodes.length === 0) return { data: [], omissions: [] };
   const why = await journalFacts.journal.whyAbsent(context.call);
   if (why !== undefined)
-    return { data: [], omissions: [{ why: `only the journal shows it, and ${why}`, nodes, skipped: 'absent' }] };
+    return { data: [], omissions: [{ why: `only the journal shows it, and ${why}`, nodes, skipped: 'unable' }] };
   const { data, omissions } = await readLastDay(context, nodes);
   return { data, omissions: omissions.map((omission) => ({ ...omission, what: journalFacts.journal.what })) };
-}
-
-/** A check whose fact is absent is neither run nor counted. */
-function asGap(omission: Omission): Omission {
-  return omission.skipped === 'absent' ? { ...omission, skipped: 'unable' } : omission;
 }

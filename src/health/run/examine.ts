@@ -55,13 +55,12 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
     : (await lacksQuorum(call, base))
       ? NO_BUDGET
       : budgetFor([...checks, ...causes], guestsToScan(place), nodesInScope(place).length);
-  const areas = new Set(checks.map(({ area }) => area));
   const absent = await absencesAmong(call, factsOf(checks));
   const possible = checks.filter(({ needs }) => !needs.some((name) => absent.has(name)));
   const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
   const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
-    readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, areas, advice: compareAdvice(checks, node) }),
+    readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, advice: compareAdvice(checks, node) }),
   ]);
   const { inventory } = current;
   const by = checkContext(call.now(), health.thresholds);

@@ -30,8 +30,8 @@ export function journalNotes(
 ): NotesAndSteps {
   const { data, omissions } = facts.journal;
   const hasAlarm = verdict.findings.some(({ severity }) => severity !== 'info');
-  const absence = [...omissions, ...facts.undelivered.omissions].find(({ skipped }) => skipped === 'absent');
-  const wasAsked = data !== undefined || omissions.length > 0 || absence !== undefined;
+  const absence = omissions.find(({ skipped }) => skipped === 'absent');
+  const wasAsked = data !== undefined || omissions.length > 0;
   const owesNote = isNamed && absence !== undefined;
   if (!wasAsked || (hasAlarm && !owesNote && !hasErrors)) return { notes: [], next: [] };
   const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
