@@ -38,3 +38,9 @@ test('many backups are summed by guest, largest first', () => {
     ]
   `);
 });
+
+test('guests with as many backups, of unknown size, are counted together', () => {
+  const vmids = [100, 101, 102, 103, 103].flatMap((vmid) => Array.from({ length: 7 }, () => vmid));
+  const volumes = parseVolumes(vmids.map((vmid, at) => ({ volid: `nas:${at}`, content: 'backup', vmid })));
+  expect(backupsByGuestNote(volumes)).toEqual(['Backups by guest: 103 has 14, 3 guests have 7 each.']);
+});

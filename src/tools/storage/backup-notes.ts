@@ -22,8 +22,9 @@ export function backupsByGuestNote(volumes: readonly Volume[]): readonly string[
   }));
   if (backups.length < MANY_BACKUPS || guests.length < 2) return [];
   const largestFirst = guests.toSorted((a, b) => b.size - a.size || b.count - a.count);
-  const amounts = largestFirst.map(
-    ({ vmid, count, size }) => `${vmid} has ${count}${size === 0 ? '' : ` (${formatBytes(size)})`}`,
+  const alike = groupBy(largestFirst, ({ count, size }) => (size === 0 ? `${count}` : `${count} (${formatBytes(size)})`));
+  const amounts = [...alike].flatMap(([amount, same]) =>
+    same.length > 2 ? `${same.length} guests have ${amount} each` : same.map(({ vmid }) => `${vmid} has ${amount}`),
   );
   return [`Backups by guest: ${shortList(amounts)}.`];
 }
