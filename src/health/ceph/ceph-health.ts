@@ -71,7 +71,7 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   return [...ofParts, ...whole].map((finding) => ({ ...finding, next, stopsWrites: writesStoppedBy(map, check, finding.on) }));
 }
 
-const ROTATE_KEYS =
+export const ROTATE_KEYS =
   "this is about Ceph's keys, not its data: rotate them with Proxmox's script pve-cephx-rotate-service-keys as the manual describes, since a wrong order locks clients out";
 
 /** All that Ceph says about its old keys is one problem, with one fix. */

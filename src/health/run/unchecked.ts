@@ -42,6 +42,8 @@ export function uncheckedOf(checks: readonly Check[], facts: HealthFacts): reado
   });
 }
 
+export const UNKNOWN_RULES = 'rules with unknown settings';
+
 /** The administrator can't fix these, so a report doesn't take them for lost visibility. */
 export function undecidedOf(
   checks: readonly Check[],
@@ -51,7 +53,7 @@ export function undecidedOf(
   return checks.flatMap((check) => {
     const reasons = check.undecided(facts).flatMap(({ on, why }) => (isInFocus(on) ? why : []));
     return unique(reasons).map(
-      (why): Unchecked => ({ check, why, what: 'rules with unknown settings', skipped: 'unable', whole: false, isUnread: true }),
+      (why): Unchecked => ({ check, why, what: UNKNOWN_RULES, skipped: 'unable', whole: false, isUnread: true }),
     );
   });
 }

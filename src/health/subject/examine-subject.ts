@@ -17,6 +17,7 @@ import { isDue, type SubjectOutline, type Symptom } from '../engine/when.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
+import { UNKNOWN_RULES, undecidedOf } from '../run/unchecked.ts';
 import { otherGuestsFor, readOtherGuests, withOtherGuests } from './other-guests.ts';
 import { checksFor, concerns, type Subject, symptomOf } from './subject.ts';
 import { type JudgedDependency, withWriteStops } from './write-stops.ts';
@@ -67,7 +68,11 @@ export async function examineSubject(
   function judge(checks: readonly Check[], facts: HealthFacts) {
     const focus = { node: undefined, vmid: undefined };
     const verdict = judgeHealth(checks, facts, { by, focus, guests: inventory.guests, acceptances });
-    return { ...verdict, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
+    const unchecked = [
+      ...verdict.unchecked.filter(({ what }) => what !== UNKNOWN_RULES),
+      ...undecidedOf(verdict.run, facts, ({ vmid }) => vmid === subject.guest?.vmid),
+    ];
+    return { ...verdict, unchecked, findings: verdict.findings.filter((found) => concerns(found, subject, list)) };
   }
 
   async function look(symptoms: readonly Symptom[]): Promise<HealthVerdict & Pick<SubjectExamination, 'symptoms'>> {

@@ -1,9 +1,9 @@
 import { inSentence } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, truncationGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import { hiddenData, missingData } from '../run/data-names.ts';
-import { gapsOf, isReportedElsewhere } from '../run/unchecked.ts';
+import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/unchecked.ts';
 
 /** What the checks couldn't read, besides what the answer reports already. */
 export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps {
@@ -24,7 +24,9 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
   const unexplained = untold.filter((one) => !isReportedElsewhere(one));
   const unread = missingData(unexplained);
   const reasons = unique(unexplained.map(({ why }) => String(why)));
+  const rules = unique(unchecked.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
+    unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
     gapsOf(untold, hiddenData, told.hidden),
     truncationGaps(
       unexplained.length > 0,

@@ -12,6 +12,7 @@ import {
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
+import { ROTATE_KEYS } from '../../health/ceph/ceph-health.ts';
 import { whatWasLogged } from '../../health/ceph/ceph-parts.ts';
 import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -33,7 +34,13 @@ import {
 import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import type { CephCheck, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
+import {
+  type CephCheck,
+  type CephPool,
+  type CephStatus,
+  type CephVersion,
+  isAboutOldKeys,
+} from '../../pve/ceph-map/parse-ceph.ts';
 import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { keepSilence } from '../../pve/needs/ceph-storages.ts';
@@ -183,7 +190,12 @@ export const getCephStatus = defineTool({
         crush,
         ...(config.data === undefined ? [] : [config.data]),
       ),
-      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map.data)],
+      notes: [
+        ...(status.data?.notes ?? []),
+        ...(data?.checks.some(isAboutOldKeys) ? [`As for the insecure key types and tickets, ${ROTATE_KEYS}.`] : []),
+        ...mixedVersions(versions.data ?? []),
+        ...roomNotes(map.data),
+      ],
       next:
         data === undefined
           ? []

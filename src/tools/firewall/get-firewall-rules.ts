@@ -50,6 +50,7 @@ const ruleColumns = {
   log: text(),
   comment: text(),
   errors: text('errors that the API reports for the rule'),
+  unknown_settings: list('unknown to this server, so the row may not show all that the rule does'),
 };
 
 export const getFirewallRules = defineTool({
@@ -292,6 +293,7 @@ function ruleRow(rule: FirewallRule) {
     ...rule,
     state: rule.enabled ? 'on' : 'off',
     icmp: rule.icmpType,
+    unknown_settings: rule.unknown,
   };
 }
 
