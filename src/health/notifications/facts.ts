@@ -55,8 +55,7 @@ function hasWorker(version = ''): boolean {
 async function readJournals(context: ReadContext, nodes: readonly string[]): Promise<Fact<readonly NodeDigest[]>> {
   if (nodes.length === 0) return { data: [], omissions: [] };
   const why = await journalFacts.journal.whyAbsent(context.call);
-  if (why !== undefined)
-    return { data: [], omissions: [{ why: `only the journal shows it, and ${why}`, nodes, skipped: 'unable' }] };
+  if (why !== undefined) return { data: [], omissions: [{ why: `only the journal shows it, and ${why}`, skipped: 'unable' }] };
   const { data, omissions } = await readLastDay(context, nodes);
   return { data, omissions: omissions.map((omission) => ({ ...omission, what: journalFacts.journal.what })) };
 }
