@@ -287,7 +287,7 @@ export function hasWorsened(comparison: Comparison): boolean {
 export function mayPass({ changes, newlyUnanswered, noLongerVisible }: Comparison): boolean {
   const alarms = changes.filter(isAlarm);
   // A repair that fails while the report waits belongs in this mail.
-  const underRepair = changes.filter(({ kind, finding }) => kind === 'held_back' && finding.isBeingMended === true);
+  const underRepair = changes.filter(({ kind, finding }) => kind === 'held_back' && finding.isBeingFixed === true);
   if ([...alarms, ...underRepair].some(({ finding, was }) => finding.mayPass === true && was !== 'warning')) return true;
   return newlyUnanswered.length > 0 || (noLongerVisible.length > 0 && alarms.length === 0);
 }

@@ -52,7 +52,7 @@ function findingsIn(trouble: Trouble, labelOf: Labeller): readonly CurrentFindin
       troubleSeverity: trouble.severity,
       causes: [...above.map(pointerTo), ...(found.finding.causedBy ?? []).filter(explains)],
       mayPass: found.check.mayPass === true && !hasLasted,
-      isBeingMended: found.finding.isBeingMended === true || (above.length > 0 && root.finding.isBeingMended === true),
+      isBeingFixed: found.finding.isBeingFixed === true || (above.length > 0 && root.finding.isBeingFixed === true),
     };
   });
 }

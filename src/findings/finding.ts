@@ -168,7 +168,7 @@ export interface Finding extends Advice {
   /** For a check that `mayPass`: for at least how many seconds the state has lasted, if that is known. */
   readonly lasted?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
-  readonly isBeingMended?: boolean | undefined;
+  readonly isBeingFixed?: boolean | undefined;
   /** Set if writes fail on the storage that it is about, or on those that rest on its object; `maybe` if it can't be traced to them. */
   readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
   /** Overrides the check's default severity. */

@@ -76,7 +76,7 @@ export interface CurrentFinding extends SavedFinding {
   /** True if it often ends within minutes, and nothing in its trouble has lasted longer. */
   readonly mayPass?: boolean | undefined;
   /** True if it, or the first cause of its trouble, is being fixed. */
-  readonly isBeingMended?: boolean | undefined;
+  readonly isBeingFixed?: boolean | undefined;
 }
 
 /** A finding of an earlier run that later ones couldn't check. */

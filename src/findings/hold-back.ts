@@ -42,7 +42,7 @@ export function holdsAfter({
     if (renamed.has(objectKey(finding)) || (old !== undefined && isInDoubt(old))) return 'unchecked';
     if (finding.check === 'PVE-B09' && withoutBackup.has(finding.on)) return 'unchecked';
     const hasWaited = old?.toldAs !== undefined;
-    return isEffect(finding) || (finding.isBeingMended === true && !hasWaited) ? 'held_back' : undefined;
+    return isEffect(finding) || (finding.isBeingFixed === true && !hasWaited) ? 'held_back' : undefined;
   };
 }
 

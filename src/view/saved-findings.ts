@@ -68,7 +68,7 @@ export function savedFindingsTag({
         causes,
         at,
         mayPass,
-        isBeingMended,
+        isBeingFixed,
         ...known
       }) => known,
     ),

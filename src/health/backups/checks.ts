@@ -56,7 +56,7 @@ export const backupChecks: readonly Check[] = [
           on: onGuest(c.guest),
           evidence: `${c.judged?.mayBeUnfinished ? 'at least ' : ''}${formatDuration(c.age ?? 0)} old, should be under ${formatDuration(c.allowed ?? 0)}`,
           causedBy: causesOf(c),
-          isBeingMended: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
+          isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
           command: c.isNodeOnline ? undefined : 'pvecm status',
         })),
   }),
@@ -82,7 +82,7 @@ export const backupChecks: readonly Check[] = [
         .filter(({ state }) => state === 'no-usable-backup-found')
         .map((c) => ({
           ...withoutBackup(c, usageOf(c.guest, facts.details?.get(c.guest.vmid)?.config), by.now),
-          isBeingMended: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
+          isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
         })),
   }),
   defineCheck({

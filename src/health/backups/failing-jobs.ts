@@ -104,7 +104,7 @@ function findingOf(runs: FailedRuns, fault: string, around: JobFacts): Finding {
     faultTitle: fault === last.node ? `on ${fault}` : `guest ${fault}`,
     severity: count < CRITICAL_STREAK || losesNothing || hasOtherBackups ? 'warning' : 'critical',
     at: last.start,
-    isBeingMended: isBackingUp(around, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
+    isBeingFixed: isBackingUp(around, { node: last.node, vmid: guests[0]?.vmid }, ({ id }) => id === job.id),
     causedBy: [
       ...guests.flatMap(ownCauses),
       ...(guests.length === 0 ? causedByJob(job, 'PVE-B04') : []),

@@ -54,7 +54,7 @@ export const replicationChecks: readonly Check[] = [
           severity: isRecent ? 'warning' : 'critical',
           lasted: overdueFor(r, replication, by),
           // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
-          isBeingMended: isRecent && failCount === 1,
+          isBeingFixed: isRecent && failCount === 1,
           causedBy: offlineEnds(r),
           remark: advice?.includes('re-create') ? `${WITHOUT_BASE} ${r.job.id}` : undefined,
         };
@@ -89,7 +89,7 @@ export const replicationChecks: readonly Check[] = [
                 on: onJob(r),
                 evidence: `last sync ${formatDuration(age)} ago, due every ${formatDuration(r.interval)}${run}`,
                 lasted: overdueFor(r, replication, by),
-                isBeingMended: running !== undefined,
+                isBeingFixed: running !== undefined,
                 causedBy: offlineEnds(r),
               },
             ]

@@ -164,7 +164,7 @@ function findingOf(node: string, open: Open, now: number): Finding {
         ? `${lasting}${isRebuilding ? ', and being rebuilt' : ''}`
         : `${is} when last seen ${age(stoppedAt)} ago; no later line shows it healthy`,
     stopsWrites: stoppedAt === undefined ? advice.stopsWrites : undefined,
-    isBeingMended: isRebuilding,
+    isBeingFixed: isRebuilding,
     state: { since: state.first, isOnset: state.isOnset, knownUntil: stoppedAt ?? now },
   };
 }

@@ -165,7 +165,7 @@ test.each<[string, string, GivenFacts, string]>([
 test('a report waits for the retry of a replication only after one failure, and with a current replica', () => {
   const states = [{ failCount: 1 }, { failCount: 2 }, { failCount: 1, lastSync: NOW - DAY }];
   const found = states.flatMap((state) => findingsOf('R01', copying(state)));
-  expect(found.map(({ isBeingMended }) => isBeingMended)).toEqual([true, false, false]);
+  expect(found.map(({ isBeingFixed }) => isBeingFixed)).toEqual([true, false, false]);
 });
 
 test.each(['R01', 'R04'])('%s names an offline node as its cause', (id) => {

@@ -213,12 +213,12 @@ test.each([
   ["by another job's schedule", { start: NOW - 2 * HOUR }, false],
   ['on another node', { start: NOW - HOUR / 2, node: 'n2' }, false],
   ['for one guest', { start: NOW - HOUR / 2, id: '100' }, false],
-])('whether a failed job is being mended by a backup that was started %s', (_, started, isBeingMended) => {
+])('whether a failed job is being mended by a backup that was started %s', (_, started, isBeingFixed) => {
   const own = job('own', { schedule: '02:00', nextRun: NOW + 19 * HOUR });
   const jobs = [own, job('other', { schedule: '05:00', nextRun: NOW + 22 * HOUR })];
   const failedRuns = [{ job: own, last: task('vzdump'), count: 1, since: NOW - DAY, isWhole: true, guests: [] }];
   const running = [task('vzdump', { state: 'running', id: undefined, ...started })];
-  expect(findings('PVE-B14', { ...cluster(), jobs, failedRuns, running })).toMatchObject([{ isBeingMended }]);
+  expect(findings('PVE-B14', { ...cluster(), jobs, failedRuns, running })).toMatchObject([{ isBeingFixed }]);
 });
 
 test('a job without retention shares the row of the root file system that it fills', () => {

@@ -100,7 +100,7 @@ describe('an effect of a known trouble', () => {
 });
 
 describe('what is being fixed', () => {
-  const fixing = found('B14', 'warning', { isBeingMended: true });
+  const fixing = found('B14', 'warning', { isBeingFixed: true });
   const task = found('T01', 'warning', { causedBy: [{ check: 'PVE-B14' }] });
 
   test('is never told if that works, and neither are its effects', () => {
@@ -215,8 +215,8 @@ describe('backups that vanish', () => {
 test.each<[string, Morning, Morning, boolean]>([
   ['a node that has just gone', [], [offline], true],
   ['a node that went too long ago for a reboot', [], [found('Q02', 'critical', { lasted: 40 * MINUTE })], false],
-  ['a replication that is about to be retried', [], [found('R01', 'warning', { isBeingMended: true })], true],
-  ['a failed job that is running again', [], [found('B14', 'warning', { isBeingMended: true })], false],
+  ['a replication that is about to be retried', [], [found('R01', 'warning', { isBeingFixed: true })], true],
+  ['a failed job that is running again', [], [found('B14', 'warning', { isBeingFixed: true })], false],
   ['an effect of a known outage', [offline], [offline, found('R01', 'warning', { causedBy: [{ check: 'PVE-Q02' }] })], false],
   [
     'a node with an effect that has lasted',
