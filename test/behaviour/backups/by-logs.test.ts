@@ -16,6 +16,8 @@ interface Run {
   readonly lines?: readonly string[];
   readonly options?: string;
   readonly task?: Row;
+  /** The log's length, if the node sends only some of it. */
+  readonly total?: number;
 }
 
 interface Cluster {
@@ -28,6 +30,7 @@ interface Cluster {
   readonly privileges?: readonly string[];
   /** The only guest on which the token has the backup privileges. */
   readonly ownGuest?: number;
+  readonly seesOnlyOwnTasks?: boolean;
   readonly hasPreview?: boolean;
   /** Adds a local storage to both nodes, which only the first node still lists, with a backup of this time. */
   readonly listedLocally?: number;
@@ -90,7 +93,8 @@ function logOf({ lines, options = '--all 1 --storage nas' }: Run): readonly Row[
   return [`INFO: starting new backup job: vzdump ${options}`, ...lines].map((t) => ({ t }));
 }
 
-function permissionsOf(held: readonly string[], { ownGuest }: Cluster, path: string): Row {
+function permissionsOf(held: readonly string[], { ownGuest, seesOnlyOwnTasks }: Cluster, path: string): Row {
+  if (seesOnlyOwnTasks && path.startsWith('/nodes')) return { [path]: {} };
   const having = (...more: string[]) => Object.fromEntries([...held, ...more].map((name) => [name, 1]));
   if (ownGuest === undefined) return { [path]: having() };
   const storages = STORAGES.map(({ storage }) => [`/storage/${storage}`, having('Datastore.AllocateSpace')]);
@@ -122,7 +126,7 @@ async function ask(cluster: Cluster, tool = 'check_backup_coverage', args: Row =
   }, '9.3.1');
   const get: typeof session.get = async (path, params, ...rest) => ({
     ...(await session.get(path, params, ...rest)),
-    total: logs[Number(params['upid'])]?.length,
+    total: runs[Number(params['upid'])]?.total ?? logs[Number(params['upid'])]?.length,
   });
   const { structured = {} } = await runTool(toolNamed(tool), args, { ...session, get }, { form: 'structured', maxChars: 1e6 });
   const count = (end: string): number => sent.filter((path) => path.endsWith(end)).length;
@@ -194,6 +198,9 @@ test.each<[string, Cluster, string]>([
     { runs: [good(5)], guest: MOVED, secondNode: 'offline', jobs: [{ ...NIGHTLY, node: 'n1' }] },
     'stale',
   ],
+  ['may be in the unread part of a log', { runs: [{ ...ofOthers(), total: 99 }, good(5)] }, 'hidden'],
+  ["may be in another user's task", { runs: [good(5)], seesOnlyOwnTasks: true }, 'hidden'],
+  ["is in a new job that resembles a user's run", { runs: [{ ...ofOthers(5), task: { user: 'anna@pve' } }] }, 'hidden'],
   ['fails here while another node is offline', { runs: [bad(), good(5)], guest: MOVED, secondNode: 'offline' }, 'stale'],
   ['is on a node that is offline', { runs: [good(5)], guest: { node: 'n2' }, secondNode: 'offline' }, 'hidden'],
   ['has the id of a VM that always failed', { runs: upTo(3).map(bad), guest: MOVED, created: NOW - HOUR }, 'hidden'],
@@ -296,6 +303,23 @@ test('a guest that failed at the start of a long log is named', async () => {
   const lines = [...failed(), ...saved(101, ...upTo(26_000).map(() => 'INFO: 1%'))];
   const { answer } = await ask({ runs: [{ ...bad(), lines }] }, 'check_health', { check: ['B14'] });
   expect(answer['findings']).toMatchObject([{ evidence: expect.stringContaining('no space left') }]);
+});
+
+test('logs never show that there is nothing to restore', async () => {
+  const { guests } = await ask({ runs: upTo(3).map(bad) }, undefined, { fields: ['state', 'today'] });
+  expect(guests).toMatchObject([{ state: NONE, today: 'unseen' }]);
+});
+
+test("a node's own list outweighs its log, although another node refuses", async () => {
+  const runs = [{ ...good(), options: '--all 1 --storage local' }];
+  const { guests } = await ask({ runs, jobs: [{ ...NIGHTLY, storage: 'local' }], listedLocally: NOW - 5 * DAY });
+  expect(guests).toMatchObject([{ state: 'stale', source: 'storage-list' }]);
+});
+
+test('the search gives up among hundreds of runs, and claims nothing', async () => {
+  const { guests, count } = await ask({ runs: [...upTo(250).map((at) => ofOthers(at / 250)), good(5)] });
+  expect(guests).toMatchObject([{ state: 'hidden' }]);
+  expect(count('/log')).toBeLessThan(200);
 });
 
 test('500 guests cost one long log, and one refusal per storage', async () => {
