@@ -21,7 +21,9 @@ const rows = [...section.matchAll(/^\| (.+) \| (`src.+) \| ([\d,]+) \|$/gm)].map
 }));
 
 function filesOf(names: readonly string[]): string[] {
-  return [...sources.keys()].filter((file) => names.some((name) => (name.endsWith('/') ? file.startsWith(name) : file === name)));
+  const isNamed = (file: string, name: string): boolean =>
+    name.endsWith('/') ? file.startsWith(name) : [file, file.replace(/[^/]+$/, '*.ts')].includes(name);
+  return [...sources.keys()].filter((file) => names.some((name) => isNamed(file, name)));
 }
 
 test('each guarantee has a row', () => {

@@ -1,6 +1,6 @@
 /**
  * A fact is a piece of cluster data that health checks use. This file defines how a fact is read, how many requests that takes, and
- * why all or part of it may be missing. The facts themselves are in facts/.
+ * why all or part of it may be missing. The facts themselves are in their topics' folders.
  */
 
 import { fanOut } from '../../api/fan-out.ts';
