@@ -4,6 +4,7 @@ import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import {
   attempt,
   errorOf,
+  gather,
   mergeGaps,
   NOT_ASKED,
   optional,
@@ -142,59 +143,46 @@ export const getCephStatus = defineTool({
     const nodes = likelyNodes(data?.monitors ?? [], inventory);
     const read = <T>(section: Section, reader: (c: Call, n: readonly string[]) => Promise<CephReading<T>>) =>
       wants(section) ? present(section, () => reader(call, nodes)) : NOT_ASKED;
-    const [map, daemons, fileSystems, rules, config, crush] = await Promise.all([
-      data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
-      read('daemons', readCephDaemons),
-      read('filesystems', readCephFileSystems),
-      read('rules', readCephRules),
-      read('config', readCephConfig),
-      read('crush', readCephCrush),
-    ]);
-    const dead = data === undefined ? [] : deadDaemons(map.data ?? { status: data }, inventory);
+    const { data: parts, ...gaps } = await gather({
+      map: data !== undefined && wants('pools') ? readCephMap(call, inventory, data, true) : NOT_ASKED,
+      daemons: read('daemons', readCephDaemons),
+      fileSystems: read('filesystems', readCephFileSystems),
+      rules: read('rules', readCephRules),
+      config: read('config', readCephConfig),
+      crush: read('crush', readCephCrush),
+    });
+    const { map, daemons, fileSystems, rules, config, crush } = parts;
+    const dead = data === undefined ? [] : deadDaemons(map ?? { status: data }, inventory);
     const [users, errors] = await Promise.all([
-      map.data === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map.data),
+      map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
       readLastErrors(call, dead),
     ]);
-    const pools = map.data && poolRows(map.data, users.data);
+    const pools = map && poolRows(map, users.data);
     return {
-      headline: data === undefined ? 'Ceph: its health could not be read' : headline(map.data ?? { status: data }, inventory),
+      headline: data === undefined ? 'Ceph: its health could not be read' : headline(map ?? { status: data }, inventory),
       sections: {
-        ceph:
-          data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map.data) },
+        ceph: data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map) },
         checks: data === undefined || data.checks.length === 0 ? undefined : data.checks.map(checkRow),
         pools,
         versions: versions.data === undefined || versions.data.length === 0 ? undefined : versions.data.map(versionRow),
-        daemons: daemons.data?.map((d) => ({
+        daemons: daemons?.map((d) => ({
           ...d,
           in_quorum: d.inQuorum,
           filesystem: d.fileSystem,
         })),
-        filesystems: fileSystems.data?.map((f) => ({ name: f.name, metadata_pool: f.metadataPool, data_pools: f.dataPools })),
-        placement: rules.data === undefined ? undefined : { rules: rules.data },
-        settings: config.data?.data.settings,
-        config: config.data?.data.file,
-        crush: crush.data,
+        filesystems: fileSystems?.map((f) => ({ name: f.name, metadata_pool: f.metadataPool, data_pools: f.dataPools })),
+        placement: rules === undefined ? undefined : { rules },
+        settings: config?.data.settings,
+        config: config?.data.file,
+        crush,
         journal: pickedText(errors.data, call.now()),
       },
-      gaps: mergeGaps(
-        status,
-        flags,
-        versions,
-        map,
-        users,
-        errors,
-        daemons,
-        fileSystems,
-        rules,
-        config,
-        crush,
-        ...(config.data === undefined ? [] : [config.data]),
-      ),
+      gaps: mergeGaps(status, flags, versions, gaps, users, errors, ...(config === undefined ? [] : [config])),
       notes: [
         ...(status.data?.notes ?? []),
         ...(data?.checks.some(isAboutOldKeys) ? [`As for the insecure key types and tickets, ${ROTATE_KEYS}.`] : []),
         ...mixedVersions(versions.data ?? []),
-        ...roomNotes(map.data),
+        ...roomNotes(map),
       ],
       next:
         data === undefined
