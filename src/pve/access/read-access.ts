@@ -37,9 +37,9 @@ export interface AccessUser {
   readonly tokens: readonly AccessToken[];
 }
 
-export type AccessGroup = Readonly<ReturnType<typeof parseGroups>[number]>;
+type AccessGroup = Readonly<ReturnType<typeof parseGroups>[number]>;
 
-export type AccessRole = Readonly<ReturnType<typeof parseAccessRoles>[number]>;
+type AccessRole = Readonly<ReturnType<typeof parseAccessRoles>[number]>;
 
 export interface SecondFactors {
   readonly user: string;

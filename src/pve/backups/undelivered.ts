@@ -3,18 +3,14 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { BackupLog } from './read-backup-log.ts';
 
 /** A notification that a node failed to hand to its target. */
-export interface Undelivered {
-  readonly node: string;
-  readonly target: string;
-  readonly error: string;
-}
+export type Undelivered = Readonly<ReturnType<typeof undeliveredIn>[number]>;
 
 /**
  * Finds the notifications that each node's latest backup could not send.
  *
  * @param logs newest first
  */
-export function undeliveredIn(logs: readonly BackupLog[]): readonly Undelivered[] {
+export function undeliveredIn(logs: readonly BackupLog[]) {
   return [...groupBy(logs, ({ task }) => task.node)].flatMap(([node, [latest]]) =>
     latest.errors.flatMap(({ line }) => {
       const { target, error } = deliveryIn(line.text) ?? {};

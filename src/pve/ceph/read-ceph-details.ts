@@ -53,7 +53,7 @@ export function readCephCrush(call: Call, nodes: readonly string[]): Promise<Cep
 }
 
 /** A setting in the monitors' database, as shown by `ceph config dump`. */
-export type CephSetting = Readonly<ReturnType<typeof parseCephSettings>[number]>;
+type CephSetting = Readonly<ReturnType<typeof parseCephSettings>[number]>;
 
 export interface CephConfig {
   /** The contents of ceph.conf, with secrets redacted. */

@@ -48,14 +48,7 @@ export interface StorageDefinition {
   readonly options?: readonly string[] | undefined;
 }
 
-export interface ServerReference {
-  readonly host: string;
-  readonly port: number;
-  /** Absent if the server's certificate is trusted anyway. */
-  readonly fingerprint: string | undefined;
-  readonly datastore: string;
-  readonly username: string | undefined;
-}
+export type ServerReference = Readonly<ReturnType<typeof referenceOf>>;
 
 /** Types that Proxmox VE always treats as shared, whatever the definition says. */
 const ALWAYS_SHARED = new Set(['nfs', 'cifs', 'cephfs', 'rbd', 'pbs', 'glusterfs', 'zfs', ...LUN_PLUGINS]);
@@ -176,10 +169,11 @@ function serverOf(row: Raw): string | undefined {
   return server && cleanText(server).replace(/^\[(.+)\](?::\d+)?$|^([^:]+):\d+$/, '$1$2');
 }
 
-function referenceOf(row: Raw): ServerReference {
+function referenceOf(row: Raw) {
   return {
     host: textOf(row['server']) ?? '',
     port: intOf(row['port']) ?? 8007,
+    /** Absent if the server's certificate is trusted anyway. */
     fingerprint: textOf(row['fingerprint']),
     datastore: textOf(row['datastore']) ?? '',
     username: textOf(row['username']),

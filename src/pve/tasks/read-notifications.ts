@@ -5,7 +5,7 @@ import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/re
 import type { Call } from '../api/call.ts';
 import { expressionOf, texts } from './match-expression.ts';
 
-export type NotificationTarget = Readonly<ReturnType<typeof parseTargets>[number]>;
+type NotificationTarget = Readonly<ReturnType<typeof parseTargets>[number]>;
 
 /** A rule that routes matching notifications to targets. */
 export type NotificationMatcher = Readonly<ReturnType<typeof parseMatchers>[number]>;
