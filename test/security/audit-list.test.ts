@@ -27,7 +27,7 @@ function filesOf(names: readonly string[]): string[] {
 }
 
 test('each guarantee has a row', () => {
-  expect(rows).toHaveLength(5);
+  expect(rows).toHaveLength(6);
 });
 
 test.each(rows)('$guarantee: the files exist, and have about as many lines as it says', ({ names, lines }) => {
