@@ -5,7 +5,7 @@ import { attempt, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
-import { REQUEST_WAITS } from '../../pve/tasks/read-ha-tasks.ts';
+import { canBeOfHa, requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
 import { FAILURES, newestTaskFirst, readClusterTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -47,17 +47,12 @@ export async function readRecentMoves(call: Call, review: HaReview): Promise<Rea
   return withGaps({ ofGuests: groupBy(moves, ({ task }) => taskVmid(task)), scheduler }, tasks, options);
 }
 
-/** Newest first. HA runs every migration as root; a request through the API has a task of its own just before. */
+/** Newest first. */
 export function movesIn(tasks: readonly Task[], since: number): readonly Move[] {
-  const related = tasks.filter((task) => does(task, 'migrate', 'ha-migrate')).sort(newestTaskFirst);
-  return related.flatMap((task, at) => {
-    const { id, start = 0 } = task;
-    if (!does(task, 'migrate') || start < since) return [];
-    if (task.user !== 'root@pam') return [{ task, askedBy: task.user }];
-    const before = related.slice(at + 1).find((other) => other.id === id);
-    const isAsked = does(before, 'ha-migrate') && start - (before?.start ?? 0) <= REQUEST_WAITS;
-    return [{ task, askedBy: isAsked ? before?.user : undefined }];
-  });
+  return tasks
+    .filter((task) => does(task, 'migrate') && (task.start ?? 0) >= since)
+    .sort(newestTaskFirst)
+    .map((task) => ({ task, askedBy: canBeOfHa(task) ? requestBehind(task, tasks)?.user : task.user }));
 }
 
 export function isRestless(moves: readonly Move[] = []): boolean {

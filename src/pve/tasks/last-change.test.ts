@@ -184,3 +184,16 @@ test.each<[string, Task[], { began?: number; beganAgain?: number }, boolean]>([
   const tasks = around.filter(({ id }) => id === '100');
   expect(endedUnasked(end, { guest: guest(100), tasks, around, now: NOW, boot: undefined })).toBe(isUnasked);
 });
+
+const MOVED = [ran('qmstart', HOUR + 58, THERE), ran('qmigrate', HOUR + 60), ran('hamigrate', HOUR + 70, ANN)];
+
+test.each([
+  ['a failback', undefined, [ran('qmigrate', HOUR + 2, THERE), ...MOVED]],
+  ['a restart soon after a migration', undefined, MOVED],
+  ['a restart soon after a start', undefined, [ran('qmstart', HOUR + 200), ran('hastart', HOUR + 210, ANN)]],
+  ['a start after a refused request', undefined, [ran('hastart', HOUR + 20, { ...ANN, state: 'failed' })]],
+  ['a second attempt', ANN.user, [ran('qmstart', HOUR + 10, { state: 'failed' }), ran('hastart', HOUR + 20, ANN)]],
+  ['a start after an offline move', ANN.user, MOVED.slice(1)],
+])('%s is at the request of %s', (_, user, earlier) => {
+  expect(change(UNDER_HA, [ran('qmstart', HOUR), ...earlier])?.by).toEqual({ kind: 'HA', user });
+});

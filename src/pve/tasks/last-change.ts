@@ -6,6 +6,7 @@ import { HOUR, MINUTE } from '../../util/time/durations.ts';
 import { HALTED, isManaged } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { MAX_GUEST_TASKS, RECENT } from './read-guest-tasks.ts';
+import { requestBehind } from './read-ha-tasks.ts';
 import { hasSucceeded, type Task, taskVmid } from './read-tasks.ts';
 import { type Action, does, isHaRequest, stopsGuest } from './task-types.ts';
 
@@ -58,8 +59,6 @@ export interface LastChange {
 const TOLERANCE = 2 * MINUTE;
 /** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
 const HANDOVER = 10;
-/** How long HA may take to carry out a request. */
-const HA_DELAY = 5 * MINUTE;
 /** How long a guest may go on shutting down after the task gave up waiting. */
 const SLOW_SHUTDOWN = HOUR;
 /** The user as whom the node itself runs tasks. */
@@ -202,15 +201,11 @@ function actorOf(task: Task, { guest, tasks, around, boot = 0 }: PowerFacts): Ac
   if (user === SYSTEM && does(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
   if (bulk !== undefined) return { kind: 'bulk action', user };
   if (user !== SYSTEM || does(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
-  const request = tasks.find((one) => isHaRequest(one) && isShortlyBefore(one, start));
+  const request = requestBehind(task, tasks);
   if (request !== undefined) return { kind: 'HA', user: request.user };
   if (!isManaged(guest.haState)) return { kind: 'user', user };
   const wasManaged = tasks.some((one) => isHaRequest(one) && (one.start ?? 0) <= start);
   return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
-}
-
-function isShortlyBefore({ start = 0 }: Task, time: number): boolean {
-  return start <= time && time - start <= HA_DELAY;
 }
 
 function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {

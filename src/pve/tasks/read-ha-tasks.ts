@@ -6,15 +6,14 @@ import type { LogLine } from '../../logs/log-excerpt.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
-import { migrationBehind } from './guest-moves.ts';
 import { readCauses } from './read-causes.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
 import { readTaskLogHead } from './read-task-log.ts';
-import { readTasks, type Task, taskVmid } from './read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from './read-tasks.ts';
 import { type Action, does } from './task-types.ts';
 
 /** HA takes up a request within seconds, unless its workers are busy. */
-export const REQUEST_WAITS = 10 * MINUTE;
+const REQUEST_WAITS = 10 * MINUTE;
 
 const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[] = [
   ['ha-start', 'start'],
@@ -24,6 +23,25 @@ const CARRIED_OUT_BY: readonly (readonly [request: Action, ...work: Action[]])[]
 
 export function canBeOfHa(task: Task): boolean {
   return task.user === 'root@pam' && CARRIED_OUT_BY.some(([, ...work]) => does(task, ...work));
+}
+
+/** The request that HA carried out with this task. Each is carried out once: a failback or a restart after that is HA's own doing. */
+export function requestBehind(task: Task, tasks: readonly Task[]): Task | undefined {
+  const [asks, ...work] = CARRIED_OUT_BY.find(([, ...actions]) => does(task, ...actions)) ?? [];
+  if (asks === undefined || !canBeOfHa(task)) return undefined;
+  const since = (task.start ?? 0) - REQUEST_WAITS;
+  const earlier = tasks
+    .filter((one) => one !== task)
+    .filter(({ id, start = 0 }) => id === task.id && since <= start && start <= (task.start ?? 0))
+    .sort(newestTaskFirst);
+  // HA tries a failed start or stop again, but not a migration.
+  const done = earlier.find((one) => does(one, ...work) && (hasSucceeded(one) || does(one, 'migrate')));
+  const open = earlier.filter(({ start = 0, state }) => start > (done?.start ?? 0) && state !== 'failed');
+  const request = open.find((one) => does(one, asks));
+  if (request !== undefined || !does(task, 'start')) return request;
+  // A guest that can't move live is started after its move.
+  const move = open.find((one) => does(one, 'migrate'));
+  return move && requestBehind(move, tasks);
 }
 
 export function isLogOfHa([first]: readonly LogLine[]): boolean {
@@ -56,17 +74,13 @@ export interface RequestOutcome {
 export async function readRequestOutcome(
   call: Call,
   inventory: Inventory,
-  request: Pick<Task, 'type' | 'id'> & { readonly start: number },
+  request: Task & { readonly start: number },
 ): Promise<Reading<RequestOutcome>> {
   const { start: asked } = request;
   const query = { vmid: taskVmid(request), since: asked, until: asked + REQUEST_WAITS, perNode: MAX_GUEST_TASKS };
   const listed = await attemptReading(() => readTasks(call, inventory, query));
   const tasks = listed.data?.tasks ?? [];
-  const [, ...work] = CARRIED_OUT_BY.find(([action]) => does(request, action)) ?? [];
-  // What follows a later request is that one's.
-  const until = tasks.findLast(({ type, start = 0 }) => type === request.type && start > asked)?.start ?? query.until;
-  const isWork = (task: Task): boolean => canBeOfHa(task) && does(task, ...work) && migrationBehind(task, tasks) === undefined;
-  const task = tasks.filter(isWork).findLast(({ start = 0 }) => asked <= start && start <= until);
+  const task = tasks.findLast((one) => requestBehind(one, [request, ...tasks])?.upid === request.upid);
   const causes = await readCauses(call, task === undefined ? [] : [task], inventory.guests);
   return withGaps({ task, cause: task && causes.data.get(task.upid) }, listed, causes);
 }

@@ -155,7 +155,10 @@ export const getTask = defineTool({
     const journal = seeksCause
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
-    const outcome = isHaRequest(parts) && status.state === 'ok' ? await readRequestOutcome(call, inventory, task) : NOT_ASKED;
+    const outcome =
+      isHaRequest(parts) && status.state === 'ok'
+        ? await readRequestOutcome(call, inventory, { ...task, state: 'ok', end: undefined })
+        : NOT_ASKED;
     const ofHook = hookStatusMeaning(logText, call.guestSettings ? config.data : config.data && { ...config.data, disks: [] });
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending) : undefined;
