@@ -59,7 +59,7 @@ const inZone = (type: string) => ({
 });
 const CLOUD = { net0: 'virtio,bridge=vmbr0', ide2: 'local:cloudinit,media=cdrom', ipconfig0: 'ip=10.0.0.2/24' };
 const shutDownInside = (raw: Raw) => ({
-  ...one(raw, OFF),
+  ...one({ onboot: 1, ...raw }, OFF),
   lastStarts: [{ guest: guest(100, OFF), task: task('qmstart'), why: undefined }],
 });
 const inserted = { ...one({ ide2: 'local:iso/a.iso,media=cdrom' }), storages: [storage('local', { shared: false })] };

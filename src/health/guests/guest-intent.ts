@@ -31,6 +31,12 @@ export function isDesktop(config: GuestConfig | undefined): boolean {
   return [...(config?.values ?? [])].some(([key, value]) => key.startsWith('hostpci') && /\bx-vga=(?:1|on)\b/.test(value));
 }
 
+/** A shutdown from inside looks like a crash, so it is no alarm in a guest that is known not to run all the time. */
+export function gradeOfDeath(guest: Guest, config: GuestConfig | undefined): 'warning' | 'info' {
+  if (config === undefined) return 'warning';
+  return startsByItself(config, guest) && !isDesktop(config) ? 'warning' : 'info';
+}
+
 /** Undefined if the jobs weren't read. */
 export function isInBackupJob(guest: Guest, jobs: readonly BackupJob[] | undefined): boolean | undefined {
   return jobs?.some((job) => job.enabled && knownSettingsSelect(job, guest) !== false);

@@ -13,11 +13,12 @@ import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { isBridge } from '../../pve/nodes/network-faults.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
 import { startAtBootCheck } from './guest-boot.ts';
-import { isDesktop, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
+import { gradeOfDeath, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 
 /** The checks that say why a guest can't start. */
 export const START_OBSTACLES: readonly CheckId[] = ['PVE-G24', 'PVE-G29', 'PVE-G30', 'PVE-G22', 'PVE-G01'];
@@ -213,12 +214,14 @@ export const guestStartChecks: readonly Check[] = [
     next: see('get_guest', 'vmid=<vmid>'),
     needs: ['lastStarts', 'details'],
     judge: ({ lastStarts, details }, { now }) =>
-      lastStarts.map(({ guest, task: { start = now }, why }): Finding => {
+      lastStarts.map(({ guest, task: { type, start = now }, why }): Finding => {
         const ago = `${formatDuration(Math.max(0, now - start))} ago`;
         const on = onGuest(guest);
         if (why === undefined) {
-          const evidence = `started ${ago}; since then it was shut down from inside, crashed or was killed`;
-          const severity = isDesktop(details.get(guest.vmid)?.config) ? 'info' : 'warning';
+          const evidence = does({ type }, 'reboot')
+            ? `it went down during or after a reboot ${ago}`
+            : `started ${ago}; since then it was shut down from inside, crashed or was killed`;
+          const severity = gradeOfDeath(guest, details.get(guest.vmid)?.config);
           return {
             on,
             fault: 'stopped',

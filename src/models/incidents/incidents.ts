@@ -98,12 +98,14 @@ export function isSerious({ grade, events }: Incident): boolean {
 
 /** The problem that the headline names. A boot has a clause of its own there. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
-  return incidents.find(({ lead, boot }) => lead !== boot)?.lead;
+  const problem = incidents.find(({ lead, boot, grade }) => lead !== boot && grade !== 'info');
+  return problem && [problem.lead, ...problem.events].find(({ grade }) => grade !== 'info');
 }
 
 function incidentsOfNode(events: readonly TimelineEvent[]): readonly Incident[] {
   const boots = events.filter(({ after }) => after !== undefined);
-  const symptoms = events.filter(({ grade, after }) => grade !== 'info' && after === undefined).flatMap(symptomsOf);
+  const notable = events.filter(({ grade, outage }) => grade !== 'info' || outage !== undefined);
+  const symptoms = notable.filter(({ after }) => after === undefined).flatMap(symptomsOf);
   const byNextBoot = groupBy(symptoms, ({ from }) => boots.find(({ time }) => from < time));
   const found = new Map([...byNextBoot].map(([boot, before]) => [boot, groupIntoIncidents(before)]));
   const causes = boots.map((boot) => causeOf(boot, found.get(boot) ?? []));

@@ -120,9 +120,9 @@ test("a stop in the journal from before its last start doesn't date its end", ()
 test('a container that a backup holds has not crashed, here or for the health check', () => {
   const tasks = [ofAll('vzdump', 600, { state: 'running' }), ran('vzstart', DAY)];
   expect(wentDownUnasked(change({ ...DOWN, lock: 'backup' }, tasks))).toBe(false);
-  expect(standingStart({ lock: 'backup' }, tasks)).toBeUndefined();
+  expect(standingStart(guest(100, { ...DOWN, lock: 'backup' }), tasks, NOW)).toBeUndefined();
   expect(wentDownUnasked(change(DOWN, tasks))).toBe(true);
-  expect(standingStart({ lock: undefined }, tasks)).toBe(tasks[1]);
+  expect(standingStart(guest(100, DOWN), tasks, NOW)).toBe(tasks[1]);
 });
 
 test.each([

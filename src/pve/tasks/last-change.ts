@@ -142,6 +142,8 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   if (last === undefined) return undefined;
   const later = tasks.slice(0, tasks.indexOf(last));
   if (mayHaveRunUnseen(last, later, facts)) return undefined;
+  // The earlier tasks are those of another guest with this VMID.
+  if (later.some((task) => does(task, 'create') && hasSucceeded(task))) return undefined;
   if (does(last, 'start')) return stopWithoutTask(last, later, facts);
   const stop = { time: last.end ?? last.start, task: last };
   if (does(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
@@ -169,7 +171,8 @@ function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: Po
 
 function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
   const change = { ...UNEXPLAINED, earlierStart };
-  const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (does(task, 'reboot') && !hasSucceeded(task)));
+  const stopsFirst = (task: Task): boolean => does(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
+  const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
   if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
   const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
   if (isInBackup) return { ...change, beside: 'running backup' };

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { task } from '../../../test/support/health-facts.ts';
+import { guest, NOW, task } from '../../../test/support/health-facts.ts';
 import { standingStart } from './read-last-starts.ts';
+
+const DOWN = guest(100, { status: 'stopped' });
 
 test.each([
   [['qmstart', 'qmshutdown'], 'qmstart'],
@@ -9,16 +11,28 @@ test.each([
   [['qmsuspend', 'qmstart'], undefined],
   [['qmigrate', 'qmstart'], undefined],
   [['vzrollback', 'vzstart'], undefined],
+  [['qmreboot', 'qmstart'], 'qmreboot'],
+  [['qmcreate', 'qmdestroy', 'qmstart'], undefined],
   [[], undefined],
 ])('after %j, newest first, the standing start is %s', (types, expected) => {
   expect(
     standingStart(
-      { lock: undefined },
+      DOWN,
       types.map((type) => task(type)),
+      NOW,
     )?.type,
   ).toBe(expected);
 });
 
 test('a start that is under way has no result yet', () => {
-  expect(standingStart({ lock: undefined }, [task('qmstart', { state: 'running' }), task('qmstart')])).toBeUndefined();
+  expect(standingStart(DOWN, [task('qmstart', { state: 'running' }), task('qmstart')], NOW)).toBeUndefined();
+});
+
+test.each([
+  ['qmigrate', 'qmstart'],
+  ['vzmigrate', undefined],
+  ['qmrollback', undefined],
+  ['qmshutdown', undefined],
+])('after a failed %s, the standing start is %s', (type, expected) => {
+  expect(standingStart(DOWN, [task(type, { state: 'failed' }), task('qmstart')], NOW)?.type).toBe(expected);
 });

@@ -4,6 +4,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import { lastChangeOf, wentDownUnasked } from './last-change.ts';
 import { readCauses } from './read-causes.ts';
 import { readTasks, type Task } from './read-tasks.ts';
 import { does, stopsGuest } from './task-types.ts';
@@ -20,15 +21,18 @@ export interface LastStart {
 }
 
 /**
- * Returns a guest's last start, unless it is still under way or a later task may have stopped the guest.
+ * Returns the start or reboot after which a stopped guest should be running.
  *
  * @param tasks the guest's tasks, newest first
  */
-export function standingStart({ lock }: Pick<Guest, 'lock'>, tasks: readonly Task[]): Task | undefined {
-  const last = tasks.find((task) => does(task, 'start', 'create') || (stopsGuest(task) && !does(task, 'reboot')));
-  if (last === undefined || !does(last, 'start') || last.state === 'running') return undefined;
-  // A backup in stop mode shuts a container down without a task.
-  return lock === 'backup' && last.state !== 'failed' ? undefined : last;
+export function standingStart(guest: Guest, tasks: readonly Task[], now: number): Task | undefined {
+  const last = tasks.find((task) => does(task, 'start', 'create') || stopsGuest(task));
+  if (does(last, 'start') && last?.state === 'failed') return last;
+  // A backup job, which shuts a container down in stop mode, isn't among its tasks.
+  if (last?.state === 'running' || guest.lock === 'backup') return undefined;
+  const change = lastChangeOf({ guest, tasks, around: [], now, boot: undefined });
+  if (does(change?.task, 'reboot')) return change?.task;
+  return wentDownUnasked(change) ? change?.earlierStart : undefined;
 }
 
 /**
@@ -48,16 +52,16 @@ export async function readLastStarts(
     ({ node, vmid }) => readTasks(call, inventory, { node, vmid, perNode: MAX_TASKS }),
   );
   const starts = out.results.flatMap(({ item: guest, data: { data } }) => {
-    const task = standingStart(guest, data.tasks);
+    const task = standingStart(guest, data.tasks, inventory.readAt);
     return task === undefined ? [] : [{ guest, task }];
   });
-  const tasks = starts.map(({ task }) => task).filter(({ state }) => state === 'failed');
+  const tasks = starts.map(({ task }) => task).filter((task) => does(task, 'start') && task.state === 'failed');
   const causes = await readCauses(call, tasks, inventory.guests);
   return withGaps(
     starts.map(({ guest, task }) => ({
       guest,
       task,
-      why: task.state === 'failed' ? (causes.data.get(task.upid) ?? task.status) : undefined,
+      why: tasks.includes(task) ? (causes.data.get(task.upid) ?? task.status) : undefined,
     })),
     out.gaps,
     ...out.results.map(({ data }) => data),

@@ -10,17 +10,17 @@ import type { Period } from '../../util/time/period.ts';
 import type { Death } from './read-deaths.ts';
 import type { Hang } from './read-hangs.ts';
 
-/** A guest's deaths on one node stand once, at the first. They are warnings, because a shutdown from inside looks the same. */
+/** A guest's deaths on one node stand once, at the first. */
 export function deathEvents(deaths: readonly Death[]): readonly TimelineEvent[] {
   return [...groupBy(deaths, ({ guest, node }) => `${guest.vmid} ${node}`).values()].map((own) => {
-    const [{ guest, node, time }] = own;
+    const [{ guest, node, time, grade }] = own;
     const often = own.length === 1 ? '' : ` ${own.length} times, last at ${minuteOf(own.at(-1)?.time ?? time)}`;
     const now = guest.status === 'stopped' ? '; it is stopped now' : '';
     const reason = `no task stopped it: it was shut down from inside, crashed or was killed${now}`;
     return {
       time,
       source: 'guest',
-      grade: 'warning',
+      grade,
       node,
       vmid: guest.vmid,
       what: `guest ${labelInSentence(guest)} went down${often}; ${reason}`,

@@ -2,13 +2,16 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, deniedAsHidden, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { endedUnasked } from '../../pve/tasks/last-change.ts';
 import { readLastStarts, standingStart } from '../../pve/tasks/read-last-starts.ts';
 import { hasSucceeded, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
+import { unique } from '../../util/collections/unique.ts';
 import type { Period } from '../../util/time/period.ts';
 import { type LastActivity, readLastActivity } from './read-last-activity.ts';
 
@@ -16,11 +19,15 @@ export const TASKS_PER_NODE = 1_000;
 /** Without the journal, each stopped guest costs a request. */
 const MAX_HISTORIES = 20;
 
-export interface Death {
+interface End {
   readonly guest: Guest;
   /** Where it ran then. */
   readonly node: string;
   readonly time: number;
+}
+
+export interface Death extends End {
+  readonly grade: 'warning' | 'info';
 }
 
 interface Scope extends Period {
@@ -48,10 +55,16 @@ export async function readDeaths(
     ...logged.map((digest) => attemptReading(() => readLoggedDeaths(call, inventory, scope, digest), { node: digest.node })),
     attemptReading(() => readLastDeaths(call, inventory, scope, boots)),
   ]);
-  return withGaps(
-    readings.flatMap(({ data }) => data ?? []),
-    ...readings,
+  const ends = readings.flatMap(({ data }) => data ?? []);
+  const { results, gaps } = await fanOut(
+    call,
+    unique(ends.map(({ guest }) => guest)),
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readGuestConfig(call, guest),
   );
+  const configs = new Map(results.map(({ item, data }) => [item, data]));
+  const deaths = ends.map((end) => ({ ...end, grade: gradeOfDeath(end.guest, configs.get(end.guest)) }));
+  return withGaps(deaths, ...readings, gaps);
 }
 
 /** Source: GET /nodes/{node}/tasks, which a timeline of all guests has read already. */
@@ -60,7 +73,7 @@ async function readLoggedDeaths(
   inventory: Inventory,
   { guests, from, to }: Scope,
   { node, guestEnds }: NodeDigest,
-): Promise<Reading<readonly Death[]>> {
+): Promise<Reading<readonly End[]>> {
   const ends = guestEnds.flatMap((end) => guests.filter(({ vmid }) => vmid === end.vmid).map((guest) => ({ end, guest })));
   if (ends.length === 0) return withGaps([]);
   const listed = await readTasks(call, inventory, { node, since: from, until: to, perNode: TASKS_PER_NODE });
@@ -88,15 +101,15 @@ async function readLastDeaths(
   inventory: Inventory,
   { guests, tasks, from, to }: Scope,
   boots: ReadonlyMap<string, number>,
-): Promise<Reading<readonly Death[]>> {
-  const stopped = guests.filter((guest) => guest.status === 'stopped' && boots.has(guest.node) && !wasShutDown(guest, tasks));
+): Promise<Reading<readonly End[]>> {
+  const stopped = guests.filter((guest) => guest.status === 'stopped' && boots.has(guest.node) && !wasShutDown(guest, tasks, to));
   const histories = await fanOut(
     call,
     stopped.slice(0, MAX_HISTORIES),
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readLastActivity(call, guest, { from, to: inventory.readAt }, (values) => values.has('cpu')),
   );
-  const ends = histories.results.flatMap(({ item: guest, data: last }): Death[] => {
+  const ends = histories.results.flatMap(({ item: guest, data: last }): End[] => {
     if (last === undefined || last.from <= (boots.get(guest.node) ?? 0)) return [];
     if (ranOnlyForBackup(guest, last, tasks)) return [];
     return from <= last.to && last.to <= to ? [{ guest, node: guest.node, time: last.to }] : [];
@@ -108,16 +121,16 @@ async function readLastDeaths(
   );
   const why = `without the journal, only ${MAX_HISTORIES} of ${stopped.length} stopped guests were checked for a crash`;
   return withGaps(
-    ends.filter((end) => starts.data.some(({ guest, task }) => guest === end.guest && hasSucceeded(task))),
+    ends.filter((end) => starts.data.some(({ guest, task }) => guest === end.guest && does(task, 'start') && hasSucceeded(task))),
     deniedAsHidden(histories.gaps, 'metrics'),
     starts,
     truncationGaps(stopped.length > MAX_HISTORIES, why),
   );
 }
 
-function wasShutDown(guest: Guest, tasks: readonly Task[]): boolean {
+function wasShutDown(guest: Guest, tasks: readonly Task[], now: number): boolean {
   const own = tasks.filter((task) => taskVmid(task) === guest.vmid);
-  return own.some((task) => does(task, 'stop', 'shutdown')) && standingStart(guest, own) === undefined;
+  return own.some((task) => does(task, 'stop', 'shutdown')) && standingStart(guest, own, now) === undefined;
 }
 
 /** A backup starts a stopped VM, without a task, for as long as it reads its disks. */
