@@ -30,6 +30,7 @@ import { HEALTH, severityOf } from './troubles.ts';
 const MAX_ROWS = 300;
 const MAX_BUSIEST = 6;
 
+const OF_CONFIGURED = 'Memory is a share of what is configured; ballooning can leave a VM less.';
 const HOST_VIEW = 'What the VM takes on the host, cache included, because it reports no figure of its own';
 const TYPES: Readonly<Record<string, string>> = { qemu: 'VM', lxc: 'CT' };
 
@@ -89,6 +90,7 @@ export function drawGuestList(place: ViewContext, replies: Replies, { node, hasA
         ],
         shown,
       ),
+      !hasAddresses && guests.some((row) => row['type'] === 'qemu' && hasOwnMemory(row)) && h('p.m', OF_CONFIGURED),
       isCut && h('p.m', `Showing ${MAX_ROWS} of ${thousands(guests.length)}. Find the others by name, or node by node.`),
     ),
   ];

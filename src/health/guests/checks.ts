@@ -116,15 +116,7 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     uses: ['liveStatus'],
     limits: ['guest-memory'],
-    measure: ({ guestStates }) =>
-      guestStates
-        .filter((g) => !showsHostMemory(g))
-        .map((g) => {
-          const balloon = balloonOf(g);
-          if (balloon !== undefined) return useOfBalloon(g, balloon);
-          const use = bytesUsed(onGuest(g), g.mem, g.maxMem);
-          return g.type === 'lxc' ? use : { ...use, of: `${use.of}, may include cache`, severity: 'info' };
-        }),
+    measure: ({ guestStates }) => guestStates.filter((g) => !showsHostMemory(g)).map(useOfMemory),
   }),
   limitCheck({
     id: 'PVE-G05',
@@ -245,8 +237,11 @@ function footingText({ storage, pool, devices }: Footing): string {
   return storage === undefined ? base : `${storage} (${base})`;
 }
 
-function useOfBalloon(guest: Guest, balloon: number): Usage {
+function useOfMemory(guest: Guest): Usage {
   const use = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
+  if (guest.type === 'lxc') return use;
+  const balloon = balloonOf(guest);
+  if (balloon === undefined) return { ...use, of: `${use.of}, may include cache`, severity: 'info' };
   const of = `${use.of} usable (ballooning leaves it ${formatBytes(balloon)} of ${formatBytes(guest.maxMem ?? 0)})`;
   if (!swapsHeavily(guest)) return { ...use, of: `${of}, may include cache`, severity: 'info' };
   const remark = "raise the VM's minimum memory, or free memory on its node";

@@ -60,3 +60,11 @@ test('without measurements there is no advice', () => {
     advice: [],
   });
 });
+
+test("the host's figure in a part of the history is no peak of the guest", () => {
+  const points = week(() => 0.5, 0.25, 8 * GIB).map(({ time, values }, at) => ({
+    time,
+    values: new Map(values).set('memhost', 9 * GIB).set('mem', (at < 30 ? 9 : 2) * GIB),
+  }));
+  expect(sizingOf(vm(4, 8), points).memMost).toBe(0.25);
+});

@@ -1,7 +1,8 @@
-import { balloonOf, describeBalloon, swapsHeavily } from '../../pve/guests/guest-memory.ts';
+import { balloonOf, describeBalloon, memoryShare, swapsHeavily } from '../../pve/guests/guest-memory.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { inOneMemoryView } from '../metrics/memory-views.ts';
 import { quantile } from '../metrics/shape/samples.ts';
 
 /** A guest's CPU and memory utilisation (0..1), with sizing advice. */
@@ -38,11 +39,9 @@ const HEADROOM = 1.5;
  */
 export function sizingOf(guest: SizedGuest, points: readonly Point[]): Sizing {
   const cpu = points.flatMap((p) => p.values.get('cpu') ?? []);
-  const mem = points.flatMap((p) => {
-    const used = p.values.get('mem');
-    const most = p.values.get('maxmem') ?? guest.memory;
-    return used === undefined || most === undefined || most === 0 ? [] : [used / most];
-  });
+  const mem = inOneMemoryView(points).flatMap(
+    ({ values }) => memoryShare({ mem: values.get('mem'), maxMem: values.get('maxmem') ?? guest.memory }) ?? [],
+  );
   const measured = points.filter((p) => p.values.has('cpu'));
   const days = ((measured.at(-1)?.time ?? 0) - (measured[0]?.time ?? 0)) / DAY;
   const sizing = {

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { askLive } from '../../../test/support/live-cluster.ts';
+import { GIB } from '../../../test/support/small-cluster.ts';
 import { samplesOf } from '../../models/metrics/watched.ts';
 import { memoryShare } from './guest-memory.ts';
 
@@ -14,4 +16,16 @@ test.each([
 test.each(['mem', 'cpu'])("QEMU's overhead doesn't take a VM's history of %s beyond 100%%", (series) => {
   const values = new Map(Object.entries({ mem: 4_146, memhost: 4_146, maxmem: 4_096, cpu: 1.02 }));
   expect(samplesOf([{ time: 60, values }], 'guest', series)).toMatchObject([{ average: 1, highest: 1 }]);
+});
+
+const STARVED = { vms: [{ live: { ballooninfo: { actual: GIB / 4, total_mem: GIB / 4, free_mem: GIB / 20 } } }] };
+
+test.each(['get_guest', 'get_guest_status', 'get_metrics'])('%s gives the share of what the balloon leaves', async (tool) => {
+  expect((await askLive({ ...STARVED, form: 'text' }, tool, { vmid: 100 })).text).toContain('uses 80%');
+});
+
+test('a list asks no VM, and says which share it gives', async () => {
+  const { answer, asked } = await askLive(STARVED, 'list_guests');
+  expect(answer).toMatchObject({ guests: [{ mem_pct: 20 }], notes: [expect.stringContaining('configured memory')] });
+  expect(asked).not.toContain('current 100');
 });

@@ -7,16 +7,23 @@ import type { GuestStatus } from './read-guest-status.ts';
 
 /**
  * Whether a VM's memory usage is what it takes on the host, with its cache and QEMU's overhead. Proxmox VE falls back on that figure
- * if no balloon driver reports from inside. Before release 9, it only shows if it exceeds the VM's size.
+ * if no balloon driver reports from inside. Before release 9, the inventory only shows that if it exceeds the VM's size.
  */
-export function showsHostMemory({ type, mem, maxMem, memHost, isGuessed, vitals }: Guest): boolean {
+export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed, vitals }: Guest): boolean {
   if (type !== 'qemu' || mem === undefined || mem === 0) return false;
-  if (vitals === undefined ? isGuessed : vitals.isMonitorSilent) return true;
+  if (vitals !== undefined) return memSeen === undefined;
+  if (isGuessed) return true;
   return mem === memHost || (maxMem !== undefined && mem > maxMem);
 }
 
 /** The inventory has only the first two figures, so there a VM that the balloon starves seems to have plenty. */
 type Memory = Pick<Guest, 'mem' | 'maxMem' | 'balloon' | 'memSeen'>;
+
+/** Says which figure a list shows, if it has a VM that the balloon can have shrunk. */
+export function listedMemoryNotes(guests: readonly Guest[]): readonly string[] {
+  const hasDriver = guests.some((guest) => guest.type === 'qemu' && guest.mem !== undefined && !showsHostMemory(guest));
+  return hasDriver ? ['mem is a share of the configured memory; ballooning can leave a VM less.'] : [];
+}
 
 /** The bytes that the balloon leaves a VM, if it has taken any. */
 export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number | undefined {
@@ -52,7 +59,7 @@ export function swapsHeavily(live: Guest | GuestStatus): boolean {
 export function describeBalloon(live: GuestStatus): string | undefined {
   const balloon = balloonOf(live);
   if (balloon === undefined) return undefined;
-  const use = live.memFromGuest ? `, of which it uses ${formatPercent(memoryShare(live) ?? 0)}` : '';
+  const use = live.memSeen ? `, of which it uses ${formatPercent(memoryShare(live) ?? 0)}` : '';
   const swap = swapsHeavily(live) ? `; it has swapped out ${formatBytes(live.swappedOut ?? 0)}` : '';
   return `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live.maxMem ?? 0)}${use}${swap}`;
 }

@@ -27,7 +27,6 @@ test('reads a running VM', () => {
   );
   expect(status).toMatchObject({
     mem: 1024,
-    memFromGuest: true,
     balloon: 3000,
     disk: undefined,
     agent: true,
@@ -41,9 +40,9 @@ test('reads a running VM', () => {
 });
 
 test("uses the host's memory reading if there are no balloon statistics", () => {
-  expect(parseGuestStatus({ status: 'running', ballooninfo: { actual: 1, max_mem: 1 } }, 'qemu').memFromGuest).toBe(false);
+  expect(parseGuestStatus({ status: 'running', ballooninfo: { actual: 1, max_mem: 1 } }, 'qemu').memSeen).toBeUndefined();
   expect(parseGuestStatus({ status: 'running' }, 'qemu')).toMatchObject({
-    memFromGuest: false,
+    memSeen: undefined,
     agent: false,
     pressure: undefined,
   });

@@ -26,8 +26,6 @@ export interface GuestStatus {
   readonly maxMem: number | undefined;
   /** Host memory used by the guest's process, in bytes (9.0 and later). */
   readonly memHost: number | undefined;
-  /** True if the guest's own balloon driver reported `mem`; false if it is the host's value (including caches). */
-  readonly memFromGuest: boolean | undefined;
   /** The guest's current memory size after ballooning, in bytes. */
   readonly balloon: number | undefined;
   /** The memory that the guest's own system has, in bytes, if its balloon driver reports it. */
@@ -108,7 +106,6 @@ export function parseGuestStatus(data: unknown, type: GuestType, readAt = 0): Gu
     mem: whileLive(row['mem']),
     maxMem: numberOf(row['maxmem']),
     memHost: type === 'qemu' ? whileLive(row['memhost']) : undefined,
-    memFromGuest: type === 'qemu' && live ? numberOf(balloon['free_mem']) !== undefined : undefined,
     balloon: whileLive(balloon['actual'] ?? row['balloon']),
     memSeen,
     swappedIn: whileLive(positive(balloon['mem_swapped_in'])),

@@ -12,7 +12,7 @@ import {
   sumGuests,
 } from '../../pve/access/read-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { memoryShare } from '../../pve/guests/guest-memory.ts';
+import { listedMemoryNotes, memoryShare } from '../../pve/guests/guest-memory.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import { checkPoolName } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
@@ -64,7 +64,7 @@ export const listPools = defineTool({
       status: text(),
       cpu: percent('usage as a share of its CPUs'),
       cpus: number('CPU count, or the CPU limit'),
-      mem: percent('memory usage'),
+      mem: percent('share of its configured memory'),
       memory: bytes(),
       boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
     }),
@@ -126,6 +126,7 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
       storages: nonEmpty(storages),
     },
     gaps: offlineOf(inventory, guests),
+    notes: listedMemoryNotes(guests),
   };
 }
 

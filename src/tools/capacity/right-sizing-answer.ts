@@ -26,7 +26,7 @@ export const sizingColumns = {
   cpu_p95: percent('usage as a share of its CPUs'),
   cpu_p99: percent(),
   memory: bytes(),
-  mem_p99: percent('memory usage'),
+  mem_p99: percent('share of its configured memory'),
   advice: list(),
 };
 
@@ -71,7 +71,7 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
     notes: [
-      `Paused and suspended guests count as active. The values are averages${step === 0 ? '' : ` of ${formatDuration(step)} each`} over a week, so shorter peaks are missed. For VMs without a balloon driver, cache counts as used memory.`,
+      `Paused and suspended guests count as active. The values are averages${step === 0 ? '' : ` of ${formatDuration(step)} each`} over a week, so shorter peaks are missed. mem_p99 is a share of the configured memory. For VMs without a balloon driver, cache counts as used memory.`,
     ],
   };
 }

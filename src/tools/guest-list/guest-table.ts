@@ -37,7 +37,7 @@ const inventoryColumns = {
   status: text('unknown while the node is offline'),
   cpu: percent('usage as a share of its CPUs'),
   cpus: number('CPU count, or the CPU limit'),
-  mem: percent('memory usage'),
+  mem: percent('share of its configured memory'),
   memory: bytes(),
   boot_disk: bytes('size of the boot disk or root file system; there may be other disks'),
   uptime: duration(),

@@ -8,7 +8,7 @@ import { brokenIn } from '../../api/outage.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { memoryShare, showsHostMemory } from '../../pve/guests/guest-memory.ts';
+import { listedMemoryNotes, memoryShare, showsHostMemory } from '../../pve/guests/guest-memory.ts';
 import { readGuestFileSystems } from '../../pve/guests/read-guest-file-systems.ts';
 import { HALTED, runningText, statusOf } from '../../pve/inventory/guest-state.ts';
 import { discountSilentMembers } from '../../pve/inventory/out-of-cluster.ts';
@@ -110,7 +110,8 @@ export const listGuests = defineTool({
     const all = inventory.guests.length;
     const matching = found.length === all ? '' : `${found.length} of `;
     const fields = resolveFields(GUEST_FIELDS, page.fields);
-    const showsUsage = fields.names.length === 0 || fields.names.some((name) => name === 'mem' || name === 'status');
+    const showsMemory = fields.names.length === 0 || fields.names.includes('mem');
+    const showsUsage = showsMemory || fields.names.includes('status');
     const showsState = fields.names.length === 0 || fields.names.some((name) => name === 'lock' || name === 'status');
     const shown = await guestRows(call, inventory, found, { key: KEYS[sort], fields }, page);
     const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
@@ -123,6 +124,7 @@ export const listGuests = defineTool({
         ...(shown.notes ?? []),
         ...leftOutNotes(args, listed, inventory),
         ...(showsUsage ? derive(found, memoryNotes) : []),
+        ...(showsMemory ? listedMemoryNotes(found.map(({ guest }) => guest)) : []),
       ],
       next:
         args.status === 'locked' && found.length > 0

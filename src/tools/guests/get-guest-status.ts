@@ -1,7 +1,14 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
-import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../pve/guests/guest-memory.ts';
+import {
+  balloonOf,
+  describeBalloon,
+  describeHostMemory,
+  memoryShare,
+  memoryUsed,
+  showsHostMemory,
+} from '../../pve/guests/guest-memory.ts';
 import { ageOfCopy, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -179,6 +186,10 @@ export function highPressure({ pressure }: Pick<GuestStatus, 'pressure'>) {
 
 function statusRow(status: GuestStatus, guest: Guest) {
   const { pressure } = status;
+  // A paused VM has its figure only in the live status.
+  const reporter = showsHostMemory({ ...guest, mem: status.mem })
+    ? 'the host (includes guest caches)'
+    : 'the guest (balloon driver)';
   return {
     ...status,
     status: guest.status,
@@ -187,12 +198,7 @@ function statusRow(status: GuestStatus, guest: Guest) {
     mem: memoryShare(status),
     mem_used: memoryUsed(status),
     memory: status.maxMem,
-    mem_reported_by:
-      status.memFromGuest === undefined
-        ? undefined
-        : status.memFromGuest
-          ? 'the guest (balloon driver)'
-          : 'the host (includes guest caches)',
+    mem_reported_by: guest.type === 'qemu' && status.mem !== undefined ? reporter : undefined,
     mem_on_host: status.memHost,
     balloon: balloonOf(status),
     balloon_min: status.balloonMin,

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { formatDuration } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { closest } from '../../config/suggest.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
@@ -21,7 +21,9 @@ import {
 } from '../../models/metrics/read-onset-journal.ts';
 import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
 import { matters } from '../../models/metrics/watched.ts';
-import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { describeBalloon } from '../../pve/guests/guest-memory.ts';
+import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { type Guest, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import {
   type MetricsTarget,
   type Point,
@@ -103,6 +105,11 @@ export const getMetrics = defineTool({
     const onset = open && onsetOf(open.observation, call.now() / 1000);
     const logged = open === undefined ? NOT_ASKED : await readOnsetJournal(call, inventory, open);
     const leads = leadsOf(circumstances.data);
+    const showsMemory = wanted.some(({ name }) => name === 'mem');
+    // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
+    const vm = showsMemory && nodeOnline && args.until === undefined ? runningVm(target, inventory) : undefined;
+    const live = vm === undefined ? NOT_ASKED : await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm));
+    const balloon = live.data && describeBalloon(live.data);
 
     const grid = gridOf(measured);
     const digests = wanted
@@ -118,6 +125,7 @@ export const getMetrics = defineTool({
         `Metrics for ${words} ${periodText(asked, measured)}: ${digests.length === 0 ? 'nothing was recorded' : samplesText(grid, gaps)}`,
         ...leads.map(leadText),
         ...(resized === undefined ? [] : [sizeChangeText(resized)]),
+        ...(balloon === undefined ? [] : [`mem's limit is the configured memory, but now ${balloon}`]),
       ].join('; '),
       output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
       sections: {
@@ -128,7 +136,7 @@ export const getMetrics = defineTool({
       },
       inView: { ...figures, points },
       subject,
-      gaps: mergeGaps(history, circumstances, logged),
+      gaps: mergeGaps(history, circumstances, logged, live),
       notes: [
         ...notes,
         ...monthsNotes(args),
@@ -145,7 +153,7 @@ export const getMetrics = defineTool({
               'Another file system took its place, as when a disk is unmounted. per_day is about the present one; avg, max and min cover both.',
             ]
           : []),
-        ...(wanted.some(({ name }) => name === 'mem') ? memoryNotes(target, measured, shown) : []),
+        ...(showsMemory ? memoryNotes(target, measured, shown) : []),
         ...notesFor(wanted, digests, target, measured, nodeOnline),
       ],
       next: [
@@ -203,6 +211,11 @@ function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inve
 
 function subjectArguments(target: MetricsTarget): string {
   return target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
+}
+
+function runningVm(target: MetricsTarget, { guests }: Inventory): Guest | undefined {
+  if (target.kind !== 'guest' || target.type !== 'qemu') return undefined;
+  return guests.find(({ vmid, status }) => vmid === target.vmid && status === 'running');
 }
 
 function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: readonly Observation[]): readonly string[] {
