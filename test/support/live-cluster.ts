@@ -1,4 +1,4 @@
-/** A small cluster in which pvestatd's copy of a VM and its live status can differ, with the fields that qemu-server gives them. */
+/** A small cluster in which pvestatd's cache of a VM and its live status can differ, with the fields that qemu-server gives them. */
 
 import { ApiError } from '../../src/api/errors.ts';
 import { rowsOf } from '../../src/api/lenient.ts';
@@ -12,7 +12,7 @@ type Row = Record<string, unknown>;
 
 export interface LiveVm {
   /** Changes to its row in the inventory, and to its live status. */
-  readonly copy?: Row;
+  readonly cached?: Row;
   readonly live?: Row;
   readonly config?: Row;
   /** Without this, no agent is enabled. */
@@ -63,7 +63,7 @@ export async function askLive(
   const resources = [
     { ...nodeRow, node: 'n1', ...node },
     { ...nodeRow, node: 'n2' },
-    ...vms.map(({ copy }, i) => ({ ...common, type: 'qemu', node: 'n1', vmid: 100 + i, diskread: 9, diskwrite: 9, ...copy })),
+    ...vms.map(({ cached }, i) => ({ ...common, type: 'qemu', node: 'n1', vmid: 100 + i, diskread: 9, diskwrite: 9, ...cached })),
   ];
   const asked: string[] = [];
   const { session } = stubCall((path, params, query) => {

@@ -101,7 +101,7 @@ async function readCurrentBase({ base, wanted, once }: ReadContext): Promise<Hea
   if (!wanted.some(isPerGuest)) return { ...base, inventory };
   const { details } = await once(scanGuests);
   const statuses = [...details].flatMap(([vmid, { live }]) => (live === undefined ? [] : [[vmid, live] as const]));
-  // The nodes' own uptimes are the better measure of the copy's age.
+  // The nodes' own uptimes are the better measure of the cache's age.
   const { nodes } = wanted.includes(entryOf('nodeStatus')) ? inventory : withLiveGuests(inventory, new Map(statuses));
   const guests = inventory.guests.map((guest) => details.get(guest.vmid)?.guest ?? guest);
   return { ...base, inventory: { ...inventory, nodes, guests } };

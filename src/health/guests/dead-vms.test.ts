@@ -12,8 +12,8 @@ import {
 } from '../../../test/support/live-cluster.ts';
 import { rowsOf } from '../../api/lenient.ts';
 
-const FROZEN: LiveVm = { copy: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
-const LATE: LiveVm = { copy: MISSED, live: SILENT, config: { scsi0: 'local:vm-100-disk-0' } };
+const FROZEN: LiveVm = { cached: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
+const LATE: LiveVm = { cached: MISSED, live: SILENT, config: { scsi0: 'local:vm-100-disk-0' } };
 const OWN_DISK = { hostpci0: '0000:02:00.0', boot: 'order=hostpci0' };
 const PANICKED: LiveVm = { live: quietFor(1300, 1700), agent: 'silent' };
 
@@ -23,9 +23,9 @@ async function found(cluster: LiveCluster, tool = 'check_health', args: Record<s
   return dead.map(({ id, severity }) => `${id} ${severity}`);
 }
 
-const changed = (vm: LiveVm, copy: object, live: object): LiveVm => ({
+const changed = (vm: LiveVm, cached: object, live: object): LiveVm => ({
   ...vm,
-  copy: { ...vm.copy, ...copy },
+  cached: { ...vm.cached, ...cached },
   live: { ...vm.live, ...live },
 });
 
@@ -99,8 +99,8 @@ describe('no VM is called dead', () => {
       ['is backed up', {}, { lock: 'backup' }],
       ['is snapshotted', {}, { lock: 'snapshot' }],
       ['migrates', {}, { lock: 'migrate' }],
-    ])('%s', async (_state, copy, live) => {
-      expect(await found({ vms: [changed(vm, copy, live)] })).toEqual([]);
+    ])('%s', async (_state, cached, live) => {
+      expect(await found({ vms: [changed(vm, cached, live)] })).toEqual([]);
     });
 
     test.each(['qmresume', 'qmreset', 'qmigrate'])('has just had a %s', async (type) => {
@@ -111,7 +111,7 @@ describe('no VM is called dead', () => {
   });
 
   test.each<[string, LiveVm[]]>([
-    ['only pvestatd missed its answer', [{ copy: MISSED }, {}]],
+    ['only pvestatd missed its answer', [{ cached: MISSED }, {}]],
     ['it missed only our request', [{ live: SILENT, agent: 'silent' }, {}]],
     ['its agent answers through the slow QEMU', [{ ...LATE, agent: 'answers' }, {}]],
     ['the whole node is slow', [LATE, { ...LATE, agent: 'silent' }, LATE]],

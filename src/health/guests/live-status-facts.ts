@@ -1,4 +1,4 @@
-/** What guests' own nodes say about them now. The rest of a health check's data about their state is pvestatd's copy. */
+/** What guests' own nodes say about them now. The rest of a health check's data about their state is pvestatd's cache. */
 
 import { shortList } from '../../answer/units.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -34,7 +34,7 @@ export const liveStatusFacts = {
   reportClocks: { what: 'clocks', from: [liveStatus], when: 'at once', readings: NO_READINGS, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
-/** A current copy is enough for containers and stopped VMs. It can't show that a running VM is alive. */
+/** A current cache is enough for containers and stopped VMs. It can't show that a running VM is alive. */
 function needsLiveStatus(guest: Guest): boolean {
   return guest.status === 'unknown' || (guest.type === 'qemu' && isActive(guest));
 }

@@ -5,7 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import { parseBackupJobs } from './read-jobs.ts';
 import { readNodePatterns } from './skipped-volumes.ts';
 
-const vms = [{ copy: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
+const vms = [{ cached: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];
 
 async function ask(tool: string, patternsOfJobs: readonly string[][], args = {}, ofNode = '') {
   const responses = {

@@ -1,4 +1,4 @@
-/** Lays guests' live status over the inventory, which is only pvestatd's copy of it. */
+/** Lays guests' live status over the inventory, which is only pvestatd's cache of it. */
 
 import { isOverdue } from '../api/metrics-age.ts';
 import { HALTED } from '../inventory/guest-state.ts';
@@ -16,7 +16,7 @@ export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
     status,
     template: live.template || guest.template,
     lock: live.lock,
-    // Each API worker reports no CPU usage the first time it is asked, so the copy is the better source.
+    // Each API worker reports no CPU usage the first time it is asked, so the cache is the better source.
     cpu: ifRunning(guest.cpu),
     maxCpu: guest.maxCpu ?? live.cpus,
     mem: ifRunning(live.mem),
@@ -38,13 +38,13 @@ export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
   };
 }
 
-/** Returns the inventory with these guests as they are now, and `reportedAgo` set on nodes whose copy they show to be stale. */
+/** Returns the inventory with these guests as they are now, and `reportedAgo` set on nodes whose cache they show to be stale. */
 export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<number, GuestStatus>): Inventory {
   const ages = new Map<string, number>();
   const guests = inventory.guests.map((guest) => {
     const live = statuses.get(guest.vmid);
     if (live === undefined) return guest;
-    const age = ageOfCopy(inventory, guest, live);
+    const age = ageOfCache(inventory, guest, live);
     if (age === undefined) return withLiveStatus(guest, live);
     ages.set(guest.node, age);
     return { ...withLiveStatus(guest, live), cpu: undefined };
@@ -56,14 +56,14 @@ export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<numbe
   return { ...inventory, guests, nodes };
 }
 
-/** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the copy may know better. */
+/** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the cache may know better. */
 function stateOf(guest: Guest, live: GuestStatus): string {
   if (live.isGuessed && HALTED.has(guest.status)) return guest.status;
   return live.qmpStatus ?? live.status;
 }
 
-/** In seconds; undefined unless the copy is stale. */
-export function ageOfCopy({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
+/** In seconds; undefined unless the cache is stale. */
+export function ageOfCache({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
   if (guest.uptime === undefined || live.uptime === undefined) return undefined;
   const betweenReads = live.readAt - (readAt - clockAhead);
   const age = live.uptime - guest.uptime - betweenReads;

@@ -9,7 +9,7 @@ import {
   memoryUsed,
   showsHostMemory,
 } from '../../pve/guests/guest-memory.ts';
-import { ageOfCopy, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
+import { ageOfCache, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
@@ -109,7 +109,7 @@ export const getGuestStatus = defineTool({
     }
     const changes = pending.data?.changes.map((change) => change.key) ?? [];
     const config = pending.data === undefined ? undefined : parseGuestConfig(pending.data.running, target.type);
-    const isStale = ageOfCopy(inventory, target, status.data) !== undefined;
+    const isStale = ageOfCache(inventory, target, status.data) !== undefined;
     const current = withLiveStatus(isStale ? { ...target, cpu: undefined } : target, status.data);
     const isSilent = current.vitals?.isMonitorSilent === true;
     const silence = silenceOf(current, inventory.clockAhead);

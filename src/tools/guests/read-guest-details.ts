@@ -83,16 +83,16 @@ export function wants({ sections }: Pick<GuestQuestion, 'sections'>, section: Gu
   return sections?.includes(section) ?? true;
 }
 
-/** The inventory is only pvestatd's copy, so the guest's live status decides its state in every part of the answer. */
-export async function readLiveGuest(call: Call, listed: Guest, copy: Inventory): Promise<Reading<LiveGuest>> {
+/** The inventory is only pvestatd's cache, so the guest's live status decides its state in every part of the answer. */
+export async function readLiveGuest(call: Call, listed: Guest, cached: Inventory): Promise<Reading<LiveGuest>> {
   const { node, vmid } = listed;
-  const live = isOnline(copy.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
-  const current = live.data === undefined ? copy : withLiveGuests(copy, new Map([[vmid, live.data]]));
+  const live = isOnline(cached.nodes, node) ? await attempt({ node, vmid }, () => readGuestStatus(call, listed)) : NOT_ASKED;
+  const current = live.data === undefined ? cached : withLiveGuests(cached, new Map([[vmid, live.data]]));
   const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
   const stale = reportGaps(current, new Set([node]));
-  // With the live status, a stale copy is worth a line, but is no outage for this answer.
+  // With the live status, a stale cache is worth a line, but is no outage for this answer.
   const problems = stale.problems.map((problem) => (live.data === undefined ? problem : { ...problem, broken: undefined }));
-  return withGaps({ guest, inventory: { ...copy, guests: current.guests }, live: live.data }, live, { ...stale, problems });
+  return withGaps({ guest, inventory: { ...cached, guests: current.guests }, live: live.data }, live, { ...stale, problems });
 }
 
 /**

@@ -91,7 +91,7 @@ describe('a guest that went down', () => {
 });
 
 describe('without the journal', () => {
-  const STOPPED: LiveVm = { copy: { status: 'stopped' } };
+  const STOPPED: LiveVm = { cached: { status: 'stopped' } };
   const node = { uptime: 30 * HOUR };
 
   test('the stopped guests that are left unchecked are counted', async () => {
@@ -108,7 +108,7 @@ describe('without the journal', () => {
 });
 
 describe('a VM that hangs', () => {
-  const FROZEN: LiveVm = { copy: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
+  const FROZEN: LiveVm = { cached: { ...MISSED, cpu: 0 }, live: SILENT, agent: 'silent' };
   const PANICKED: LiveVm = { live: quietFor(1300, 1700), agent: 'silent' };
 
   async function hangsIn(...vms: LiveVm[]) {
@@ -119,7 +119,7 @@ describe('a VM that hangs', () => {
   test.each<[string, LiveVm]>([
     ['is frozen', FROZEN],
     ['has panicked', PANICKED],
-    ["is paused, although pvestatd's copy says that it runs", { live: { qmpstatus: 'io-error' } }],
+    ["is paused, although pvestatd's cache says that it runs", { live: { qmpstatus: 'io-error' } }],
   ])('is an error if it %s', async (_, vm) => {
     expect((await hangsIn(vm, {})).events).toMatchObject([{ vmid: 100, severity: 'error' }]);
   });
@@ -130,7 +130,7 @@ describe('a VM that hangs', () => {
   });
 
   test('is none if it is paused on purpose', async () => {
-    expect((await hangsIn({ copy: { status: 'paused' }, live: { qmpstatus: 'paused' } })).events).toEqual([]);
+    expect((await hangsIn({ cached: { status: 'paused' }, live: { qmpstatus: 'paused' } })).events).toEqual([]);
   });
 
   test('is none if the checks find it alive', async () => {
@@ -143,7 +143,7 @@ describe('a VM that hangs', () => {
   });
 
   test('is found behind many VMs that are paused on purpose', async () => {
-    const inState = (status: string): LiveVm => ({ copy: { status }, live: { qmpstatus: status } });
+    const inState = (status: string): LiveVm => ({ cached: { status }, live: { qmpstatus: status } });
     const { events } = await hangsIn(...Array(9).fill(inState('paused')), inState('io-error'));
     expect(events).toContainEqual(expect.objectContaining({ vmid: 109, severity: 'error' }));
   });

@@ -12,7 +12,7 @@ const history = [5, 4, 3, 2, 1].map((days) => ({ ...USE, cpu: 0.2, time: now() -
 function vmWith(left: number, swapped: number): LiveVm {
   const total_mem = (left - 0.25) * GIB;
   const ballooninfo = { actual: left * GIB, total_mem, free_mem: total_mem - USE.mem, mem_swapped_out: swapped * GIB };
-  return { copy: USE, live: { ...USE, ballooninfo } };
+  return { cached: USE, live: { ...USE, ballooninfo } };
 }
 
 test('use is measured against what the balloon has left, also if the system counts the balloon as used', () => {
@@ -48,7 +48,7 @@ test.each([
 ])('a starved VM needs more memory if it seems to use %s', async (_, used, seen) => {
   const use = { ...USE, mem: used * GIB };
   const { live } = vmWith(5, 80);
-  const vms = [{ copy: use, live: { ...live, ...use, ballooninfo: { ...live.ballooninfo, total_mem: seen * GIB } } }];
+  const vms = [{ cached: use, live: { ...live, ...use, ballooninfo: { ...live.ballooninfo, total_mem: seen * GIB } } }];
   const responses = { '/nodes/{node}/qemu/{vmid}/rrddata': history.map((point) => ({ ...point, ...use })) };
   const health = await askLive({ vms, responses }, 'check_health', { check: ['G04'] });
   expect(findingsIn(health.answer)).toMatchObject([{ severity: 'warning' }]);
@@ -65,7 +65,7 @@ test('swapping that has added up over months raises no alarm', async () => {
 });
 
 test("a VM whose balloon can't be read isn't advised to shrink", async () => {
-  const vms = [{ copy: USE, live: { ...SILENT, ...USE, balloon_min: 2 * GIB } }];
+  const vms = [{ cached: USE, live: { ...SILENT, ...USE, balloon_min: 2 * GIB } }];
   const responses = { '/nodes/{node}/qemu/{vmid}/rrddata': history };
   const { answer } = await askLive({ vms, responses }, 'check_capacity', { deep: true });
   expect(rowsOf(answer['sizing'])).toEqual([]);

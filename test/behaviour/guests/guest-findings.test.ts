@@ -75,8 +75,8 @@ async function ask(cluster: SmallCluster, changes: object = {}, args: object = {
 
 /** The inventory, with these fields in the rows of its nodes. */
 function withNodes(cluster: SmallCluster, fields: object) {
-  const copy = responsesOf({ storages: [DUMPS], ...cluster }, NOW)['/cluster/resources'];
-  const rows = z.array(z.looseObject({ type: z.string() })).parse(copy);
+  const cached = responsesOf({ storages: [DUMPS], ...cluster }, NOW)['/cluster/resources'];
+  const rows = z.array(z.looseObject({ type: z.string() })).parse(cached);
   return { '/cluster/resources': rows.map((row) => (row.type === 'node' ? { ...row, ...fields } : row)) };
 }
 
@@ -294,7 +294,7 @@ describe('the first line', () => {
     expect(headlineOf(text).match(/\(clone\)/g)).toHaveLength(1);
   });
 
-  test("has the live state, not pvestatd's copy, and so do the findings", async () => {
+  test("has the live state, not pvestatd's cache, and so do the findings", async () => {
     const paused = { '/nodes/n1/qemu/100/status/current': { status: 'running', qmpstatus: 'io-error' } };
     const { structured, alarms } = await ask({ guests: { 100: onTank } }, paused);
     expect([structured['guest'], alarms]).toMatchObject([{ status: 'io-error' }, ['PVE-G02']]);

@@ -8,9 +8,9 @@ import { GIB } from '../../support/small-cluster.ts';
 const ids = (answer: Record<string, unknown>) => findingsIn(answer).map(({ id }) => id);
 const gaps = (answer: Record<string, unknown>) => rowsOf(answer['incomplete_checks']).map(({ why }) => why);
 
-describe("a guest's live status beats pvestatd's copy", () => {
+describe("a guest's live status beats pvestatd's cache", () => {
   test.each(['check_health', 'get_cluster_overview'])('%s finds a paused VM that is listed as running', async (tool) => {
-    const { answer } = await askLive({ vms: [{ copy: MISSED, live: { qmpstatus: 'io-error' } }, {}] }, tool);
+    const { answer } = await askLive({ vms: [{ cached: MISSED, live: { qmpstatus: 'io-error' } }, {}] }, tool);
     expect(ids(answer)).toContain('PVE-G02');
     if (tool === 'get_cluster_overview')
       expect(answer['nodes']).toContainEqual(expect.objectContaining({ node: 'n1', running: 1 }));
@@ -19,7 +19,7 @@ describe("a guest's live status beats pvestatd's copy", () => {
   test("the overview doesn't count a VM that has stopped among those that a node's failure would stop", async () => {
     const stopped = { status: 'stopped', qmpstatus: 'stopped' };
     const [stale, fresh] = await Promise.all(
-      [{}, stopped].map((copy) => askLive({ vms: [{ copy, live: stopped }, {}] }, 'get_cluster_overview')),
+      [{}, stopped].map((cached) => askLive({ vms: [{ cached, live: stopped }, {}] }, 'get_cluster_overview')),
     );
     const losses = (answer: Record<string, unknown> = {}) => rowsOf(answer['nodes']).map((row) => row['if_node_fails']);
     expect(losses(fresh?.answer)).toContainEqual(expect.stringMatching(/^1 guest/));
@@ -28,20 +28,24 @@ describe("a guest's live status beats pvestatd's copy", () => {
 
   test("get_guest_status doesn't bring up the host's view of memory", async () => {
     const [missed, usual] = await Promise.all(
-      [MISSED, {}].map((copy) => askLive({ vms: [{ copy }] }, 'get_guest_status', { vmid: 100 })),
+      [MISSED, {}].map((cached) => askLive({ vms: [{ cached }] }, 'get_guest_status', { vmid: 100 })),
     );
     expect(missed?.answer).toEqual(usual?.answer);
   });
 
-  test('get_guest_status reports a stale copy, and takes no CPU usage from it', async () => {
-    const { answer } = await askLive({ vms: [{ copy: { uptime: UPTIME - 180 } }] }, 'get_guest_status', { vmid: 100 });
+  test('get_guest_status reports a stale cache, and takes no CPU usage from it', async () => {
+    const { answer } = await askLive({ vms: [{ cached: { uptime: UPTIME - 180 } }] }, 'get_guest_status', { vmid: 100 });
     expect(answer['problems']).toMatchObject([{ where: [{ node: 'n1' }] }]);
     expect(answer['status']).not.toHaveProperty('cpu');
   });
 
-  test('a stale copy gives way to what the node and its guests report', async () => {
+  test('a stale cache gives way to what the node and its guests report', async () => {
     const container = { type: 'lxc', disk: 1, maxdisk: 100 };
-    const vms = [{ copy: { status: 'paused' } }, { copy: { cpu: 1 } }, { copy: container, live: { ...container, disk: 99 } }];
+    const vms = [
+      { cached: { status: 'paused' } },
+      { cached: { cpu: 1 } },
+      { cached: container, live: { ...container, disk: 99 } },
+    ];
     const node = { disk: 1, maxdisk: 100, uptime: UPTIME - 180 };
     const responses = { '/nodes/{node}/status': { uptime: UPTIME, rootfs: { used: 99, total: 100 } } };
     const { answer } = await askLive({ vms, node, responses }, 'check_health');
@@ -74,7 +78,7 @@ describe("a guest's live status beats pvestatd's copy", () => {
     "a template isn't missed by backup jobs while its node doesn't report: %j",
     async (args) => {
       const unknown = { status: 'unknown' };
-      const vms = [{ copy: unknown }, { copy: unknown, live: { status: 'stopped', template: 1 }, config: { template: 1 } }];
+      const vms = [{ cached: unknown }, { cached: unknown, live: { status: 'stopped', template: 1 }, config: { template: 1 } }];
       const responses = { '/cluster/backup': [{ id: 'nightly', vmid: '999', schedule: '02:00', storage: 'nas' }] };
       const { answer } = await askLive({ vms, node: unknown, responses }, 'check_health', args);
       expect(rowsOf(answer['findings']).find(({ id }) => id === 'PVE-B01')).toMatchObject({ on: ['100'] });
@@ -83,7 +87,7 @@ describe("a guest's live status beats pvestatd's copy", () => {
 
   test.each([{}, { state: 'no-job' }])('nor does check_backup_coverage take it for a guest: %j', async (args) => {
     const unknown = { status: 'unknown' };
-    const vms = [{ copy: unknown }, { copy: unknown, config: { template: 1 } }];
+    const vms = [{ cached: unknown }, { cached: unknown, config: { template: 1 } }];
     const { answer } = await askLive({ vms, node: unknown }, 'check_backup_coverage', args);
     expect(answer['guests']).toMatchObject([{ vmid: 100 }]);
   });
@@ -102,7 +106,7 @@ describe('gaps are called what they are', () => {
 
   test('coverage counts only the running VMs whose file systems were read', async () => {
     const vms = Array.from({ length: 400 }, (_, i) =>
-      i < 300 ? { agent: i % 2 ? ('answers' as const) : ('abandoned' as const) } : { copy: { status: 'stopped' } },
+      i < 300 ? { agent: i % 2 ? ('answers' as const) : ('abandoned' as const) } : { cached: { status: 'stopped' } },
     );
     const { answer, asked } = await askLive({ vms }, 'check_health', { area: ['guests'] });
     const read = asked.filter((request) => request.startsWith('get-fsinfo')).length;
@@ -113,7 +117,7 @@ describe('gaps are called what they are', () => {
     const down = new ApiError('node-unreachable', 'Node n1 is refusing connections.');
     const paths = ['qemu/{vmid}/status/current', 'qemu/{vmid}/pending'];
     const responses = Object.fromEntries(paths.map((path) => [`/nodes/{node}/${path}`, down]));
-    const vms = [{}, { copy: { status: 'stopped' } }];
+    const vms = [{}, { cached: { status: 'stopped' } }];
     const { answer } = await askLive({ vms, responses }, 'check_health', { check: ['G15', 'G40'] });
     expect(answer['problems']).toMatchObject([{ where: [{ node: 'n1' }] }]);
   });
@@ -136,7 +140,7 @@ describe('gaps are called what they are', () => {
     const responses = Object.fromEntries(
       parts.map((part) => [`/nodes/{node}/${part}`, new ApiError('upstream', `${part} `.repeat(60))]),
     );
-    const vms = [{ live: { qmpstatus: 'io-error' } }, { copy: { cpu: 0 }, live: SILENT }];
+    const vms = [{ live: { qmpstatus: 'io-error' } }, { cached: { cpu: 0 }, live: SILENT }];
     const cluster = { vms, node: { disk: 99, maxdisk: 100 }, responses };
     const { answer } = await askLive(cluster, 'get_cluster_overview');
     const { text } = await askLive({ ...cluster, form: 'text' }, 'get_cluster_overview');

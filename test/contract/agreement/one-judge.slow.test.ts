@@ -41,9 +41,9 @@ function expectedOf(examination: SubjectExamination, all: readonly Judged[]): re
 }
 
 async function examineGuest(call: Call, vmid: number): Promise<SubjectExamination | undefined> {
-  const copy = await readInventory(call);
-  const listed = copy.guests.find((guest) => guest.vmid === vmid);
-  const { data: live } = await readLiveGuest(call, listed, copy);
+  const cached = await readInventory(call);
+  const listed = cached.guests.find((guest) => guest.vmid === vmid);
+  const { data: live } = await readLiveGuest(call, listed, cached);
   const question = { ...live, sections: undefined, isBrief: false };
   const details = await readGuestDetails(call, question);
   return (await readGuestReview(call, withGaps({ ...question, details: details.data }))).data.examination;
