@@ -54,9 +54,11 @@ export const listBackupJobs = defineTool({
     ]);
     const targets = await readTargets(call, inventory, jobs);
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
+    const undecided = selectionGaps(jobs, inventory.guests);
+    const doubt = undecided.coverage === 'complete' ? '' : "; can't tell whether there are more";
     const enabled = jobs.filter((j) => j.enabled).length;
     return {
-      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visiblePrefix(coverage)}guests not in any enabled job`,
+      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visiblePrefix(coverage)}guests not in any enabled job${doubt}`,
       sections: {
         jobs: {
           rows: jobs.map((job) => ({
@@ -75,14 +77,7 @@ export const listBackupJobs = defineTool({
                 templates: templates.length === 0 ? undefined : guestList(templates),
               },
       },
-      gaps: mergeGaps(
-        gaps,
-        selectionGaps(jobs, inventory.guests),
-        coverage,
-        targets,
-        definitions,
-        deniedAsHidden(notifications, 'who is notified'),
-      ),
+      gaps: mergeGaps(gaps, undecided, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
       notes: [
         ...[...missing].map(
           ([job, vmids]) =>

@@ -13,7 +13,7 @@ import { readServers, SCAN, type ServerScan, unscanned } from '../../models/back
 import { readPageSnapshots, type SnapshotPart } from '../../models/backups/servers/read-page-snapshots.ts';
 import type { CoverageOptions } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { jobCoverage } from '../../pve/backups/job-coverage.ts';
+import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import {
   type BackupRuns,
   isLastLogUnread,
@@ -145,6 +145,7 @@ async function readPageFacts(
   return withGaps(
     { facts: { ...known, everywhere, creationTimes: creationTimes.data, undated }, wanted, part, scan, everywhere, found },
     ...[jobs, leftOut, creationTimes, listed, logged, unread, definitions, storages, scan.server.gaps],
+    selectionGaps(jobs.data ?? [], wanted),
   );
 }
 

@@ -33,3 +33,11 @@ test.each([
   const { text } = await h.call('get_ceph_status');
   expect(linesOf(text, 'Note').join().includes('pve-cephx-rotate-service-keys')).toBe(isExplained);
 });
+
+test("a job's unknown setting qualifies the count of guests without a job, and their coverage", async () => {
+  const h = await clusterWith(/\/cluster\/backup$/, [
+    { id: 'j', schedule: '02:00', storage: 'pbs-main', all: 1, 'skip-tag': 'web' },
+  ]);
+  expect((await h.call('check_backup_coverage', { vmid: 100 })).text).toContain('skip-tag');
+  expect((await h.call('list_backup_jobs')).text).toMatch(/^.*can't tell/);
+});
