@@ -122,7 +122,7 @@ export function recipes(failed: string): Readonly<Record<string, readonly Recipe
       },
       {
         ask: 'Which updates are pending?',
-        note: 'Needs the optional maintenance toolset. The full list needs Sys.Modify, which also allows changing node settings. Without it, the answer says what is hidden.',
+        note: "Needs the optional maintenance toolset. On nodes before 9.2.31, PVEAuditor sees only the updates of Proxmox VE's own packages.",
         calls: one('list_updates'),
       },
     ],
