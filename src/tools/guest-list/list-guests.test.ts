@@ -172,7 +172,9 @@ describe('list_guests', () => {
     expect((await h.call('list_guests', { status: 'running' })).text).toContain(
       'The state of 3 more guests is currently unknown',
     );
-    expect(linesOf((await h.call('list_guests', { status: 'running', node: 'pve1' })).text, 'Note')).toMatchInlineSnapshot(`[]`);
+    expect(
+      linesOf((await h.call('list_guests', { fields: ['vmid', 'status'], status: 'running', node: 'pve1' })).text, 'Note'),
+    ).toMatchInlineSnapshot(`[]`);
     const nameless = "Guests on pve3 can't be looked up by name right now: 130, 131, 230.";
     expect((await h.call('list_guests', { query: 'edge' })).text).toContain(nameless);
     expect((await h.call('get_guest', { name: 'edge-router' })).text).toMatch(
