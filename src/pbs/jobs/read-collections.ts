@@ -13,7 +13,7 @@ import type { CollectionJob, LastRun } from './job.ts';
 export interface CollectionRows {
   /** Its state. Missing for a datastore that can't be opened, and before 3.2. */
   readonly status: ReadonlyMap<string, Raw | undefined>;
-  /** Those whose state was asked for in vain. */
+  /** Those on which it may run, but whose state couldn't be read. */
   readonly unread: readonly string[];
   readonly config: ReadonlyMap<string, Raw>;
 }
@@ -24,7 +24,8 @@ export async function readCollectionRows(call: ServerCall, datastores: readonly 
     readStatus(call, open),
     attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
   ]);
-  const unread = datastores.map(({ datastore }) => datastore).filter((datastore) => !status.data.has(datastore));
+  const mayRun = datastores.filter((store) => isReadable(store) || store.state === 'unknown');
+  const unread = mayRun.map(({ datastore }) => datastore).filter((datastore) => !status.data.has(datastore));
   const byName = new Map(config.data?.map((row) => [textOf(row['name']) ?? '', row]));
   return withGaps({ status: status.data, unread, config: byName }, status, config);
 }
