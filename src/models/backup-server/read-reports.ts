@@ -6,7 +6,7 @@ import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps 
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { covers } from '../../pbs/datastores/place.ts';
-import { type Datastore, withSilence } from '../../pbs/datastores/read-datastores.ts';
+import { type Datastore, placesOf, withSilence } from '../../pbs/datastores/read-datastores.ts';
 import { readSpace, type Space } from '../../pbs/datastores/read-space.ts';
 import { type Host, readHost } from '../../pbs/host/read-host.ts';
 import type { CollectionJob, Job } from '../../pbs/jobs/job.ts';
@@ -20,13 +20,14 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, textFor, type Words } from '../../util/words/phrase.ts';
 import { readUrgentFirst } from './choose-groups.ts';
 import type { GroupVerdict } from './group-verdict.ts';
+import { isKnownAt } from './read-servers.ts';
 import { isSelected, readSurvey, type Selection, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 import { readVerdicts } from './read-verdicts.ts';
 
 export interface JobVerdict {
   readonly job: Job;
-  /** `misleading-ok`: a verify job that reports OK because it skips a snapshot that has failed. */
-  readonly state: JobState | 'misleading-ok';
+  /** A verify job reports OK although it skips a failed snapshot (`misleading-ok`), which may be unread (`unconfirmed-ok`). */
+  readonly state: JobState | 'misleading-ok' | 'unconfirmed-ok';
   /** What the log of its last run says went wrong. */
   readonly reasons: readonly string[];
   /** For a verify job, the groups in its scope with a snapshot that failed verification. */
@@ -101,7 +102,7 @@ export async function readReportsOn(survey: Survey, opened: readonly ServerGroup
       return {
         survey: server,
         datastores: (datastores.data ?? []).map((store) => withSilence(store, server.call, stopped.has(server.server))),
-        jobs: (jobs.data ?? []).map((job) => withDamage(job, groups)),
+        jobs: (jobs.data ?? []).map((job) => withDamage(job, groups, server)),
         groups,
         host: host.data,
       };
@@ -183,9 +184,15 @@ async function judgeJobs<J extends Job>(
   return withGaps(verdicts, logs);
 }
 
-function withDamage(verdict: JobVerdict, groups: readonly GroupVerdict[]): JobVerdict {
+function withDamage(verdict: JobVerdict, groups: readonly GroupVerdict[], server: ServerSurvey): JobVerdict {
   const { job, state } = verdict;
   if (job.kind !== 'verify') return verdict;
-  const damaged = groups.filter(({ group, failed }) => failed.length > 0 && covers(job, group));
-  return { ...verdict, damaged, state: state === 'ok' && damaged.length > 0 ? 'misleading-ok' : state };
+  const covered = groups.filter(({ group }) => covers(job, group));
+  const damaged = covered.filter(({ failed }) => failed.length > 0);
+  if (state !== 'ok') return { ...verdict, damaged };
+  if (damaged.length > 0) return { ...verdict, damaged, state: 'misleading-ok' };
+  const places = [job, ...placesOf(server.stores).filter((place) => covers(job, place))];
+  const isAllRead =
+    places.every((place) => isKnownAt(server, place)) && covered.every(({ snapshots }) => snapshots !== undefined);
+  return isAllRead ? verdict : { ...verdict, state: 'unconfirmed-ok' };
 }

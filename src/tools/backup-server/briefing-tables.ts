@@ -6,7 +6,6 @@ import { countMarks } from '../../health/backup-server/backups.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { lossIn } from '../../models/backup-server/lost-backups.ts';
 import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
-import { isKnownAt } from '../../models/backup-server/read-servers.ts';
 import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
 import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
 import { covers, placeText } from '../../pbs/datastores/place.ts';
@@ -126,7 +125,7 @@ export const jobsTable = table({
   job: text(),
   on: text('datastore/namespace; for a sync job, source > target'),
   state: text(
-    'ok, misleading-ok (it skips a failed snapshot), warning, failed, running, stuck (it runs, but logs nothing), cannot-start, never-ran, disabled or idle (it keeps everything)',
+    'ok, misleading-ok (it skips a failed snapshot), unconfirmed-ok, warning, failed, running, stuck (it runs, but logs nothing), cannot-start, never-ran, disabled or idle (it keeps everything)',
   ),
   last_run: time(),
   next_run: time('in the past if it cannot start'),
@@ -135,10 +134,9 @@ export const jobsTable = table({
   reason: text(),
 });
 
-export function jobRows(report: ServerReport): RowOf<typeof jobsTable.columns>[] {
-  const { jobs, survey } = report;
+export function jobRows({ jobs, groups, survey }: ServerReport): RowOf<typeof jobsTable.columns>[] {
   // If the table is cut, it loses the jobs that are in order.
-  const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok');
+  const isQuiet = ({ state }: JobVerdict): number => Number(state === 'ok' || state === 'unconfirmed-ok');
   return [...jobs]
     .sort((a, b) => isQuiet(a) - isQuiet(b))
     .map((verdict) => {
@@ -153,7 +151,7 @@ export function jobRows(report: ServerReport): RowOf<typeof jobsTable.columns>[]
         next_run: isScheduled(job) ? job.nextRun : undefined,
         schedule: job.schedule ?? 'none',
         settings: [...(job.maxDepth === undefined ? [] : [`depth ${job.maxDepth}`]), ...settingsOf(job)],
-        reason: hang === undefined ? remarkOn(verdict, report) : hangText(hang),
+        reason: hang === undefined ? remarkOn(verdict, groups) : hangText(hang),
       };
     });
 }
@@ -182,18 +180,16 @@ function settingsOf(job: Job): readonly string[] {
   }
 }
 
-function remarkOn({ job, state, reasons, damaged }: JobVerdict, { groups, survey }: ServerReport): string | undefined {
+function remarkOn({ job, state, reasons, damaged }: JobVerdict, groups: readonly GroupVerdict[]): string | undefined {
   if (state === 'cannot-start') return job.last?.status === 'OK' ? 'the server still shows its old OK' : undefined;
   if (state === 'misleading-ok')
     return `says OK, but skips the failed backup of ${shortList(damaged.map(({ group }) => groupName(group)))}`;
   const covered = job.kind === 'verify' ? groups.filter(({ group }) => covers(job, group)) : [];
   const missed = isScheduled(job) && job.last !== undefined ? countMarks(covered, 'never') : 0;
-  const isUnlisted = job.kind === 'verify' && !isKnownAt(survey, job);
-  const hasUnread = isUnlisted || covered.some(({ snapshots }) => snapshots === undefined);
   const remarks = [
     reasonText(job.last?.status, reasons),
     missed > 0 && `${counted(missed, 'snapshot')} older than its last run never verified`,
-    state === 'ok' && hasUnread && 'an unread snapshot may have failed even so',
+    state === 'unconfirmed-ok' && 'an unread snapshot may have failed even so',
   ];
   return remarks.filter(Boolean).join('; ') || undefined;
 }
