@@ -3,12 +3,12 @@
  * calls that read it. That alone must make nothing unreachable, absent, better or resolved.
  */
 import { afterAll, describe, expect, test, vi } from 'vitest';
-import { healthChecks } from '../../src/analysis/health/checks/catalog.ts';
 import type { Session } from '../../src/api/session.ts';
 import { BAD_NEWS, NO_NEWS } from '../../src/findings/compare-findings.ts';
 import { hasNews, type News, newsOf, type SavedRun } from '../../src/findings/news.ts';
+import { healthChecks } from '../../src/health/all-checks.ts';
 import { readForReport } from '../../src/server/read-for-report.ts';
-import { runTool, type ToolOutcome } from '../../src/tool/run-tool.ts';
+import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { items, type Row, record } from '../../src/view/answers.ts';
 import type { ReportData } from '../../src/view/report.ts';
 import { unseenNames } from '../../src/view/unseen.ts';
@@ -61,10 +61,7 @@ const CAUTIOUS: Readonly<Record<string, string>> = {
 function verdictsIn(value: unknown, path = ''): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((item) => verdictsIn(item, path));
   if (typeof value === 'string') return value.split(', ', 1).flatMap((word) => (VERDICTS.has(word) ? `${path}: ${word}` : []));
-  const row = record(value);
-  // The server's own result is shown, with the reason why it may mislead.
-  if (row['kind'] === 'verify' && row['reason'] !== undefined) return [];
-  return Object.entries(row).flatMap(([key, item]) => verdictsIn(item, `${path}.${key}`));
+  return Object.entries(record(value)).flatMap(([key, item]) => verdictsIn(item, `${path}.${key}`));
 }
 
 /** The demo's pve3 is offline. An answer that knows less can have more reason to say so. */
@@ -97,6 +94,11 @@ function newsIn({ checked, replies, permissions }: ReportData, asOf: number, pre
 function changesIn({ comparison }: News) {
   const told = comparison?.changes.filter(({ kind }) => !NO_NEWS.includes(kind)) ?? [];
   return told.map(({ kind, finding: { check, on } }) => ({ kind, check, on }));
+}
+
+function askTool(name: string, args: Args, from: readonly Session[]): Promise<ToolOutcome> {
+  const tool = toolNamed(name);
+  return runTool(tool, tool.paged ? { ...args, limit: 1000 } : args, from, { form: 'structured', maxChars: 200_000 });
 }
 
 describe.each(SCENES)('for %s', async (_, options, only) => {
@@ -139,12 +141,10 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
     );
 
   test.each(calls.filter(([name]) => only.test(name)))('%s claims nothing new', async (name, all) => {
-    const tool = toolNamed(name);
     const tried = new Set<string>();
     const wrong: string[] = [];
     for (const args of all) {
-      const ask = (from: readonly Session[]) =>
-        runTool(tool, tool.paged ? { ...args, limit: 1000 } : args, from, { form: 'structured', maxChars: 200_000 });
+      const ask = (from: readonly Session[]) => askTool(name, args, from);
       const { result: before, refusals } = await withRefusals(ask, BARE);
       if (before.isError) continue;
       for (const [endpoint, refused] of refusals.filter(([endpoint]) => !tried.has(endpoint))) {
@@ -161,11 +161,21 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
   const { result: whole, refusals } = await withRefusals(readReport, NEW_PRIVILEGE);
   if ('error' in whole) throw new Error(whole.error);
   const now = harness.demo.now() / 1000;
+  const first = newsIn(whole, now);
+
+  test.runIf(options.role === 'full')('these calls reach every endpoint', async () => {
+    const { refusals: ofTools } = await withRefusals(async (from) => {
+      for (const [name, all] of calls) for (const args of all) await askTool(name, args, from);
+    }, BARE);
+    const reached = new Set([...ofTools, ...refusals].map(([endpoint]) => endpoint));
+    const all = sessions.flatMap(({ name, product }) => Object.keys(product.endpoints).map((path) => `${name} ${path}`));
+    expect(all.filter((endpoint) => !reached.has(endpoint))).toEqual([]);
+  });
 
   test.each(refusals)('the report has no good news while %s is refused', async (_endpoint, refused) => {
     const less = await readReport(refused);
     if ('error' in less) return expect(less.kind).toBe('forbidden');
-    const second = newsIn(less, now, newsIn(whole, now).saved);
+    const second = newsIn(less, now, first.saved);
     const third = newsIn(less, now, second.saved);
     const alarms = changesIn(second);
     expect(alarms.filter(({ kind, check }) => !BAD_NEWS.includes(kind) || !(check in CAUTIOUS))).toEqual([]);
