@@ -6,6 +6,13 @@ const failover = (cluster: SmallCluster, allGuests = true) => failoverOf(modelFr
 const pair = (free: number) => ({ n1: {}, n2: { free } });
 
 describe('losing a node', () => {
+  test.each([4, 64])("without HA's rules, it is unknown whether an HA guest fits into %i GiB", (free) => {
+    const cluster: SmallCluster = { nodes: pair(free), guests: { 100: { ha: 'started', memory: 30, uses: 29 } } };
+    const { ha } = modelFrom(cluster).facts;
+    const model = modelFrom(cluster, { ha: ha && { ...ha, rules: undefined } });
+    expect(failoverOf(model, 'n1')).toMatchObject({ verdict: 'unknown', leftOut: [] });
+  });
+
   test.each<[string, SmallCluster, string, string]>([
     ['room for everything', { nodes: pair(16), guests: { 100: { memory: 16 } } }, 'fits', 'unknown'],
     [

@@ -4,7 +4,7 @@ import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { CephStall } from './ceph-loss.ts';
 import type { QuorumOutcome } from './fencing.ts';
-import { constraintsOf } from './ha-rules.ts';
+import { constraintsOf, isPredictable } from './ha-rules.ts';
 import { type Model, otherHosts } from './model.ts';
 import { clusterWithout } from './move-options.ts';
 import { assignedMemory, type Move, spread } from './spread.ts';
@@ -63,7 +63,7 @@ export function outlooksOf(model: Model): readonly NodeOutlook[] {
  * - `does-not-fit`
  * - `nothing-runs`: the lost node has no running guests
  * - `no-other-node`
- * - `unknown`: some metrics or guests aren't visible, or an HA rule can't be evaluated
+ * - `unknown`: some metrics or guests aren't visible, or an HA rule can't be read or evaluated
  */
 export type FailoverVerdict = 'fits' | 'fits-by-use' | 'does-not-fit' | 'nothing-runs' | 'no-other-node' | 'unknown';
 
@@ -80,7 +80,8 @@ export interface Failover {
 
 export function failoverOf(model: Model, node: string, moves: readonly Move[] = [...spread(model, node).values()]): Failover {
   const unknownRules = moves.flatMap(({ guest }) => constraintsOf(model.ha, guest.vmid)?.unknownRule ?? []);
-  const isComplete = model.facts.allGuests && unknownRules.length === 0;
+  const byHa = moves.filter(({ options }) => options !== undefined);
+  const isComplete = model.facts.allGuests && byHa.every(({ guest }) => isPredictable(constraintsOf(model.ha, guest.vmid)));
   const others = otherHosts(model, node);
   const leftOut = moves.flatMap(({ guest, onlyFree }) => (onlyFree === undefined ? [] : [guest]));
   const pinned = others.length === 0 ? [] : moves.flatMap(({ guest, options }) => (options?.length === 0 ? [guest] : []));

@@ -145,6 +145,11 @@ export function constraintsOf(ha: HaModel | undefined, vmid: number): HaConstrai
   return ha?.constraints?.get(ha.resources.get(vmid)?.sid ?? '');
 }
 
+/** Whether all the rules that bind an HA guest were read, and can be evaluated. */
+export function isPredictable(constraints: HaConstraints | undefined): boolean {
+  return constraints !== undefined && constraints.unknownRule === undefined;
+}
+
 /** Merges rules that share a resource, and returns each resource's bundle. */
 function bundlesOf(rules: readonly HaRule[]): ReadonlyMap<string, readonly string[]> {
   const bundles = new Map<string, readonly string[]>();

@@ -3,7 +3,7 @@
 import type { HaResource } from '../../pve/ha/read-ha.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { allowedNodes, type HaModel, isWanted, withBundle } from './ha-rules.ts';
+import { allowedNodes, type HaModel, isPredictable, isWanted, withBundle } from './ha-rules.ts';
 import { type Host, type Model, otherHosts } from './model.ts';
 
 export interface Move {
@@ -56,8 +56,8 @@ export function spread(model: Model, lost: string, need = assignedMemory): Reado
       const constraints = ha.constraints?.get(resource.sid);
       const options = withBundle(constraints, allowedNodes(constraints, usable, nodeOf), (sid) => ha.active.get(sid));
       const choices = withBundle(constraints, options, nodeOf).map((node) => receivers.get(node));
-      // Under an unknown rule it could go anywhere, so no node is charged with its memory.
-      const receiver = constraints?.unknownRule === undefined ? first(choices, order) : undefined;
+      // Under an unread or unknown rule it could go anywhere, so no node is charged with its memory.
+      const receiver = isPredictable(constraints) ? first(choices, order) : undefined;
       if (receiver !== undefined) recovered.set(resource.sid, receiver.host.node);
       send(guest, receiver, options);
     }
