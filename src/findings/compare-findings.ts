@@ -66,6 +66,8 @@ export interface Comparison extends VisibilityChange {
   readonly unannounced: ReadonlyMap<CurrentFinding, number>;
   /** The findings whose news is held back, and what the reader last heard of each. */
   readonly heldBack: ReadonlyMap<CurrentFinding, SavedFinding['toldAs']>;
+  /** For each finding that isn't new, the same one in the earlier run. */
+  readonly olds: ReadonlyMap<CurrentFinding, CarriedFinding>;
   readonly lostBackups: readonly string[];
   /** The storages and namespaces that no longer show any backup. */
   readonly emptied: readonly string[];
@@ -91,11 +93,14 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const neverHeld = (now.denied ?? []).filter((needs) => !hadPrivilege(before, needs)).map(requirementText);
   const [then, sureThen] = [visibilityOf(before, neverHeld), sureness(before)];
   // An earlier release didn't record what was withheld from it.
-  const withheldThen = before.withheld ?? now.withheld;
+  const assumed = before.withheld === undefined ? now.withheld : [];
+  const wasCarried = new Set<CarriedFinding>(
+    before.carried.map((old) => ({ ...old, despite: [...old.despite, ...withheldFor(old, assumed)] })),
+  );
   const limitsOf = (finding: SavedFinding): readonly string[] => [
     ...then.limitsOf(finding),
     ...sureThen.limitsOf(finding),
-    ...withheldFor(finding, withheldThen),
+    ...withheldFor(finding, before.withheld ?? assumed),
   ];
   // What was judged partly by logs may still have come from the list that is lost today.
   const hasLostList = now.unlisted?.some((storage) => !before.unlisted?.includes(storage)) === true;
@@ -106,7 +111,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
       despite: limitsOf(finding),
       newestBackup: hasLostList ? undefined : finding.newestBackup,
     })),
-    ...before.carried,
+    ...wasCarried,
   ];
   const keyOf: KeyOf = (check, name, fault = '') => `${checkById.get(check)?.forecasts ?? check}\n${name}\n${fault}`;
   const { kept, appeared, unshown, gone } = pairFindings(earlier, now.findings, earlierReleaseOf(before, now), keyOf);
@@ -160,7 +165,6 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   ];
   const alarms = found.filter(isAlarm);
   // While a fault couldn't be read, another finding may have stood in for it.
-  const wasCarried = new Set(before.carried);
   const back = kept.flatMap(([old, finding]) => (wasCarried.has(old) ? finding : []));
   const today = {
     run: now,
@@ -207,6 +211,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     ...compareVisibility(before, now, isSameRelease, [...closed]),
     unannounced: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
     heldBack: new Map(heldBack.map(({ finding, was }) => [finding, was ?? 'nothing'])),
+    olds,
     lostBackups: lost,
     emptied: emptiedPlaces(before, now),
     carried: carried.sort((a, b) => rankOf(a.severity) - rankOf(b.severity)).slice(0, MAX_CARRIED),

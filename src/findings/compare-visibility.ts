@@ -33,7 +33,9 @@ export function compareVisibility(
   const isLoss = ({ needs }: GapReason): boolean => needs === undefined || isClosed || hadPrivilege(before, needs);
   const [unlistedThen = [], unlisted = []] = [before.unlisted, now.unlisted];
   const nowByLogs = unlistedThen.length === 0 ? unlisted : [];
-  const unexplained = before.judged.filter((check) => nowByLogs.length === 0 || !now.logged?.finds.includes(check));
+  const { finds = [], needLists = [] } = now.logged ?? {};
+  const explained = nowByLogs.length === 0 ? [] : [...finds, ...needLists];
+  const unexplained = before.judged.filter((check) => !explained.includes(check));
   const lostChecks = unexplained.filter((check) => seesLess(check, then, today, isSameRelease, isLoss));
   // The closed datastores of a server that was just added were never visible.
   const firstSeen = now.findings.filter(({ check, node }) => isSameRelease && node === undefined && !then.ran(check));

@@ -7,7 +7,7 @@ import { resultsFrom } from './check-result.ts';
 import { sureness, visibilityOf, withheldFor } from './compare-visibility.ts';
 import { type CarriedFinding, type HealthRun, objectKey, type SavedFinding } from './health-run.ts';
 import { courseOf, isState } from './lasting-states.ts';
-import { isNewerThan, newestBackupsIn } from './logged-backups.ts';
+import { newestBackupsIn, outweighsLogsUntil } from './logged-backups.ts';
 
 type WhyNotChecked = 'in doubt' | 'data hidden' | 'data unread' | 'no reading' | 'node silent' | 'end not logged' | 'only logs';
 type WhyOpen = 'faults left' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
@@ -45,7 +45,7 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
     // A guest that has joined a job is fixed, whatever its backups are.
     if (run.logged?.grades.includes(old.check) && !objects.has(objectKey(old))) return false;
     const newest = newestBackupOf(old);
-    return newest !== undefined && !isNewerThan(newest, old);
+    return newest !== undefined && newest <= outweighsLogsUntil(old);
   }
 
   return (old) => {

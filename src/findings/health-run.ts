@@ -34,7 +34,7 @@ export interface SavedFinding {
   readonly toldAs?: Severity | 'nothing' | undefined;
   /** Set for a state that only a later line of the journal ends: when it was last known to hold, in seconds since the epoch. */
   readonly knownUntil?: number | undefined;
-  /** Set if it was judged by task logs: the time of the newest backup that they showed, or 0. */
+  /** Set if it was judged by task logs: the time after which a backup must have been made to end it. */
   readonly newestBackup?: number | undefined;
   /** For a finding of an earlier release that names no fault: the evidence on its page. */
   readonly shown?: string | undefined;
@@ -133,6 +133,8 @@ export interface LoggedBackups {
   /** Ids of the checks that find their faults among the backups, and of those that only grade them by the backups. */
   readonly finds: readonly string[];
   readonly grades: readonly string[];
+  /** Ids of the checks to which logs are of no use. */
+  readonly needLists: readonly string[];
   readonly guests: readonly {
     readonly vmid: number;
     readonly isByLogs: boolean;

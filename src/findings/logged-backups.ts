@@ -27,8 +27,13 @@ function guestOf({ vmid, fault = '' }: SavedFinding): number | undefined {
 }
 
 /** A finding that came from a list outweighs every log up to that day. */
-export function isNewerThan(time: number, { newestBackup, seenAt }: CarriedFinding): boolean {
-  return time > (newestBackup ?? seenAt);
+export function outweighsLogsUntil({ newestBackup, seenAt }: CarriedFinding): number {
+  return newestBackup ?? seenAt;
+}
+
+/** It still does after the logs have agreed with it, because some of them may be read only later. */
+export function newestToKeep(newest: number | undefined, old: CarriedFinding | undefined): number | undefined {
+  return newest === undefined || old === undefined ? newest : Math.max(newest, outweighsLogsUntil(old));
 }
 
 /** A storage that is away today still can't be listed. */

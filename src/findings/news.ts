@@ -4,7 +4,7 @@ import { MINUTE } from '../util/time/durations.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import { statesThatLast } from './lasting-states.ts';
-import { newestBackupsIn, unlistedToKeep } from './logged-backups.ts';
+import { newestBackupsIn, newestToKeep, unlistedToKeep } from './logged-backups.ts';
 import { backupsToKeep } from './lost-backups.ts';
 import { isOtherCluster, type NamedRun } from './subject.ts';
 
@@ -71,7 +71,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
       findings: run.findings.map((finding) => ({
         ...finding,
         untoldFor: isDue ? undefined : unannounced.get(finding),
-        newestBackup: newestBackupOf(finding),
+        newestBackup: newestToKeep(newestBackupOf(finding), comparison?.olds.get(finding)),
         toldAs: comparison?.heldBack.get(finding),
       })),
       carried: comparison?.carried ?? [],

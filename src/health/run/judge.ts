@@ -98,7 +98,7 @@ export function judgeHealth(
     readings: readingsOf(judgement.run, { facts, guests }, options.by),
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
     unsure: unsureOf(judgement.run, facts),
-    logged: loggedBackupsOf(judgement.run, facts, options.by),
+    logged: loggedBackupsOf(checks, facts, options.by),
     withheld: withheldFrom(judgement.run, facts),
   });
   return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };

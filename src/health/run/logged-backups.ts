@@ -36,6 +36,7 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
     listed: whole.map(([storage]) => storage),
     finds: onLogs.filter(({ needs }) => needs.includes('backups')).map(({ id }) => id),
     grades: onLogs.filter(({ id, uses }) => uses.includes('backups') && id.startsWith('PVE-')).map(({ id }) => id),
+    needLists: checks.filter(({ needs }) => needs.includes('backupDetails')).map(({ id }) => id),
     guests: coverage.map((one) => ({
       vmid: one.guest.vmid,
       isByLogs: one.source === undefined || restsOnLogs(one),

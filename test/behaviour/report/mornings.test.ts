@@ -243,6 +243,15 @@ describe('data that the token is refused', () => {
     expect(mails({ found: [severe], withheld }, less)).toEqual(['better W05']);
   });
 
+  test("doesn't keep open what an earlier release carried, which didn't record it", () => {
+    const unread = { found: [], incomplete: [{ check: 'PVE-W05', nodes: [], reasons: [] }] };
+    expect(mails([severe], unread, { found: [], withheld }, { found: [severe], withheld })).toEqual([
+      '',
+      'resolved W05',
+      'new W05',
+    ]);
+  });
+
   test('is news once if its endpoint used to answer, although the token never had the privilege', () => {
     const needs = { privilege: 'Future.Audit', path: '/' };
     const incomplete = [{ check: 'PVE-W05', nodes: [], reasons: [{ id: 'x', isExact: true, words: '', needs }] }];
@@ -260,7 +269,7 @@ describe('data that the token is refused', () => {
 });
 
 describe('backups that only task logs show', () => {
-  const checks = { finds: ['PVE-B09', 'PVE-B10', 'PVE-B15'], grades: ['PVE-B01'] };
+  const checks = { finds: ['PVE-B09', 'PVE-B10', 'PVE-B15'], grades: ['PVE-B01'], needLists: ['PVE-B11'] };
   const byList = (...all: readonly Found[]): Morning => ({
     found: all,
     logged: { ...checks, places: [], listed: ['nas'], guests: [] },
@@ -280,6 +289,18 @@ describe('backups that only task logs show', () => {
   test('are news once, also if the storage is away or others follow, and again when the list is back', () => {
     const news = newsOn(byList(), byLogs([]), [], byLogs([]), byLogs([], 0, 'local'), byList(), byList());
     expect(news.map(hasNews)).toEqual([true, false, false, false, true, false]);
+  });
+
+  test('explain the checks that need a list, which an earlier release ran on no backups at all', () => {
+    const lost = ['PVE-B11', 'PVE-W05'];
+    const judged = healthChecks.map(({ id }) => id).filter((id) => !lost.includes(id));
+    const incomplete = [...lost, 'PVE-B09'].map((check) => ({ check, nodes: [], reasons: [] }));
+    const [news] = newsOn([], { found: [], ...byLogs([]), judged, incomplete });
+    expect(news?.comparison).toMatchObject({ nowByLogs: ['nas'], lostChecks: ['PVE-W05'] });
+  });
+
+  test("don't resolve a list's finding by an older log that is read only later", () => {
+    expect(mails([old], [old], byLogs([old]), byLogs([], DAY - HOUR), byLogs([], 4 * DAY))).toEqual(['', '', '', 'resolved B09']);
   });
 
   test("resolve a list's finding only by a backup that was made since", () => {
