@@ -25,6 +25,7 @@ vi.setConfig({ testTimeout: 180_000 });
 /** With this reason we blame the privilege that our table has for the endpoint, which the token holds. */
 const BARE = 'Permission check failed';
 const NEW_PRIVILEGE = 'Permission check failed (/future, Future.Audit)';
+const CONTAINER = 200;
 
 /** An auditor reads backups in other ways, so those endpoints and tools are tried again. */
 const OF_BACKUPS = /backup|storage|tasks|get_guest$/;
@@ -32,20 +33,31 @@ const SCENES: readonly (readonly [string, HarnessOptions, RegExp])[] = [
   ['every privilege', { role: 'full', release: '9.3', backupServer: {} }, /./],
   ['an auditor with the prune preview', { release: '9.2.11' }, OF_BACKUPS],
   ['an auditor without it', { release: '9.3' }, OF_BACKUPS],
+  ['a release with HA groups', { role: 'full', release: '7.4' }, /ha\/groups|pools\/|get_ha_status|list_pools/],
 ];
+
+/** The endpoints that no call reads in the first scene, and why. */
+const UNREACHED: Readonly<Record<string, string>> = {
+  'demo /cluster/ha/groups': 'in another scene',
+  'demo /nodes/{node}/storage/{storage}/prunebackups': 'in another scene',
+  'demo /pools/{poolid}': 'in another scene',
+  'demo /version': 'the session reads it, for all calls',
+  'demo /nodes/{node}/ceph/status': 'read only if the entry node has no Ceph',
+  'pbs /ping': 'read only when a request hangs',
+  'pbs /admin/datastore/{store}/active-operations': 'it only decides whether another request is sent',
+};
 
 /** Values that say that a thing is broken or isn't there, and values that say that it is fine. */
 const VERDICTS: ReadonlySet<unknown> = new Set([
   ...['unreachable', 'offline', 'down', 'error', 'inactive', 'not responding'],
   ...['missing', 'none', 'never', 'never-ran', 'no-schedule', 'nobody', 'no-usable-backup-found', 'no-job'],
-  ...['covered', 'ok', 'healthy', 'available', 'allowed'],
+  ...['covered', 'fits', 'ok', 'healthy', 'available', 'allowed'],
 ]);
 
 /** The checks that may raise an alarm about what they do see, when they can't read what would excuse or explain it. */
 const CAUTIOUS: Readonly<Record<string, string>> = {
   'PVE-T01': "a failed backup can't be matched with its job",
   'PVE-S01': 'an inactive storage may be the target of a job',
-  'PVE-H16': 'no HA rule is known to keep a guest off a full node',
   'PVE-E01': "Ceph's warning isn't known to come from a flag",
   'PVE-G02': 'a paused VM may be in use',
   'PVE-G24': "a stopped guest that can't start may be in a backup job",
@@ -56,6 +68,9 @@ const CAUTIOUS: Readonly<Record<string, string>> = {
   'PBS-B03': "an old group isn't known to be a copy",
   'PBS-H05': 'it reports the refusal itself',
 };
+
+/** These say that something is unreachable or absent, so a refusal may raise their grade, but never add a finding. */
+const ONLY_REGRADED: readonly string[] = ['PVE-S01', 'PVE-G24'];
 
 /** Each verdict in an answer, as `.guests.state: covered`, as often as it occurs. */
 function verdictsIn(value: unknown, path = ''): readonly string[] {
@@ -122,6 +137,14 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
     return { result, refusals };
   }
 
+  const asked = new Map<string, ReturnType<typeof withRefusals<ToolOutcome>>>();
+  function unrefused(name: string, args: Args) {
+    const key = JSON.stringify([name, args]);
+    const outcome = asked.get(key) ?? withRefusals((from) => askTool(name, args, from), BARE);
+    asked.set(key, outcome);
+    return outcome;
+  }
+
   const examples = examplesFor(harness.demo.world);
   // A call without filters has the most verdicts.
   const calls = coveredTools.map(([name, tool]): [string, readonly Args[]] => {
@@ -135,6 +158,8 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
   });
   if (options.backupServer !== undefined)
     calls.push(
+      ['get_guest_status', [{ vmid: CONTAINER }]],
+      ['get_guest', [{ vmid: CONTAINER, sections: ['snapshots'] }]],
       ['get_backup_server', [{}]],
       ['list_backup_snapshots', [{}, { vmid: 100 }]],
       ['list_backup_server_tasks', [{}, { upid: harness.backupServer().world.tasks[0]?.upid }]],
@@ -144,12 +169,13 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
     const tried = new Set<string>();
     const wrong: string[] = [];
     for (const args of all) {
-      const ask = (from: readonly Session[]) => askTool(name, args, from);
-      const { result: before, refusals } = await withRefusals(ask, BARE);
+      const { result: before, refusals } = await unrefused(name, args);
       if (before.isError) continue;
       for (const [endpoint, refused] of refusals.filter(([endpoint]) => !tried.has(endpoint))) {
         tried.add(endpoint);
-        wrong.push(...wrongIn(await ask(refused), before).map((claim) => `${endpoint} ${JSON.stringify(args)}: ${claim}`));
+        wrong.push(
+          ...wrongIn(await askTool(name, args, refused), before).map((claim) => `${endpoint} ${JSON.stringify(args)}: ${claim}`),
+        );
       }
     }
     expect(tried.size).toBeGreaterThan(0);
@@ -164,12 +190,11 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
   const first = newsIn(whole, now);
 
   test.runIf(options.role === 'full')('these calls reach every endpoint', async () => {
-    const { refusals: ofTools } = await withRefusals(async (from) => {
-      for (const [name, all] of calls) for (const args of all) await askTool(name, args, from);
-    }, BARE);
-    const reached = new Set([...ofTools, ...refusals].map(([endpoint]) => endpoint));
+    const reached = new Set(refusals.map(([endpoint]) => endpoint));
+    for (const [name, all] of calls)
+      for (const args of all) for (const [endpoint] of (await unrefused(name, args)).refusals) reached.add(endpoint);
     const all = sessions.flatMap(({ name, product }) => Object.keys(product.endpoints).map((path) => `${name} ${path}`));
-    expect(all.filter((endpoint) => !reached.has(endpoint))).toEqual([]);
+    expect(all.filter((endpoint) => !reached.has(endpoint)).sort()).toEqual(Object.keys(UNREACHED).sort());
   });
 
   test.each(refusals)('the report has no good news while %s is refused', async (_endpoint, refused) => {
@@ -179,6 +204,7 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
     const third = newsIn(less, now, second.saved);
     const alarms = changesIn(second);
     expect(alarms.filter(({ kind, check }) => !BAD_NEWS.includes(kind) || !(check in CAUTIOUS))).toEqual([]);
+    expect(alarms.filter(({ kind, check }) => ONLY_REGRADED.includes(check) && kind !== 'worse')).toEqual([]);
     expect(second.comparison).toMatchObject({ lostBackups: [], newlyUnanswered: [], lostPrivileges: [], seenAgain: [] });
     if (less.checked.judged.length < whole.checked.judged.length) expect(hasNews(second)).toBe(true);
     expect(hasNews(third)).toBe(false);
