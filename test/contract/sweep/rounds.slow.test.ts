@@ -1,20 +1,21 @@
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
+import type { DemoOptions } from 'fake-proxmox/types.ts';
 import { afterAll, expect, test } from 'vitest';
 import { openHarness } from '../../support/harness.ts';
 import { recordRounds } from '../../support/record-rounds.ts';
 
-const { cluster, rounds } = recordRounds(await createLocalCluster({ authDelayMs: 0 }));
+const NOW = Date.UTC(2026, 11, 29, 8);
 const opened: { close(): Promise<void> }[] = [];
 afterAll(async () => {
   for (const harness of opened) await harness.close();
 });
 
 /** Counts the sequential round trips to the cluster, on a cold start and again after a minute of inactivity. */
-async function roundTrips(tool: string, args: Record<string, unknown>) {
-  let now = Date.now();
+async function roundTrips(tool: string, args: Record<string, unknown>, options: DemoOptions = {}) {
+  const { cluster, rounds } = recordRounds(await createLocalCluster({ authDelayMs: 0, now: NOW, ...options }));
+  let now = NOW;
   const h = await openHarness({ demo: cluster, clock: () => now });
   opened.push(h);
-  rounds();
   expect((await h.call(tool, args)).isError).toBe(false);
   const first = rounds().length;
   now += 60_000;
@@ -35,8 +36,15 @@ test.each([
 
 // The overview runs every health check, three requests at a time on each node, but only one that can hang. These are upper
 // limits, because the order in the queues varies. The status of running VMs is never remembered.
-test('get_cluster_overview takes at most 66 round trips on the first call, and 32 while it remembers costly reads', async () => {
-  const { first, later } = await roundTrips('get_cluster_overview', {});
-  expect(first).toBeLessThanOrEqual(66);
-  expect(later).toBeLessThanOrEqual(32);
-});
+test.each([
+  [32, { release: '9.2.11' }],
+  // Nor is a refusal, so that a new privilege counts at once: each storage's list of backups is asked for again, one at a time.
+  [34, {}],
+] as const)(
+  'get_cluster_overview takes at most 66 round trips, and %i while it remembers costly reads',
+  async (most, options) => {
+    const { first, later } = await roundTrips('get_cluster_overview', {}, options);
+    expect(first).toBeLessThanOrEqual(66);
+    expect(later).toBeLessThanOrEqual(most);
+  },
+);
