@@ -10,7 +10,10 @@ import { Secret } from '../../src/redact/secret.ts';
 import type { ToolOutcome } from '../../src/toolkit/run-tool.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
+import { liftTimeLimits } from '../support/lift-time-limits.ts';
 import { encodingsOf } from '../support/secret-encodings.ts';
+
+liftTimeLimits();
 
 /** Uses HTTPS, because some errors arise at the connection level. */
 let demo: DemoCluster;

@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import type { ClusterSettings, Settings } from '../../src/config/settings.ts';
 import { type HttpFlags, httpOptions } from '../../src/server/http/options.ts';
 import { type HttpServer, type ServeHttpParts, serveHttp } from '../../src/server/http.ts';
-import { systemClock } from '../../src/util/time/clock.ts';
-import { clockShowing } from './clocks.ts';
+import { untimedClock } from './clocks.ts';
 import { settingsFor } from './harness.ts';
 
 /** Settings for several clusters, in the given order. */
@@ -34,9 +33,7 @@ export async function openHttp(
   const lines: string[] = [];
   const auditFile = join(mkdtempSync(join(tmpdir(), 'mcp-audit-')), 'audit.jsonl');
   const options = httpOptions({ http: '127.0.0.1:0', auditLog: auditFile, ...flags });
-  // Shutdown pauses while it waits for real sockets, which must not bring the time limits nearer.
-  const clock = { ...clockShowing(systemClock.now), sleep: systemClock.sleep };
-  const server = await serveHttp({ settings, options, clock, printLine: (line) => lines.push(line), ...timing });
+  const server = await serveHttp({ settings, options, clock: untimedClock, printLine: (line) => lines.push(line), ...timing });
   return { ...server, lines, auditFile };
 }
 

@@ -1,10 +1,13 @@
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
 import { connect } from './connect.ts';
 import type { Dialog } from './dialog.ts';
 import { offerToolsets } from './offer-toolsets.ts';
 import { changesFor } from './settings-file.ts';
 import { CLUSTER } from './subjects.ts';
+
+liftTimeLimits();
 
 const demo = await startDemoCluster({ authDelayMs: 0 });
 afterAll(() => demo.close());

@@ -3,8 +3,11 @@ import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { outboxIn, withOutbox } from '../../../src/cli/outbox.ts';
+import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { failRestore, homeFor } from '../../support/mornings.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
+
+liftTimeLimits();
 
 const KEY = 'tk_s3cr3t';
 const ALARM = 'demo: Restore failed (pve1)';

@@ -6,8 +6,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { DIST, runCliInProcess } from '../../support/run-cli.ts';
 import { serverEnv } from '../../support/server-process.ts';
+
+liftTimeLimits();
 
 const demo = await startDemoCluster({ authDelayMs: 0 });
 afterAll(() => demo.close());

@@ -51,4 +51,4 @@ test("whichever data of the demo isn't read, no alarm comes, changes or goes: on
     );
   });
   expect(told).toEqual([]);
-}, 120_000);
+});
