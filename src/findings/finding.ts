@@ -157,7 +157,7 @@ export interface Finding extends Advice {
   readonly headline?: string | undefined;
   /** Brief evidence for the finding, e.g. `92% of 64 GiB`. */
   readonly evidence: string;
-  /** The evidence without what it quotes from a log, a task's status or a server's error. Only this goes into the mail: see figures.ts. */
+  /** The evidence without what it quotes from a log, a task's status or a server's error. Only this goes into the mail. */
   readonly figures?: string | undefined;
   /** What went wrong, if the findings of one check can differ in that. A shortened list keeps one finding for each reason. */
   readonly reason?: string | undefined;

@@ -1,4 +1,4 @@
-/** All facts that health checks use. Each subject has a file in facts/. */
+/** All facts that health checks use. Each topic declares its own, beside its checks. */
 
 import { accessFacts } from './access/facts.ts';
 import { backupFacts } from './backups/facts.ts';

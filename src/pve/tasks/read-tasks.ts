@@ -239,7 +239,7 @@ export async function readTaskStatus(call: Call, node: string, upid: string) {
   };
 }
 
-/** Maximum number of running tasks that one read confirms, and how long it waits for each. */
+/** Maximum number of running tasks that one read confirms. */
 const MAX_CONFIRMED = 5;
 
 /**
