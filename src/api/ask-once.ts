@@ -8,8 +8,6 @@ import type { ApiResponse } from './response.ts';
 
 /** A call that reads thousands of guests keeps only the responses that it used last. */
 const MAX_CHARS = 8 * 1024 * 1024;
-/** As long as an ordinary call can take. A longer one, such as a report's, reads again. */
-const MAX_AGE_MS = LIMIT_MS.call;
 
 /**
  * Makes a function run once per call, so that all parts of an answer rest on the same result.
@@ -31,7 +29,8 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'started'>, T, A ext
 }
 
 const outcomesOf = oncePerCall(({ now }: Pick<Call<Endpoints>, 'started' | 'now'>) => ({
-  responses: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS, ttl: MAX_AGE_MS, ttlResolution: 0, perf: { now } }),
+  // A longer call, such as a report's, reads again.
+  responses: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS, ttl: LIMIT_MS.call, ttlResolution: 0, perf: { now } }),
   failures: new Map<string, unknown>(),
 }));
 

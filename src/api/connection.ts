@@ -77,10 +77,8 @@ export function createConnection(
   const stretch = isUnhurried ? UNHURRIED : 1;
   const limits = createLimits();
   const breaker = createBreaker(product, clock.now);
-  const connectMs = Math.min(
-    timeoutMs,
-    product.connectMs ?? (urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only),
-  );
+  const usualConnectMs = urls.length > 1 ? LIMIT_MS.connect.several : LIMIT_MS.connect.only;
+  const connectMs = Math.min(timeoutMs, product.connectMs ?? usualConnectMs);
   const sender = open({ tls, headers, connectMs: connectMs * stretch, help: product.help, clock });
   const entryNodes = createEntryNodes(product, createUrlBackoff(urls, clock.now), sender, clock, timeoutMs, stretch);
   const ledger = createNodeLedger(settings, clock);

@@ -71,10 +71,8 @@ export function createEntryNodes(
   /** In-flight and recent node checks. */
   const states = new Map<string, Promise<State>>();
   const names = new Map<number, string>();
-  const [checkAfterMs, stateMs] = [
-    Math.min(LIMIT_MS.beforeNodeCheck, timeoutMs * 0.3),
-    Math.min(LIMIT_MS.nodeCheck, timeoutMs * 0.4),
-  ];
+  const checkAfterMs = Math.min(LIMIT_MS.beforeNodeCheck, timeoutMs * 0.3);
+  const stateMs = Math.min(LIMIT_MS.nodeCheck, timeoutMs * 0.4);
 
   /** Returns a transport error instead of throwing it. A cancelled request still throws, as does a response that is too large. */
   async function send(index: number, { pathAndQuery, authorization, signal }: ApiRequest, ms = timeoutMs): Promise<SendResult> {

@@ -29,6 +29,11 @@ export interface Requester extends Patience {
   readonly isImpatient?: boolean | undefined;
 }
 
+/** For a request that no call can cancel, and none counts. */
+export function withoutCall(deadline: number): Requester {
+  return { signal: new AbortController().signal, deadline, sent: () => undefined };
+}
+
 /** For costly reads that needn't be fresh. */
 interface Memory {
   /** A response up to this age is good enough, and a new one is kept this long. */
@@ -96,10 +101,7 @@ export function createSession(
   const cache = createResponseCache(clock);
   const share = createSharedRequests<ApiResponse>(clock);
   const releases = createReleaseGate(product);
-  const readAlone: GateReader = (...request) =>
-    gateReaderFor({ signal: new AbortController().signal, deadline: now() + LIMIT_MS.gateAlone, sent: () => undefined })(
-      ...request,
-    );
+  const readAlone: GateReader = (...request) => gateReaderFor(withoutCall(now() + LIMIT_MS.gateAlone))(...request);
   const gate = product.createGate?.({ now, ledger, readAlone });
   let lastRefusal: { readonly error: ApiError; readonly until: number } | undefined;
   let unverifiedCaller = suppliedBy;

@@ -1,6 +1,6 @@
 /** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
 
-import { within } from '../../api/call.ts';
+import { isOutOfTime, within } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
@@ -97,11 +97,8 @@ async function readPage(whole: Survey, position: number): Promise<ServerReading>
   return { ...read, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + from + firstLate };
 }
 
-/** Timers can end a read a little before its deadline. */
-const EARLY_MS = 100;
-
 function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] {
-  if (survey.call.remaining() > EARLY_MS) return [];
+  if (!isOutOfTime(survey.call)) return [];
   return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
 }
 

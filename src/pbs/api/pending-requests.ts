@@ -21,12 +21,8 @@ const memoryOf = perServer(createRequestMemory);
 
 /** The requests that may hold one of a backup server's workers. */
 export function openPendingRequests(call: UnguardedCall, fingerprints: readonly string[]): PendingRequests {
-  const { address, stateFolder } = call.session;
-  const files = openRequestFiles(
-    { stateFolder, prefix: 'pbs', urls: address.urls, fingerprints },
-    memoryOf(call),
-    call.session.clock,
-  );
+  const { address, stateFolder, clock } = call.session;
+  const files = openRequestFiles({ stateFolder, prefix: 'pbs', urls: address.urls, fingerprints }, memoryOf(call), clock);
   const withStores = (request: RecordedRequest): PendingRequest => ({ ...request, stores: commaList(request.detail['stores']) });
   return { ...files, list: () => files.list().filter(files.isOfServer).map(withStores) };
 }

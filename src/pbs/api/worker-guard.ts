@@ -13,6 +13,7 @@ import { type ReadOptions, within } from '../../api/call.ts';
 import { ApiError, lateError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
+import { withoutCall } from '../../api/session.ts';
 import { waitAtMost } from '../../util/time/clock.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type BackupServerEndpoint, endpoints } from './endpoints.ts';
@@ -96,11 +97,7 @@ export function withWorkerGuard(unguarded: UnguardedCall): ServerCall {
       response = asStep(unguarded.get(path, params, query));
       // The caller gets a failure below, once the turn is over.
       void Promise.allSettled([response]);
-      const unhurried = {
-        signal: new AbortController().signal,
-        deadline: call.now() + LIMIT_MS.listenToBackupServer,
-        sent: () => undefined,
-      };
+      const unhurried = withoutCall(call.now() + LIMIT_MS.listenToBackupServer);
       return watch.over(store, call.session.get(path, params, query, unhurried));
     });
     return response ?? sendInTurn(request, store, stores);
