@@ -1,9 +1,9 @@
 /** Builds what a backup server holds for VM 100 on the storage `store`. */
 
 import { NO_GAPS } from '../../src/api/reading.ts';
+import type { CopyRoute, RouteEnd } from '../../src/models/backup-server/copy-routes.ts';
 import type { ServerGroup } from '../../src/models/backup-server/read-survey.ts';
 import { type ListedNamespace, listingWith, type ServerListing } from '../../src/models/backups/servers/listing.ts';
-import type { CopyRoute, RouteEnd } from '../../src/pbs/jobs/copy-routes.ts';
 import type { SyncJob, TapeJob } from '../../src/pbs/jobs/job.ts';
 import type { Snapshot } from '../../src/pbs/snapshots/read-snapshots.ts';
 

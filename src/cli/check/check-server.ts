@@ -1,7 +1,7 @@
 import { createCallContext } from '../../api/call.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import type { ConnectionSettings } from '../../config/settings.ts';
-import { judgeAccess, type ServerAccess } from '../../pbs/access/token-access.ts';
+import { judgeAccess, type ServerAccess } from '../../models/backup-server/token-access.ts';
 import { backupServersOf, type ServerCall } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { readRights } from '../../pbs/api/rights.ts';

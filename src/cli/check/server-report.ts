@@ -1,6 +1,6 @@
 import { BACKUP_SERVER } from '../../config/products.ts';
-import type { Area, Remedy, ServerAccess } from '../../pbs/access/token-access.ts';
-import { AUDIT_ROLES } from '../../pbs/access/token-commands.ts';
+import type { Area, Remedy, ServerAccess } from '../../models/backup-server/token-access.ts';
+import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { hangingColumns } from '../terminal.ts';

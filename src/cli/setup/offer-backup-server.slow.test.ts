@@ -5,7 +5,7 @@ import { startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeEach, expect, it, vi } from 'vitest';
 import { parseEnvironmentFile } from '../../config/environment-file.ts';
-import { createTokenLines } from '../../pbs/access/token-commands.ts';
+import { createTokenLines } from '../../models/backup-server/token-commands.ts';
 import { parseStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { Dialog } from './dialog.ts';
 import { offerBackupServer, proposalsFrom } from './offer-backup-server.ts';

@@ -1,5 +1,5 @@
 import { BACKUP_SERVER, PROXMOX_VE, type ProductSettings } from '../../config/products.ts';
-import { createTokenLines, SHOW_FINGERPRINT, SUGGESTED_TOKEN } from '../../pbs/access/token-commands.ts';
+import { createTokenLines, SHOW_FINGERPRINT, SUGGESTED_TOKEN } from '../../models/backup-server/token-commands.ts';
 import { pveumLines, serverWebSteps, webSteps } from './token-steps.ts';
 
 /** What differs between connecting a cluster and connecting a backup server. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { logGrantLines } from '../../models/access/token-grants.ts';
-import { createTokenLines } from '../../pbs/access/token-commands.ts';
+import { createTokenLines } from '../../models/backup-server/token-commands.ts';
 import { pveumLines, webSteps } from './token-steps.ts';
 
 it('prints the same commands as SETUP.md', () => {

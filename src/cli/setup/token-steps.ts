@@ -1,4 +1,4 @@
-import { AUDIT_ROLES } from '../../pbs/access/token-commands.ts';
+import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
 
 /** The parts of `user@realm!name`. */

@@ -4,10 +4,10 @@ import { formatDuration } from '../../answer/units.ts';
 import type { CheckContext, CheckInfo, CheckOn } from '../../findings/check.ts';
 import type { Cause, Finding } from '../../findings/finding.ts';
 import { saysNoSpace } from '../../logs/error-line.ts';
+import type { ServerPlace } from '../../models/backup-server/copy-routes.ts';
 import type { ReportPart, ServerReport, UnreadServer } from '../../models/backup-server/read-reports.ts';
 import type { ServerGroup } from '../../models/backup-server/read-survey.ts';
 import { placeText } from '../../pbs/datastores/place.ts';
-import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
 
 export interface ServerCause extends Pick<Cause, 'check' | 'fault' | 'isOnlyRelated'> {
   readonly on: string;

@@ -1,8 +1,8 @@
 import { isoTime, shortList } from '../../answer/units.ts';
 import { related } from '../../findings/finding.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
+import { damageOf } from '../../models/backup-server/damage.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
-import { damageOf } from '../../pbs/snapshots/damage.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';

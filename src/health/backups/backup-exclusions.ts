@@ -2,6 +2,7 @@
 
 import { overSsh } from '../../findings/advice.ts';
 import { type Change, type Finding, onGuest } from '../../findings/finding.ts';
+import { dataPathOn } from '../../models/backups/data-paths.ts';
 import { type ExcludingGuest, whyExcluded } from '../../models/backups/exclusion-reasons.ts';
 import { leftOutOf, lossOf, volumesText } from '../../models/backups/left-out.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -12,7 +13,6 @@ import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { dataPathOn } from '../../pve/storage-map/data-paths.ts';
 import { defineCheck } from '../engine/define-check.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 

@@ -2,7 +2,6 @@ import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import { type Cause, CLUSTER, type Finding, onNode, related } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
-import type { Connection } from '../../pve/ha/link-states.ts';
 import { type HaStatus, heartbeatAge } from '../../pve/ha/read-ha.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
@@ -17,6 +16,7 @@ import {
 import { groupBy } from '../../util/collections/group-by.ts';
 import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import type { Connection } from './link-states.ts';
 
 /** Quorum, votes and links. */
 export const clusterChecks: readonly Check[] = [

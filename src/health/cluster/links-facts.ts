@@ -1,6 +1,5 @@
 /** The state of corosync's links, from the nodes' journals. */
 
-import { type Connection, connectionsOf, linksUp } from '../../pve/ha/link-states.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -9,6 +8,7 @@ import type { Omission } from '../engine/missing-data.ts';
 import { onlyIf } from '../engine/when.ts';
 import { journalFacts } from '../journal/facts.ts';
 import { clusterFacts } from './facts.ts';
+import { type Connection, connectionsOf, linksUp } from './link-states.ts';
 
 const WHAT = "corosync's links";
 

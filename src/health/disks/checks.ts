@@ -5,11 +5,11 @@ import { blamesCable, type DiskVerdict, judgeDisk } from '../../pve/nodes/disk-h
 import { undecidedWearText, weighWear } from '../../pve/nodes/disk-wear.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../pve/nodes/read-lvm.ts';
-import { faultText, judgePool } from '../../pve/nodes/zfs-health.ts';
 import { loadOnDisk, loadOnPool } from '../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { withLoad } from '../storage/storage-users.ts';
+import { faultText, judgePool } from './zfs-health.ts';
 
 const WEAR_UNKNOWN: StateAdvice = {
   why: "its wear attributes contradict each other or don't count, so it could wear out unnoticed here",

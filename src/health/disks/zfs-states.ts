@@ -3,7 +3,7 @@
 import type { Change, StateAdvice } from '../../findings/finding.ts';
 import { stoppedPoolAdvice } from '../../findings/zfs-advice.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { expansionOf, isExpendable, judgePool } from '../../pve/nodes/zfs-health.ts';
+import { expansionOf, isExpendable, judgePool } from './zfs-health.ts';
 
 const RESUME: Change = {
   steps: ['ssh <node> zpool clear <name>'],

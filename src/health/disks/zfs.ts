@@ -2,13 +2,13 @@ import { formatDuration } from '../../answer/units.ts';
 import { type Finding, onPart, type StateAdvice } from '../../findings/finding.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from '../../pve/nodes/zfs-health.ts';
 import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { loadOnPool } from '../../pve/storage-map/storage-map.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { withLoad } from '../storage/storage-users.ts';
+import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from './zfs-health.ts';
 import { deviceAdvice, fullPoolAdvice, unhealthyPoolAdvice } from './zfs-states.ts';
 
 export const zfsChecks: readonly Check[] = [

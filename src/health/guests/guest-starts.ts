@@ -9,7 +9,6 @@ import { type StartObstacle, startObstacles } from '../../models/placement/start
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { isIsoImage } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
-import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { isBridge } from '../../pve/nodes/network-faults.ts';
@@ -19,6 +18,7 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
 import { startAtBootCheck } from './guest-boot.ts';
 import { gradeOfDeath, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
+import { hasExpiredSecureBootKeys } from './secure-boot.ts';
 
 /** The checks that say why a guest can't start. */
 export const START_OBSTACLES: readonly CheckId[] = ['PVE-G24', 'PVE-G29', 'PVE-G30', 'PVE-G22', 'PVE-G01'];

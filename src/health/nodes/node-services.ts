@@ -12,9 +12,9 @@ import {
   TIME_SERVICES,
 } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
-import { isOnTime } from '../../pve/nodes/clock-fault.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { isOnTime } from './clock-fault.ts';
 
 export const nodeServiceChecks: readonly Check[] = [
   defineCheck({

@@ -1,13 +1,13 @@
 /** The notifications that the nodes could not send. */
 
 import { atLeast, parseRelease } from '../../api/release.ts';
-import { type Undelivered, undeliveredIn } from '../../pve/backups/undelivered.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import type { Fact, Facts, ReadContext } from '../engine/define-fact.ts';
 import { whole } from '../engine/readings.ts';
 import { journalFacts, readLastDay } from '../journal/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
 import { lastRuns } from '../tasks/facts.ts';
+import { type Undelivered, undeliveredIn } from './undelivered.ts';
 
 interface Deliveries {
   readonly failures: readonly Undelivered[];

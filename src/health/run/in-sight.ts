@@ -1,12 +1,12 @@
 /** What a health check saw besides its findings. The report needs it to tell what was fixed from what has vanished. */
 
 import type { BackupCount, RunResults } from '../../findings/health-run.ts';
+import type { ServerPlace } from '../../models/backup-server/copy-routes.ts';
 import { hasFinished } from '../../models/backup-server/group-verdict.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { isKnownAt } from '../../models/backup-server/read-servers.ts';
 import { aclPathOf } from '../../pbs/datastores/place.ts';
 import { placesOf } from '../../pbs/datastores/read-datastores.ts';
-import type { ServerPlace } from '../../pbs/jobs/copy-routes.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isReachable } from '../../pve/inventory/node-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';

@@ -1,11 +1,11 @@
 /** Decides whose snapshots an answer reads first. The server opens a file for each, so an answer may not reach them all. */
 
-import { sourceOf } from '../../pbs/jobs/copy-routes.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, requestsFor, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 import { readReasons } from '../../pbs/tasks/read-task-log.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks } from '../../pbs/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { sourceOf } from './copy-routes.ts';
 import { groupKey, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 
 /** What the overview spends on a large server. A group costs a request. */

@@ -1,19 +1,19 @@
 /** Judges a group from what the backup server alone knows. It knows neither the guest nor the schedule of its backups. */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
-import { sourceOf } from '../../pbs/jobs/copy-routes.ts';
-import { damageOf, doubtfulAmong } from '../../pbs/snapshots/damage.ts';
 import { type Group, groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
-import { type Location, type Verified, verifiedOf } from '../../pbs/snapshots/verified.ts';
 import { runsLong } from '../../pbs/tasks/hung.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { longestPause } from '../../util/time/schedule.ts';
 import type { Copies } from './copies.ts';
+import { sourceOf } from './copy-routes.ts';
+import { damageOf, doubtfulAmong } from './damage.ts';
 import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
 import { rhythmOf } from './rhythm.ts';
+import { type Location, type Verified, verifiedOf } from './verified.ts';
 
 /**
  * - `failed`: its newest finished snapshot failed verification; `older-failed`: only an older one did, or is damaged

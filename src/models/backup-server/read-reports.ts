@@ -10,7 +10,6 @@ import { type Datastore, placesOf, withSilence } from '../../pbs/datastores/read
 import { readSpace, type Space } from '../../pbs/datastores/read-space.ts';
 import { type Host, readHost } from '../../pbs/host/read-host.ts';
 import type { CollectionJob, Job } from '../../pbs/jobs/job.ts';
-import { type JobState, jobState } from '../../pbs/jobs/job-state.ts';
 import { collectionOf, isOnS3, readCollectionRows } from '../../pbs/jobs/read-collections.ts';
 import { countOf, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 import { readReasons } from '../../pbs/tasks/read-task-log.ts';
@@ -20,6 +19,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, textFor, type Words } from '../../util/words/phrase.ts';
 import { readUrgentFirst } from './choose-groups.ts';
 import type { GroupVerdict } from './group-verdict.ts';
+import { type JobState, jobState } from './job-state.ts';
 import { isKnownAt } from './read-servers.ts';
 import { isSelected, readSurvey, type Selection, type ServerGroup, type ServerSurvey, type Survey } from './read-survey.ts';
 import { readVerdicts } from './read-verdicts.ts';

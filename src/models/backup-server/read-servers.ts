@@ -17,10 +17,10 @@ import {
   readDatastoreNames,
   readDatastores,
 } from '../../pbs/datastores/read-datastores.ts';
-import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from '../../pbs/jobs/copy-routes.ts';
 import type { TapeJob } from '../../pbs/jobs/job.ts';
 import { readRemotes, readSyncJobs, readTapeJobs } from '../../pbs/jobs/read-jobs.ts';
 import { type Group, type GroupListing, readAllGroups } from '../../pbs/snapshots/read-groups.ts';
+import { type CopyRoute, copyRoutes, type ServerPlace, type SyncSetup } from './copy-routes.ts';
 
 export interface ServerGroup extends Group, ServerPlace {}
 

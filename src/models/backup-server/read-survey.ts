@@ -8,11 +8,11 @@ import type { Identity } from '../../pbs/api/read-identity.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { covers, placeText } from '../../pbs/datastores/place.ts';
 import { readZone } from '../../pbs/host/read-host.ts';
-import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from '../../pbs/jobs/copy-routes.ts';
 import type { PruneJob, VerifyJob } from '../../pbs/jobs/job.ts';
 import { readPruneJobs, readVerifyJobs } from '../../pbs/jobs/read-jobs.ts';
 import { type Group, groupText } from '../../pbs/snapshots/read-groups.ts';
 import { readTroubles, type TroubledTask } from '../../pbs/tasks/read-troubles.ts';
+import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from './copy-routes.ts';
 import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
 
 export interface Selection {

@@ -7,7 +7,7 @@ import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
-import { dataPathOn } from '../../pve/storage-map/data-paths.ts';
+import { dataPathOn } from './data-paths.ts';
 
 /** A volume that isn't in a guest's backups. */
 export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume' | 'size' | 'isSkipped'>> {

@@ -1,10 +1,10 @@
 /** Completes what the cluster lists of backups that lie on a backup server. */
 
 import type { Problem } from '../../api/reading.ts';
-import { doubtfulAmong } from '../../pbs/snapshots/damage.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { doubtfulAmong } from '../backup-server/damage.ts';
 import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';
 

@@ -6,8 +6,8 @@ import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-con
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { nodeMemory, type ZfsCaches } from '../../pve/nodes/node-memory.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { unusableStorage } from '../../pve/storage/unusable-storage.ts';
 import { cpusToStart, isNeeded } from './guest-dependencies.ts';
+import { unusableStorage } from './unusable-storage.ts';
 
 /** The data needed to check whether a guest can start. An optional field is absent if it wasn't read or isn't relevant. */
 export interface StartFacts {

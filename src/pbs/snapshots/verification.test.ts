@@ -4,7 +4,7 @@ import { findingsIn } from '../../../test/recorded/pbs/answers.ts';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { ask, SECONDS, serverWithNas } from '../../../test/support/server-with-nas.ts';
-import { damageOf } from './damage.ts';
+import { damageOf } from '../../models/backup-server/damage.ts';
 
 test.each([
   ['on this datastore', 'nas1', NODE, 'failed'],

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { guest, task } from '../../../test/support/health-facts.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
+import { undeliveredIn } from '../../health/notifications/undelivered.ts';
 import { parseInventory } from '../inventory/read-inventory.ts';
 import { readBackupLog, runsByGuest } from './read-backup-log.ts';
 import { isLastLogUnread, readBackupRuns, withRunsThatMade } from './read-backup-runs.ts';
 import { readSavedElsewhere } from './read-elsewhere.ts';
 import { readLastRunOf, readLastRuns } from './read-last-runs.ts';
-import { undeliveredIn } from './undelivered.ts';
 
 const HOUR = 3_600;
 const now = Math.floor(Date.now() / 1000);

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
+import { judgePool } from '../../health/disks/zfs-health.ts';
 import { judgeDisk } from './disk-health.ts';
 import { diskNamed, parseDirectories, parseDisks } from './read-disks.ts';
 import { parseThinPools, parseVolumeGroups } from './read-lvm.ts';
 import { devicePath, parseSmart } from './read-smart.ts';
 import { parseZfsDetail, parseZfsPools, readZfsPools } from './read-zfs.ts';
-import { judgePool } from './zfs-health.ts';
 
 function faultsOf(detail: unknown) {
   return parseZfsPools([{ name: 'tank' }]).flatMap((pool) => judgePool({ ...pool, detail: parseZfsDetail(detail) }).faults);

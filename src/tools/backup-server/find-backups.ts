@@ -5,10 +5,10 @@ import { counted } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
 import { createCopyFinder, knownGroupsOf, secondCopyOf } from '../../models/backup-server/copies.ts';
+import { damageOf } from '../../models/backup-server/damage.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import { groupSortKey, type ServerGroup, type Survey } from '../../models/backup-server/read-survey.ts';
 import { readVerdicts, type Verdicts } from '../../models/backup-server/read-verdicts.ts';
-import { damageOf } from '../../pbs/snapshots/damage.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 

@@ -3,11 +3,11 @@
 import { complete, type Reading, withGaps } from '../../api/reading.ts';
 import { type GroupVerdict, SAME_RUN } from '../../models/backup-server/group-verdict.ts';
 import type { ServerSurvey, Survey } from '../../models/backup-server/read-survey.ts';
+import { type Retention, retentionOf } from '../../models/backup-server/retention.ts';
 import { onServer } from '../../pbs/api/call.ts';
 import { covers } from '../../pbs/datastores/place.ts';
 import { readLocalTime } from '../../pbs/host/read-host.ts';
 import { isScheduled } from '../../pbs/jobs/job.ts';
-import { type Retention, retentionOf } from '../../pbs/jobs/retention.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { datastoreOf, groupOf, readTasks } from '../../pbs/tasks/read-tasks.ts';

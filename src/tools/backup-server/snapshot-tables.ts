@@ -4,12 +4,12 @@ import { bool, bytes, duration, extra, int, list, type RowOf, table, text, time 
 import { formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import { type ClaimsOn, claimText } from '../../models/backup-server/claims.ts';
 import { endText, type SyncedCopy, secondCopyOf } from '../../models/backup-server/copies.ts';
+import { damageOf } from '../../models/backup-server/damage.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
 import type { ServerGroup, Survey } from '../../models/backup-server/read-survey.ts';
+import { keepText } from '../../models/backup-server/retention.ts';
 import { covers } from '../../pbs/datastores/place.ts';
 import { isScheduled, serverJobTitle } from '../../pbs/jobs/job.ts';
-import { keepText } from '../../pbs/jobs/retention.ts';
-import { damageOf } from '../../pbs/snapshots/damage.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { outcomeOf } from '../../pbs/tasks/read-tasks.ts';

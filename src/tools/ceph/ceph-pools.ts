@@ -12,11 +12,11 @@ import { FULL, roomIn, tightestTakeover } from '../../pve/ceph-map/room.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { guestCoverage, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { mayHideUsers, readGuestsForCeph, storagesOnPools } from '../../pve/needs/ceph-storages.ts';
-import type { DeadDaemon } from '../../pve/related-lines/ceph-lines.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import { guestsOnStorages, type StorageMap } from '../../pve/storage-map/storage-map.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import type { DeadDaemon } from './ceph-lines.ts';
 
 const MAX_GUESTS = 12;
 /** More OSDs than this are counted instead of named. */

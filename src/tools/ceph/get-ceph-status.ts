@@ -45,12 +45,12 @@ import {
 import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { keepSilence } from '../../pve/needs/ceph-storages.ts';
-import { readLastErrors } from '../../pve/related-lines/ceph-lines.ts';
 import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { absentAnswer } from './absent-answer.ts';
+import { readLastErrors } from './ceph-lines.ts';
 import { deadDaemons, osdsByNode, poolRows, readPoolUsers, roomNotes } from './ceph-pools.ts';
 
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;

@@ -3,6 +3,7 @@ import { bool, bytes, entries, int, list, number, prose, record, table, text, ti
 import { counted, formatBytes } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, problemFrom } from '../../api/reading.ts';
+import { hasExpiredSecureBootKeys } from '../../health/guests/secure-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
@@ -19,7 +20,6 @@ import {
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { type PendingChange, readCloudInitChanges, readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
-import { hasExpiredSecureBootKeys } from '../../pve/guests/secure-boot.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import { readAhead } from '../../pve/inventory/read-ahead.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';

@@ -7,7 +7,6 @@ import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
 import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
-import { snapshotBlockers } from '../../pve/guests/snapshot-blockers.ts';
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
@@ -17,6 +16,7 @@ import { infoNotes, isNotable } from '../common/show-findings.ts';
 import { guestEvents } from './guest-events.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import type { GuestReview } from './read-guest-review.ts';
+import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 

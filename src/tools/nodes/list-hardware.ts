@@ -16,7 +16,6 @@ import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
-import { deviceName } from '../../pve/hardware/device-names.ts';
 import {
   checkPciMapping,
   type PciDevice,
@@ -39,6 +38,7 @@ import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.t
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, query } from '../common/params.ts';
+import { deviceName } from './device-names.ts';
 
 const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
 type Section = (typeof SECTIONS)[number];

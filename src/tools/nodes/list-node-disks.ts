@@ -5,6 +5,7 @@ import { ApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt, complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { judgePool, layoutOf } from '../../health/disks/zfs-health.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
@@ -15,7 +16,6 @@ import { missingDevices, type ThinPool, type VolumeGroup } from '../../pve/nodes
 import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '../../pve/nodes/read-node-disks.ts';
 import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../../pve/nodes/read-smart.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { judgePool, layoutOf } from '../../pve/nodes/zfs-health.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { readStorageMap } from '../../pve/storage-map/read-storage-map.ts';
 import { loadOnDisk, type StorageMap } from '../../pve/storage-map/storage-map.ts';

@@ -2,13 +2,13 @@
 
 import { formatDuration, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
+import type { ClockFault } from '../../health/nodes/clock-fault.ts';
 import { isFault } from '../../health/subject/subject.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
-import type { ClockFault } from '../../pve/nodes/clock-fault.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { asSentence, type Clauses, type FirstLine, firstLine, only } from '../common/first-line.ts';
 import { findingClauses, urgentFault, worstFinding } from '../common/show-findings.ts';

@@ -2,9 +2,9 @@
 
 import { attempt, gather, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { clockFault } from '../../health/nodes/clock-fault.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readServices } from '../../pve/inventory/read-services.ts';
-import { clockFault } from '../../pve/nodes/clock-fault.ts';
 import {
   readBackupDefaults,
   readDns,

@@ -21,7 +21,6 @@ import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { hiddenDetails, mayRefuseDryRun } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
-import { locateStorage, type StorageLocation, seesStorage } from '../../pve/storage/storage-location.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -31,6 +30,7 @@ import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 import { backupColumns, backupsByGuest } from './backups-by-guest.ts';
 import { configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
+import { locateStorage, type StorageLocation, seesStorage } from './storage-location.ts';
 import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';
 
 const kindColumns = {

@@ -1,7 +1,7 @@
 /** Check Q13, from the nodes' journals to the finding. pve1 and pve2 have two links, and pve3 is switched off. */
 import type { JournalRow } from 'fake-proxmox/world/journal.ts';
 import { expect, test } from 'vitest';
-import { connectionsOf, linksUp } from '../../../src/pve/ha/link-states.ts';
+import { connectionsOf, linksUp } from '../../../src/health/cluster/link-states.ts';
 import { DAY } from '../../../src/util/time/durations.ts';
 import { digestOfRows, NOW, type Row } from '../../support/digest.ts';
 import { findingsOf } from '../../support/findings-of.ts';

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, expect, it } from 'vitest';
-import type { ServerAccess } from '../../../src/pbs/access/token-access.ts';
+import type { ServerAccess } from '../../../src/models/backup-server/token-access.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
 import { PBS_TOKENS, type PbsToken, type Reply, recorded } from './replay.ts';
 

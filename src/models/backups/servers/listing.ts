@@ -2,11 +2,11 @@
 
 import type { Gaps } from '../../../api/reading.ts';
 import { parseUpid } from '../../../pbs/api/upid.ts';
-import type { ServerPlace } from '../../../pbs/jobs/copy-routes.ts';
-import { doubtfulAmong } from '../../../pbs/snapshots/damage.ts';
 import type { Group } from '../../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../../pbs/snapshots/read-snapshots.ts';
 import { type Copies, type CopyFinder, createCopyFinder, type KnownGroups } from '../../backup-server/copies.ts';
+import type { ServerPlace } from '../../backup-server/copy-routes.ts';
+import { doubtfulAmong } from '../../backup-server/damage.ts';
 import type { ServerGroup } from '../../backup-server/read-survey.ts';
 import type { BackupCopy, GuestId } from '../copy.ts';
 import { placeKey } from './mirrors.ts';

@@ -1,8 +1,8 @@
 /** Follows sync jobs from a storage's namespace to the places that they copy it to, over one job or several. */
 
 import { placeText } from '../../../pbs/datastores/place.ts';
-import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from '../../../pbs/jobs/copy-routes.ts';
 import type { CopyFinder, SyncedCopy } from '../../backup-server/copies.ts';
+import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from '../../backup-server/copy-routes.ts';
 import type { ServerGroup } from '../../backup-server/read-survey.ts';
 
 export function placeKey(place: ServerPlace | RouteEnd): string {

@@ -7,13 +7,13 @@ import { backupServersOf, labelled } from '../../../pbs/api/call.ts';
 import { serversMatching } from '../../../pbs/api/read-identity.ts';
 import { placeText } from '../../../pbs/datastores/place.ts';
 import { visibilityGaps, visibleGroupsAt } from '../../../pbs/datastores/read-datastores.ts';
-import { type CopyRoute, type ServerPlace, type SyncSetup, sourceOf } from '../../../pbs/jobs/copy-routes.ts';
 import { groupName } from '../../../pbs/snapshots/read-groups.ts';
 import { seesAllTasks } from '../../../pbs/tasks/read-tasks.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { readStorageDefinitions, type ServerReference } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { knownGroupsOf } from '../../backup-server/copies.ts';
+import { type CopyRoute, type ServerPlace, type SyncSetup, sourceOf } from '../../backup-server/copy-routes.ts';
 import {
   isKnownAt,
   type ListedServer,

@@ -1,5 +1,5 @@
 import { boolOf, propertiesOf } from '../../api/lenient.ts';
-import type { GuestConfig } from './read-guest-config.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
 /**
  * Whether a VM has Secure Boot keys but not all of Microsoft's certificates of 2023. Those of 2011 expired from June 2026 on. Only

@@ -2,10 +2,10 @@
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import type { PickedLine } from '../../pve/related-lines/read-lines-about.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { Call } from '../api/call.ts';
-import { readLastDayDigests } from '../logs/read-digest.ts';
-import type { PickedLine } from './read-lines-about.ts';
 
 const MAX_NODES = 3;
 const LINES_PER_DAEMON = 2;

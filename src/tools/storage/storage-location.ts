@@ -2,12 +2,12 @@
 
 import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { see } from '../../util/words/phrase.ts';
-import type { Call } from '../api/call.ts';
-import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
-import { requireOnlineNode } from '../inventory/resolve.ts';
-import type { Storage } from './read-storage.ts';
 
 export interface StorageLocation {
   readonly node: string;

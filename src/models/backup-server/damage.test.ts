@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { doubtfulAmong } from './damage.ts';
-import type { Snapshot } from './read-snapshots.ts';
 
 type Given = Partial<Pick<Snapshot, 'verification' | 'missedChunkAt' | 'finished'>>;
 

@@ -1,7 +1,7 @@
-import type { StorageRow } from '../inventory/read-inventory.ts';
-import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
-import type { DiskKind, GuestDisk } from './guest-disks.ts';
-import type { GuestConfig } from './read-guest-config.ts';
+import type { DiskKind, GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
+import { LUN_PLUGINS } from '../../pve/inventory/storage-kinds.ts';
 
 const IN_SNAPSHOT: ReadonlySet<DiskKind> = new Set(['root', 'disk', 'mount', 'efi', 'tpm']);
 /** Storage types that have no snapshots of their own, so that only a qcow2 image on them has any. */

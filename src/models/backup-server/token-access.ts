@@ -2,9 +2,9 @@
 
 import { byText } from '../../api/lenient.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import type { Privilege } from '../../pbs/api/endpoints.ts';
+import type { AclEntry, Rights } from '../../pbs/api/rights.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { Privilege } from '../api/endpoints.ts';
-import type { AclEntry, Rights } from '../api/rights.ts';
 import {
   type AUDIT_ROLES,
   createTokenLines,

@@ -1,4 +1,4 @@
-import type { Storage, StorageDefinition } from './read-storage.ts';
+import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
 
 /**
  * Returns why a node can't use a storage referenced by a guest's configuration, or undefined if there is no known problem.

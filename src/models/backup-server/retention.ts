@@ -1,6 +1,7 @@
 /** Works out which rule of a prune job keeps each snapshot of a group. */
+
+import { KEEP_RULES, type KeepRule, type PruneJob } from '../../pbs/jobs/job.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { KEEP_RULES, type KeepRule, type PruneJob } from './job.ts';
 
 interface Kept {
   readonly time: number;

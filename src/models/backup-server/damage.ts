@@ -1,5 +1,5 @@
 /** Which snapshots are known to be damaged, and which others of their group that puts in doubt. */
-import { isUsable, type Snapshot } from './read-snapshots.ts';
+import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 
 type Judged = Pick<Snapshot, 'time' | 'finished' | 'verification' | 'datastore' | 'hasDamagedManifest' | 'missedChunkAt'>;
 

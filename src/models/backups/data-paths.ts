@@ -1,8 +1,8 @@
 /** Directories that are known to hold what can't be made again. A path may only ever raise a grade. */
 
-import type { GuestDisk } from '../guests/guest-disks.ts';
-import type { FileSystem } from '../guests/read-agent.ts';
-import type { GuestConfig } from '../guests/read-guest-config.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { FileSystem } from '../../pve/guests/read-agent.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
 /** Where packages, images and administrators put a service's own directory. */
 const PARENTS = ['', '/var/lib', '/var/opt', '/var/db', '/usr/local', '/srv', '/opt', '/data', '/mnt', '/bitnami'];

@@ -1,6 +1,6 @@
 import { deliveryIn } from '../../logs/deliveries.ts';
+import type { BackupLog } from '../../pve/backups/read-backup-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { BackupLog } from './read-backup-log.ts';
 
 /** A notification that a node failed to hand to its target. */
 export type Undelivered = Readonly<ReturnType<typeof undeliveredIn>[number]>;

@@ -1,8 +1,9 @@
 /** What a snapshot's verification mark is worth. */
+
+import { isScheduled, type VerifyJob } from '../../pbs/jobs/job.ts';
+import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { longestPause, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { isScheduled, type VerifyJob } from '../jobs/job.ts';
-import type { Snapshot } from './read-snapshots.ts';
 
 /**
  * - `doubtful`: it passed, but may need a chunk that has been found bad since

@@ -1,6 +1,7 @@
 /** Commands for a root shell on the backup server. */
+
+import type { AclEntry } from '../../pbs/api/rights.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
-import type { AclEntry } from '../api/rights.ts';
 
 /** Together they show all that the tools read, and allow nothing else. */
 export const AUDIT_ROLES = ['Audit', 'RemoteAudit', 'TapeAudit'] as const;

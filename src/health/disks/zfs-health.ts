@@ -1,9 +1,9 @@
 /** Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong. */
 
 import { inSentence, sum } from '../../answer/units.ts';
+import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
+import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { type Disk, diskNamed } from './read-disks.ts';
-import type { ZfsDevice, ZfsPool } from './read-zfs.ts';
 
 export interface ZfsVerdict {
   /** The pool's state, unless it is ONLINE. */

@@ -1,9 +1,9 @@
 /** Whether corosync's links are up. The API doesn't tell, and a journal does only if a link has changed within what was read. */
 
+import type { CorosyncNode } from '../../pve/inventory/read-cluster-status.ts';
+import type { NodeDigest } from '../../pve/logs/read-digest.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { CorosyncNode } from '../inventory/read-cluster-status.ts';
-import type { NodeDigest } from '../logs/read-digest.ts';
 
 /** One link between two members of the cluster. */
 export interface Connection {

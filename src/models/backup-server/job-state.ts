@@ -1,8 +1,9 @@
 /** The true state of a job. The server reports only its last run, and a job that can't start leaves no run. */
+
+import type { DatastoreState } from '../../pbs/datastores/read-datastores.ts';
+import { isIdle, isScheduled, type Job } from '../../pbs/jobs/job.ts';
+import { type Outcome, outcomeOf } from '../../pbs/tasks/read-tasks.ts';
 import { HOUR, MINUTE } from '../../util/time/durations.ts';
-import type { DatastoreState } from '../datastores/read-datastores.ts';
-import { type Outcome, outcomeOf } from '../tasks/read-tasks.ts';
-import { isIdle, isScheduled, type Job } from './job.ts';
 
 export type JobState = Outcome | 'cannot-start' | 'never-ran' | 'disabled' | 'idle';
 

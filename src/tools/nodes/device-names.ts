@@ -1,6 +1,6 @@
-import type { ClaimedDevice } from '../guests/claimed-devices.ts';
-import type { MappingEntry } from '../nodes/read-mappings.ts';
-import { type PciDevice, pciDevicesAt, type UsbDevice } from './read-hardware.ts';
+import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
+import { type PciDevice, pciDevicesAt, type UsbDevice } from '../../pve/hardware/read-hardware.ts';
+import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 
 /** The known devices on a guest's node. */
 export interface KnownDevices {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseGuestConfig } from './read-guest-config.ts';
+import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { snapshotBlockers } from './snapshot-blockers.ts';
 
 const STORAGES = ['dir', 'nfs', 'lvm', 'lvmthin', 'btrfs', 'drbd'].map((plugin) => ({ storage: plugin, plugin }));

@@ -1,7 +1,7 @@
 /** Whether a node's clock is off. */
 
 import type { ThresholdName } from '../../config/health-thresholds.ts';
-import type { NodeClock } from './read-node-status.ts';
+import type { NodeClock } from '../../pve/nodes/read-node-status.ts';
 
 export interface ClockFault {
   /** In seconds; negative if the clock is behind. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { config, GIB } from '../../../test/support/health-facts.ts';
-import { parseFileSystems } from '../guests/read-agent.ts';
+import { parseFileSystems } from '../../pve/guests/read-agent.ts';
 import { dataPathOn } from './data-paths.ts';
 
 function isData(volume: string, mount: string): boolean {

@@ -1,9 +1,9 @@
 /** Where sync jobs copy backups to, across all configured servers. */
 
-import { type Identity, serversMatching } from '../api/read-identity.ts';
-import { descend, levelsBelow, type Place } from '../datastores/place.ts';
-import type { SyncEnd, SyncJob } from './job.ts';
-import type { Remote } from './read-jobs.ts';
+import { type Identity, serversMatching } from '../../pbs/api/read-identity.ts';
+import { descend, levelsBelow, type Place } from '../../pbs/datastores/place.ts';
+import type { SyncEnd, SyncJob } from '../../pbs/jobs/job.ts';
+import type { Remote } from '../../pbs/jobs/read-jobs.ts';
 
 export interface ServerPlace extends Place {
   /** The server's name in the settings. */
