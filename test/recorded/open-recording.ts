@@ -14,8 +14,6 @@ export interface RecordingOptions {
   readonly refusesPreview?: boolean;
   /** Adds the recorded backup server behind the office's storage `pbs`. */
   readonly hasBackupServer?: boolean;
-  /** Stops the clock this many seconds before the end of the recording. */
-  readonly earlierBy?: number;
 }
 
 export interface OpenRecording extends Pick<Harness, 'runtime' | 'session' | 'call' | 'close'> {
@@ -27,7 +25,7 @@ export interface OpenRecording extends Pick<Harness, 'runtime' | 'session' | 'ca
 
 /** Opens a recorded cluster in this process, with an empty cache and the clock stopped at the time of the recording. */
 export function openRecording(role: RecordedRole, options: RecordingOptions = {}): OpenRecording {
-  const now = (): number => (clusterOf(role).at - (options.earlierBy ?? 0)) * 1000;
+  const now = (): number => clusterOf(role).at * 1000;
   const requests: string[] = [];
   const missing: string[] = [];
   const open: OpenSender = () => ({

@@ -33,7 +33,7 @@ export const BASEMENT_ROLES = ['admin', 'audit', 'saver'] as const;
  */
 const OFFICE_ROLES = ['office-admin', 'office-audit', 'office-pool', 'office-two'] as const;
 
-/** The clusters that were recorded with one token, `mcp@pve!assistant`, and when. Clocks and live HA heartbeats are moved to that time. */
+/** The clusters that were recorded with one token, `mcp@pve!assistant`, and when. Clocks, uptimes and live HA heartbeats are moved to that time. */
 const SITES = {
   shed: '2026-12-26T02:32Z',
   garage: '2026-12-27T09:35Z',

@@ -21,8 +21,8 @@ const MOVES: Partial<Record<RecordedRole, object>> = {
   mill: { 105: 'HA', 106: 'admin2@pve' },
 };
 
-function open(role: RecordedRole, earlierBy = 0) {
-  const { call, close } = openRecording(role, { earlierBy });
+function open(role: RecordedRole) {
+  const { call, close } = openRecording(role);
   onTestFinished(close);
   return async (tool: string, args = {}) => {
     const { structured, errorKind, text } = await call(tool, args, { form: 'structured', maxChars: 1_000_000 });
@@ -66,8 +66,7 @@ test.each(ROLES)('deaths in %s', async (role) => {
 });
 
 test.each(ROLES)('moves in %s', async (role) => {
-  // Guests' uptimes were recorded a few minutes before the end, and must lead back to their starts.
-  const ask = open(role, 120);
+  const ask = open(role);
   const actorIn = (words: unknown): string => /\w+@\w+/.exec(String(words))?.[0] ?? 'HA';
   const actors: Record<number, string> = {};
   for (const { sid, moves } of rowsOf((await ask('get_ha_status'))['resources'])) {
