@@ -143,7 +143,7 @@ function lastStop(facts: PowerFacts): LastChange | undefined {
   const later = tasks.slice(0, tasks.indexOf(last));
   if (mayHaveRunUnseen(last, later, facts)) return undefined;
   // The earlier tasks are those of another guest with this VMID.
-  if (later.some((task) => does(task, 'create') && hasSucceeded(task))) return undefined;
+  if (later.some((task) => does(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
   if (does(last, 'start')) return stopWithoutTask(last, later, facts);
   const stop = { time: last.end ?? last.start, task: last };
   if (does(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };

@@ -13,6 +13,8 @@ test.each([
   [['vzrollback', 'vzstart'], undefined],
   [['qmreboot', 'qmstart'], 'qmreboot'],
   [['qmcreate', 'qmdestroy', 'qmstart'], undefined],
+  // A clone's task has the VMID of its source.
+  [['qmdestroy', 'qmstart'], undefined],
   [[], undefined],
 ])('after %j, newest first, the standing start is %s', (types, expected) => {
   expect(
