@@ -96,7 +96,7 @@ export const getIncidentTimeline = defineTool({
     );
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherTrouble ?? []),
-      ...leadStep(leadOf(incidents), data, query),
+      ...leadStep(leadOf(incidents) ?? all.find(({ outage }) => outage !== undefined), data, query),
       ...taskStep(incidents[0]),
       ...toServer,
       ...wholeLinesStep(shown, data),

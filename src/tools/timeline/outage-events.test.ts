@@ -18,9 +18,14 @@ describe('a guest that went down', () => {
     history: { 301: (ago) => (ago <= HOUR ? 'off' : undefined) },
   };
 
-  async function ask(scene: Scene, role: HarnessOptions['role'], tool: string, args: Record<string, unknown>) {
+  async function open(scene: Scene, role: HarnessOptions['role']) {
     const harness = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene(scene)), role });
     onTestFinished(() => harness.close());
+    return harness;
+  }
+
+  async function ask(scene: Scene, role: HarnessOptions['role'], tool: string, args: Record<string, unknown>) {
+    const harness = await open(scene, role);
     return answerOf((await callWhole(harness.runtime, { tool, args }, {})).reply) ?? {};
   }
 
@@ -83,6 +88,19 @@ describe('a guest that went down', () => {
     const journal = times.flatMap((ago) => [ended(ago), [ago - 600, 'systemd[1]: Started 301.scope.', 6] as const]);
     const tasks = times.map((ago) => ({ ...START, ago: ago - 599 }));
     expect(await deathsIn({ journal, tasks }, 'logs')).toEqual([['shop (301): went down', 180, 2]]);
+  });
+
+  test.each([
+    [1, 'warning'],
+    [0, 'info'],
+  ])('with onboot=%i is graded %s, is named, and leads to the lines around its end', async (onboot, severity) => {
+    const scene: Scene = { ...KILLED, guests: { 301: { power: 'stopped', config: { onboot } } } };
+    const args = { vmid: 301, since: '70m' };
+    const answer = await ask(scene, 'logs', 'get_incident_timeline', args);
+    expect(rows(answer, 'incidents')).toMatchObject([{ title: 'shop (301): went down', severity }]);
+    const { text } = await (await open(scene, 'logs')).call('get_incident_timeline', args);
+    expect(text).toMatch(/^\d+ events? .*301.* went down/m);
+    expect(text).toMatch(/^Next: get_incident_timeline node=\w+ grep=\* since=/m);
   });
 
   test('has that condition in get_guest', async () => {
