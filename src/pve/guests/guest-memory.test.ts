@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { askLive } from '../../../test/support/live-cluster.ts';
+import { askLive, MISSED } from '../../../test/support/live-cluster.ts';
 import { GIB } from '../../../test/support/small-cluster.ts';
 import { samplesOf } from '../../models/metrics/watched.ts';
 import { memoryShare } from './guest-memory.ts';
@@ -22,6 +22,28 @@ const STARVED = { vms: [{ live: { ballooninfo: { actual: GIB / 4, total_mem: GIB
 
 test.each(['get_guest', 'get_guest_status', 'get_metrics'])('%s gives the share of what the balloon leaves', async (tool) => {
   expect((await askLive({ ...STARVED, form: 'text' }, tool, { vmid: 100 })).text).toContain('uses 80%');
+});
+
+test.each([
+  ['whose QEMU is silent', { vms: [{ cached: MISSED }] }, {}],
+  ['that is stopped', { vms: [{ cached: { status: 'stopped' } }] }, {}],
+  ['about the past', STARVED, { since: '3h', until: '2h' }],
+  ['about its CPU', STARVED, { series: ['cpu'] }],
+])("get_metrics doesn't ask a VM %s", async (_, cluster, args) => {
+  expect((await askLive(cluster, 'get_metrics', { vmid: 100, ...args })).asked).not.toContain('current 100');
+});
+
+test.each([
+  ['the host', { actual: GIB }],
+  ['the guest', { actual: GIB, total_mem: GIB, free_mem: GIB / 2 }],
+])('before release 9, the live status shows that %s reports the figure', async (reporter, ballooninfo) => {
+  const vms = [{ cached: { memhost: undefined }, live: { memhost: undefined, ballooninfo } }];
+  const { answer } = await askLive({ vms }, 'get_guest_status', { vmid: 100 });
+  expect(answer['status']).toMatchObject({ mem_reported_by: expect.stringContaining(reporter) });
+});
+
+test('a list of containers has no note on ballooning', async () => {
+  expect((await askLive({ vms: [{ cached: { type: 'lxc' } }] }, 'list_guests')).answer['notes']).toBeUndefined();
 });
 
 test('a list asks no VM, and says which share it gives', async () => {

@@ -19,10 +19,12 @@ export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed
 /** The inventory has only the first two figures, so there a VM that the balloon starves seems to have plenty. */
 type Memory = Pick<Guest, 'mem' | 'maxMem' | 'balloon' | 'memSeen'>;
 
-/** Says which figure a list shows, if it has a VM that the balloon can have shrunk. */
+export function reportsOwnMemory(guest: Guest): boolean {
+  return guest.type === 'qemu' && guest.mem !== undefined && !showsHostMemory(guest);
+}
+
 export function listedMemoryNotes(guests: readonly Guest[]): readonly string[] {
-  const hasDriver = guests.some((guest) => guest.type === 'qemu' && guest.mem !== undefined && !showsHostMemory(guest));
-  return hasDriver ? ['mem is a share of the configured memory; ballooning can leave a VM less.'] : [];
+  return guests.some(reportsOwnMemory) ? ['mem is % of configured memory, ignoring ballooning.'] : [];
 }
 
 /** The bytes that the balloon leaves a VM, if it has taken any. */

@@ -1,14 +1,7 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
-import {
-  balloonOf,
-  describeBalloon,
-  describeHostMemory,
-  memoryShare,
-  memoryUsed,
-  showsHostMemory,
-} from '../../pve/guests/guest-memory.ts';
+import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../pve/guests/guest-memory.ts';
 import { ageOfCache, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
@@ -186,10 +179,7 @@ export function highPressure({ pressure }: Pick<GuestStatus, 'pressure'>) {
 
 function statusRow(status: GuestStatus, guest: Guest) {
   const { pressure } = status;
-  // A paused VM has its figure only in the live status.
-  const reporter = showsHostMemory({ ...guest, mem: status.mem })
-    ? 'the host (includes guest caches)'
-    : 'the guest (balloon driver)';
+  const reporter = status.memSeen === undefined ? 'the host (includes guest caches)' : 'the guest (balloon driver)';
   return {
     ...status,
     status: guest.status,

@@ -21,9 +21,9 @@ import {
 } from '../../models/metrics/read-onset-journal.ts';
 import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
 import { matters } from '../../models/metrics/watched.ts';
-import { describeBalloon } from '../../pve/guests/guest-memory.ts';
+import { describeBalloon, reportsOwnMemory } from '../../pve/guests/guest-memory.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
-import { type Guest, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import {
   type MetricsTarget,
   type Point,
@@ -83,7 +83,7 @@ export const getMetrics = defineTool({
   },
   output: OUTPUT,
   async run(args, call) {
-    const { target, words, subject, nodeOnline, notes } = await resolveMetricsTarget(call, args);
+    const { target, words, subject, guest: vm, nodeOnline, notes } = await resolveMetricsTarget(call, args);
     const asked = await resolvePeriod(call, target, args);
     const named = namedSeries(args.series, target);
     const history = await readHistory(call, target, asked.timeframe);
@@ -107,8 +107,8 @@ export const getMetrics = defineTool({
     const leads = leadsOf(circumstances.data);
     const showsMemory = wanted.some(({ name }) => name === 'mem');
     // The history doesn't record the balloon, so in it a starved VM seems to have plenty.
-    const vm = showsMemory && nodeOnline && args.until === undefined ? runningVm(target, inventory) : undefined;
-    const live = vm === undefined ? NOT_ASKED : await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm));
+    const asksBalloon = showsMemory && nodeOnline && args.until === undefined && vm !== undefined && reportsOwnMemory(vm);
+    const live = asksBalloon ? await attempt({ node: vm.node, vmid: vm.vmid }, () => readGuestStatus(call, vm)) : NOT_ASKED;
     const balloon = live.data && describeBalloon(live.data);
 
     const grid = gridOf(measured);
@@ -211,11 +211,6 @@ function isTooYoungFor({ timeframe, period }: Asked, target: MetricsTarget, inve
 
 function subjectArguments(target: MetricsTarget): string {
   return target.kind === 'guest' ? `vmid=${target.vmid}` : `node=${target.node}`;
-}
-
-function runningVm(target: MetricsTarget, { guests }: Inventory): Guest | undefined {
-  if (target.kind !== 'guest' || target.type !== 'qemu') return undefined;
-  return guests.find(({ vmid, status }) => vmid === target.vmid && status === 'running');
 }
 
 function memoryNotes(target: MetricsTarget, points: readonly Point[], shown: readonly Observation[]): readonly string[] {

@@ -4,7 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
-import { type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import { readDisabledStorages } from '../../pve/storage/read-storage.ts';
@@ -21,6 +21,7 @@ export interface ResolvedTarget {
   /** Display name, such as `guest 100 web-01 on pve1`. */
   readonly words: string;
   readonly subject: Subject;
+  readonly guest?: Guest;
   /** Whether the target's node is online. Historical metrics for a node and its guests remain available while it is offline. */
   readonly nodeOnline: boolean;
   readonly notes: readonly string[];
@@ -45,6 +46,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
       target: { kind: 'guest', node, vmid, type },
       words: `guest ${labelInSentence({ vmid, name })} on ${node}`,
       subject: { kind: 'guest', id: String(vmid), name },
+      guest,
       nodeOnline: isOnline(inventory.nodes, node),
       notes,
     };
