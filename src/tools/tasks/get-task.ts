@@ -150,15 +150,12 @@ export const getTask = defineTool({
       (troubled || isSlow) && args.grep === undefined ? await examineTask(call, inventory, parts, involved, logText) : NOT_ASKED;
     const seeksCause = failed && args.grep === undefined;
     const config = seeksCause ? await readTaskConfig(call, inventory, involved) : NOT_ASKED;
-    const task = { ...parts, upid: args.upid, node, start, status: status.exitStatus };
+    const task = { ...parts, ...ending, upid: args.upid, node, start, end: undefined };
     const before = seeksCause ? await readBeforeTask(call, inventory, task) : NOT_ASKED;
     const journal = seeksCause
       ? await readTaskJournal(call, inventory, task, involved, config.data, before.data?.listed)
       : NOT_ASKED;
-    const outcome =
-      isHaRequest(parts) && status.state === 'ok'
-        ? await readRequestOutcome(call, inventory, { ...task, state: 'ok', end: undefined })
-        : NOT_ASKED;
+    const outcome = isHaRequest(parts) && status.state === 'ok' ? await readRequestOutcome(call, inventory, task) : NOT_ASKED;
     const ofHook = hookStatusMeaning(logText, call.guestSettings ? config.data : config.data && { ...config.data, disks: [] });
     const found = examined.data && examinedSections(examined.data, failed ? guestRows(involved) : []);
     const failure = failed ? explainFailure(searched, ending) : undefined;
