@@ -25,7 +25,7 @@ import { severityOf } from './troubles.ts';
 const META_NAME = 'mcp-proxmox-findings';
 
 /** Raise it also when findings are named or graded differently while the version stays, so that nothing is "resolved" by that. */
-const FORMAT = 5;
+const FORMAT = 6;
 
 const TOLD_AS = [...SEVERITIES, 'nothing'] as const;
 
