@@ -189,7 +189,7 @@ describe.each(SCENES)('for %s', async (_, options, only) => {
   const now = harness.demo.now() / 1000;
   const first = newsIn(whole, now);
 
-  test.runIf(options.role === 'full')('these calls reach every endpoint', async () => {
+  test.runIf(options.backupServer !== undefined)('these calls reach every endpoint', async () => {
     const reached = new Set(refusals.map(([endpoint]) => endpoint));
     for (const [name, all] of calls)
       for (const args of all) for (const [endpoint] of (await unrefused(name, args)).refusals) reached.add(endpoint);

@@ -258,6 +258,7 @@ describe('data that the token is refused', () => {
     const less = { found: [], incomplete, denied: [needs], refused: ['/x'], permissions: new Map() };
     const first = { found: [], permissions: new Map() };
     expect(newsOn({ ...first, permitted: ['/x'] }, less, less).map(hasNews)).toEqual([true, false]);
+    expect(newsOn({ ...first, permitted: ['/x'] }, less)[0]?.comparison?.newlyRefused).toEqual(['/x']);
     expect(newsOn(first, less).map(hasNews)).toEqual([false]);
   });
 
@@ -289,6 +290,24 @@ describe('backups that only task logs show', () => {
   test('are news once, also if the storage is away or others follow, and again when the list is back', () => {
     const news = newsOn(byList(), byLogs([]), [], byLogs([]), byLogs([], 0, 'local'), byList(), byList());
     expect(news.map(hasNews)).toEqual([true, false, false, false, true, false]);
+    expect(news.map(hasBadNews)).toEqual([true, false, false, false, false, false]);
+  });
+
+  test('are news on a storage that no job uses only if it held backups', () => {
+    const unused = { found: [], logged: { ...checks, places: [{ storage: 'nas', isInUse: false }], listed: [], guests: [] } };
+    const backups = [{ place: 'storage nas', owner: 'guest 100', count: 1, isUnused: false }];
+    expect(newsOn({ found: [], backups, counted: ['storage nas'] }, unused).map(hasNews)).toEqual([true]);
+    expect(newsOn([], unused).map(hasNews)).toEqual([false]);
+  });
+
+  test("don't keep a finding open whose guest has a list", () => {
+    const guests = [{ vmid: 100, isByLogs: false, hasVerdict: true, newest: [] }];
+    const logged = { ...checks, places: [{ storage: 'nas', isInUse: true }], listed: ['pbs'], guests };
+    expect(mails([none], { found: [], logged })).toEqual(['resolved B10']);
+  });
+
+  test("don't resolve a finding by an older log when a second storage's list is lost", () => {
+    expect(mails(byLogs([old]), byLogs([old]), byLogs([], DAY - HOUR, 'local'))).toEqual(['', '']);
   });
 
   test('explain the checks that need a list, which an earlier release ran on no backups at all', () => {
