@@ -1,7 +1,4 @@
 /** What the clusters say about a backup group. The server itself records neither clusters nor guests. */
-import type { CallContext } from '../../api/call.ts';
-import type { Reading } from '../../api/reading.ts';
-import type { Identity } from '../../pbs/api/read-identity.ts';
 import type { ServerGroup } from './read-survey.ts';
 
 /** A cluster that backs up into a group's namespace, with a user that owns the group. */
@@ -13,9 +10,6 @@ export interface Claim {
 }
 
 export type ClaimsOn = (group: ServerGroup) => readonly Claim[];
-
-/** The catalogue supplies this, because nothing in this folder may read a cluster. */
-export type ReadClaims = (context: CallContext, servers: readonly Identity[]) => Promise<Reading<ClaimsOn>>;
 
 /** Why a group needs no more backups, if every cluster that writes to it says so. */
 export function retiredBy(claims: readonly Claim[]): 'gone' | 'template' | undefined {

@@ -1,6 +1,172 @@
+import { z } from 'zod';
+import { prose, type SortKey } from '../../answer/spec.ts';
+import { counted } from '../../answer/units.ts';
+import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { countMarks } from '../../health/backup-server/backups.ts';
+import { secondCopyOf } from '../../models/backup-server/copies.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { readLossGaps } from '../../models/backup-server/lost-backups.ts';
+import { groupSortKey, readSurvey, type Survey } from '../../models/backup-server/read-survey.ts';
+import { backupServersOf, onServer } from '../../pbs/api/call.ts';
 import { readClaims } from '../../models/backups/servers/read-claims.ts';
-import type { Tool } from '../../toolkit/define-tool.ts';
-import { listBackupSnapshots as define } from './snapshot-list.ts';
+import { pbs } from '../../pbs/api/product.ts';
+import { readExcerpt } from '../../pbs/tasks/read-task-log.ts';
+import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type FoundBackups, findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
+import { withoutInText } from './narrow-table.ts';
+import { readSnapshotDetails } from './read-snapshot-details.ts';
+import {
+  chosenServers,
+  datastore,
+  noRightsHeadline,
+  noRightsNotes,
+  requireAnswer,
+  requireSelected,
+  selectionOf,
+  server,
+  vmid,
+} from './selection.ts';
+import { sharedChunkNotes } from './shared-chunks.ts';
+import { groupRow, groupsTable, type RowContext, snapshotRow, snapshotsTable } from './snapshot-tables.ts';
+import { ledBy, unansweredClauses } from './unanswered.ts';
 
-/** The backup server's tool, told which guests its backups belong to: src/pbs/ can't ask a cluster itself. */
-export const listBackupSnapshots: Tool = define(readClaims);
+/** Up to this many groups are summed up above their snapshots. */
+const MAX_SUMMARIES = 12;
+
+type SnapshotColumn = keyof typeof snapshotsTable.columns;
+const SNAPSHOT_DETAILS: Readonly<Record<NonNullable<Wanted['state']>, readonly SnapshotColumn[]>> = {
+  failed: ['state', 'encryption', 'protected', 'size', 'duration', 'retention'],
+  unverified: ['state', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
+  unfinished: ['verified', 'verified_at', 'encryption', 'protected', 'size', 'duration', 'copies', 'retention'],
+  protected: ['state', 'verified_at', 'encryption', 'duration', 'retention'],
+  any: ['verified_at', 'encryption', 'duration', 'copies'],
+  stale: [],
+  uncopied: [],
+};
+
+export const listBackupSnapshots: Tool = defineToolFor(pbs, {
+  name: 'list_backup_snapshots',
+  title: 'Backups on the backup server',
+  toolset: 'pbs',
+  description:
+    'Backups on Proxmox Backup Server, in all namespaces: is each finished, verified, encrypted, protected, copied, and whose is it? One row per guest or host; vmid=, name= or state= lists snapshots.',
+  searchHint: 'pbs corrupt restore retention owner deleted orphaned off-site history',
+  params: {
+    vmid,
+    name: z.string().min(1).max(128).describe('Of a guest or host').optional(),
+    server,
+    datastore,
+    namespace: z.string().min(1).max(256).optional(),
+    state: z.enum(STATES).describe('failed: or damaged; stale, uncopied: one row per guest; any: every snapshot').optional(),
+  },
+  paged: true,
+  output: tablesFor({}, false),
+  async run(args, context, { after, fields }) {
+    const chosen = chosenServers(context, args.server);
+    const selection = selectionOf(args);
+    const survey = await readSurvey(backupServersOf(context), selection);
+    await requireAnswer(chosen, survey.servers.keys(), survey.gaps.servers);
+    requireSelected(survey, selection);
+    const claims = await readClaims(context, survey.identities);
+    const { data: found, ...snapshotGaps } = await findBackups(survey, args, after, claims.data);
+    const { verdicts, matches, unfinished } = found;
+    const details = await readSnapshotDetails(
+      survey,
+      matches === undefined ? [] : verdicts,
+      isOneGuest(args) || args.state === 'any',
+    );
+    const around = { ...details.data, survey, snapshots: found.snapshots, claimsOn: claims.data };
+    const groups = verdicts.map((verdict) => ({ ...groupRow(verdict, around), key: groupSortKey(verdict.group) }));
+    const snapshots = matches?.map(({ verdict, snapshot }) => ({
+      ...snapshotRow(verdict, snapshot, around),
+      key: [...groupSortKey(verdict.group), -snapshot.time],
+    }));
+    const paged = <R extends { readonly key: SortKey }>(rows: readonly R[]) => ({ rows, key: (row: R) => row.key, unfinished });
+    const hasOwnNotes = matches?.some(({ verdict, snapshot: { comment = verdict.name } }) => comment !== verdict.name) === true;
+    const isSummedUp = after === undefined && fields === undefined && groups.length > 0 && groups.length <= MAX_SUMMARIES;
+    const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
+    const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
+    const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
+    const excerpt = await readTrouble(survey, isOneGuest(args) && after === undefined ? verdicts : []);
+    return {
+      output: tablesFor(args, hasOwnNotes),
+      headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, headlineOf(found, args, backupGaps)),
+      sections:
+        snapshots === undefined
+          ? { groups: paged(groups), log_excerpt: excerpt.data }
+          : { groups: isSummedUp ? groups : undefined, snapshots: paged(snapshots), log_excerpt: excerpt.data },
+      gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
+      notes: [...noRightsNotes(survey), ...notesOn(verdicts, around)],
+    };
+  },
+});
+
+/** The text shows the columns that answer the question which the arguments ask. */
+function tablesFor(wanted: Wanted, hasOwnNotes: boolean) {
+  return {
+    groups: withoutInText(groupsTable, groupDetails(wanted)),
+    snapshots: withoutInText(snapshotsTable, snapshotDetails(wanted, hasOwnNotes)),
+    log_excerpt: prose('for one guest, of a backup that failed or may be stuck'),
+  };
+}
+
+function snapshotDetails(wanted: Wanted, hasOwnNotes: boolean): readonly SnapshotColumn[] {
+  if (!isOneGuest(wanted)) return SNAPSHOT_DETAILS[wanted.state ?? 'any'];
+  // The group's row above them has the usual name.
+  return hasOwnNotes ? ['verified_at', 'encryption'] : ['name', 'verified_at', 'encryption'];
+}
+
+function groupDetails(wanted: Wanted): readonly (keyof typeof groupsTable.columns)[] {
+  if (isOneGuest(wanted)) return ['size'];
+  if (wanted.state === 'uncopied') return ['usable_verified', 'snapshots', 'restorable_days', 'size', 'encryption', 'owner'];
+  if (wanted.state === 'stale') return ['usable_verified', 'restorable_days', 'encryption', 'second_copy', 'copies'];
+  return ['restorable_days', 'size', 'copies', 'owner'];
+}
+
+function headlineOf({ verdicts, matches, partOf }: FoundBackups, { state = 'any' }: Wanted, gaps: Gaps): string {
+  const kind = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
+  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
+  const found =
+    matches === undefined
+      ? counted(verdicts.length, `${kind}backup group`)
+      : counted(matches.length, `${kind}snapshot`) + inGroups;
+  const unread = gaps.problems.length > 0 ? ' where they could be read' : '';
+  const part = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
+  const states = [...groupBy(verdicts, (verdict) => verdict.state)].map(([name, members]) => `${members.length} ${name}`);
+  return `${part}${found}${unread}${state === 'any' && states.length > 0 ? `${matches === undefined ? '' : '; groups'}: ${states.join(', ')}` : ''}`;
+}
+
+function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
+  const guests = verdicts.filter(({ copies, group }) => copies.origin === undefined && group.type !== 'host');
+  const claimed = guests.map(({ group }) => claimsOn(group).length);
+  return [
+    claimed.includes(0) &&
+      "The backup server records no cluster, and can't tell whether a guest still exists. Without a cluster's name under guest, only namespace and owner tell whose a group is; the same id can be different guests.",
+    claimed.some((count) => count > 1) &&
+      'Where guest names several clusters, they share a namespace and a user, so it is unknown whose backups those are.',
+    verdicts.some(({ isOverdue }) => isOverdue) &&
+      "stale and dormant (over 30 days) go by a group's earlier backups; kept means old, but protected or read-only.",
+    verdicts.some(({ copies }) => secondCopyOf(copies, survey) === 'none') &&
+      "second_copy=none means that no job here makes one. A server that pulls from this one can't be seen unless it is configured too, and a cluster's other storages aren't counted.",
+    verdicts.some(({ doubtful }) => doubtful.size > 0) &&
+      "doubtful: it may need a chunk that was found bad or missing, and hasn't passed verification since.",
+    ...sharedChunkNotes(verdicts),
+    verdicts.some(({ usable, verified }) => usable !== undefined && verified.get(usable) === 'elsewhere') &&
+      'elsewhere: the result came with a sync; nobody has verified this copy.',
+    countMarks(verdicts, 'failed-elsewhere') > 0 &&
+      'failed-elsewhere: the result came with a sync. This copy may be intact: verify it without skipping verified snapshots.',
+  ].filter((note) => note !== false);
+}
+
+/** Quotes the log of the newest backup task that failed or may be stuck. */
+async function readTrouble({ servers }: Survey, verdicts: readonly GroupVerdict[]): Promise<Reading<string | undefined>> {
+  const [newest] = verdicts
+    .flatMap(({ group, longTask, failedTask }) => {
+      const task = longTask ?? failedTask;
+      const call = servers.get(group.server)?.call;
+      return task === undefined || call === undefined ? [] : [{ ...task, call }];
+    })
+    .sort((a, b) => b.start - a.start);
+  return newest === undefined ? withGaps(undefined) : onServer(newest.call, () => readExcerpt(newest.call, newest.upid));
+}

@@ -11,13 +11,13 @@ import { guestCoverage, readInventory } from '../../../pve/inventory/read-invent
 import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { asClause, type Words } from '../../../util/words/phrase.ts';
-import type { Claim, ClaimsOn, ReadClaims } from '../../backup-server/claims.ts';
+import type { Claim, ClaimsOn } from '../../backup-server/claims.ts';
 import { canWrite, groupNameFor } from './listing.ts';
 
-export const readClaims: ReadClaims = async (context: CallContext, servers) => {
+export async function readClaims(context: CallContext, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
   const clusters = await Promise.all(clusterCallsIn(context).map((call) => readOrExplain(call, servers)));
   return withGaps<ClaimsOn>((group) => clusters.flatMap(({ data }) => data(group)), mergeGaps(...clusters));
-};
+}
 
 async function readOrExplain(call: Call, servers: readonly Identity[]): Promise<Reading<ClaimsOn>> {
   const unread = (why: Words): Reading<ClaimsOn> =>
