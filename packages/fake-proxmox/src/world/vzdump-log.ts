@@ -6,7 +6,7 @@ import { GIB, KIB } from './units.ts';
 
 export type BackupSite = Pick<WorldCore, 'release' | 'guests' | 'storages'>;
 
-export interface BackupAttempt {
+interface BackupAttempt {
   /** What the attempt writes. It starts at the backup's `ctime`. */
   readonly backup: DemoBackup;
   readonly seconds: number;
