@@ -17,91 +17,21 @@ export interface CephCheck {
 }
 
 /** State of the whole Ceph cluster. Sizes in bytes, rates per second. */
-export interface CephStatus {
-  /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
-  readonly health: string;
-  readonly checks: readonly CephCheck[];
-  readonly fsid: string | undefined;
-  readonly monitors: readonly string[];
-  /** For example, `10.0.0.1:6789/0`. */
-  readonly monitorAddresses?: readonly string[];
-  readonly inQuorum: readonly string[];
-  readonly managerAvailable: boolean | undefined;
-  readonly activeManager: string | undefined;
-  readonly standbyManagers: number | undefined;
-  /** Number of CephFS metadata servers that are up, and the number required. */
-  readonly mdsMax: number | undefined;
-  readonly mdsStandby: number | undefined;
-  /** The names of the metadata servers that serve a file system. */
-  readonly mdsActive?: readonly string[];
-  readonly osds: number | undefined;
-  readonly osdsUp: number | undefined;
-  readonly osdsIn: number | undefined;
-  readonly groups: number | undefined;
-  /** Placement groups by state, most frequent first. */
-  readonly groupStates: readonly { readonly state: string; readonly count: number }[];
-  readonly used: number | undefined;
-  readonly available: number | undefined;
-  readonly total: number | undefined;
-  readonly objects: number | undefined;
-  /** Fraction of object replicas that are missing. */
-  readonly degraded: number | undefined;
-  readonly misplaced: number | undefined;
-  readonly readRate: number | undefined;
-  readonly writeRate: number | undefined;
-  readonly readOps: number | undefined;
-  readonly writeOps: number | undefined;
-  readonly recoveryRate: number | undefined;
-}
+export type CephStatus = Readonly<ReturnType<typeof parseCephStatus>>;
 
-export interface CephPool {
-  readonly name: string;
-  readonly id: number | undefined;
-  readonly type: string | undefined;
-  /** Number of replicas, and the minimum required for I/O. */
-  readonly size: number | undefined;
-  readonly minSize: number | undefined;
-  readonly groups: number | undefined;
-  /** The PG count recommended by the autoscaler. */
-  readonly wantedGroups: number | undefined;
-  readonly autoscale: string | undefined;
-  readonly used: number | undefined;
-  /** Fraction of the pool's capacity. */
-  readonly usedShare: number | undefined;
-  readonly rule: string | undefined;
-  readonly applications: readonly string[];
-  /** The CephFS file system whose data or metadata it holds. */
-  readonly fileSystem: string | undefined;
-  readonly isMetadata: boolean;
-}
+export type CephPool = Readonly<ReturnType<typeof parseCephPools>[number]>;
 
-/** A Ceph version and the daemons or nodes running it. */
-export interface CephVersion {
-  /** For example, `node`, `mon`, `mgr`, `mds` or `osd`. */
-  readonly kind: string;
-  readonly version: string;
-  readonly who: readonly string[];
-}
+/** A Ceph version and the daemons or nodes running it. `kind` is, for example, `node`, `mon`, `mgr`, `mds` or `osd`. */
+export type CephVersion = Readonly<ReturnType<typeof parseCephVersions>[number]>;
 
 export type CephOsd = Readonly<NonNullable<ReturnType<typeof osdOf>>>;
 
 export type CephOsdTree = Readonly<ReturnType<typeof parseCephOsds>>;
 
 /** A monitor, manager or metadata server. */
-export interface CephDaemon {
-  readonly kind: 'mon' | 'mgr' | 'mds';
-  readonly name: string;
-  readonly host: string | undefined;
-  readonly address: string | undefined;
-  /** For example, `running`, `active`, `standby` or `up:active`. */
-  readonly state: string | undefined;
-  /** Only for monitors. */
-  readonly inQuorum: boolean | undefined;
-  /** The file system that a metadata server serves. */
-  readonly fileSystem: string | undefined;
-}
+export type CephDaemon = Readonly<ReturnType<typeof parseCephDaemons>[number]>;
 
-export function parseCephStatus(data: unknown): CephStatus {
+export function parseCephStatus(data: unknown) {
   const all = rawOf(data);
   const health = rawOf(all['health']);
   const monmap = rawOf(all['monmap']);
@@ -116,24 +46,29 @@ export function parseCephStatus(data: unknown): CephStatus {
     rowsOf(fsmap['by_rank']).flatMap((row) => (row['status'] === state ? (textOf(row['name']) ?? []) : []));
   const standbys = intOf(fsmap['up:standby']);
   return {
+    /** For example, `HEALTH_OK`, `HEALTH_WARN` or `HEALTH_ERR`. */
     health: textOf(health['status']) ?? 'unknown',
     checks: [...laggyChecks(mdsIn('up:active(laggy or crashed)')), ...parseChecks(health)],
     fsid: textOf(all['fsid']),
     monitors: [...new Set([...rowsOf(monmap['mons']).flatMap((row) => textOf(row['name']) ?? []), ...names])].sort(byText),
+    /** For example, `10.0.0.1:6789/0`. */
     monitorAddresses: rowsOf(monmap['mons']).flatMap((row) => textOf(row['addr']) ?? []),
     inQuorum: [...names].sort(byText),
     managerAvailable: boolOf(mgrmap['available']),
     activeManager: textOf(mgrmap['active_name']),
     standbyManagers: intOf(mgrmap['num_standbys']) ?? listLength(mgrmap['standbys']),
+    /** The number of CephFS metadata servers required. */
     // Ceph repeats this key for each file system, so only the last one's arrives.
     mdsMax: unique(rowsOf(fsmap['by_rank']).map((row) => row['filesystem_id'])).length > 1 ? undefined : intOf(fsmap['max']),
     // Ceph doesn't count a hot standby, which it lists under the rank that it follows.
     mdsStandby: standbys === undefined ? undefined : standbys + mdsIn('up:standby-replay').length,
+    /** The names of the metadata servers that serve a file system. */
     mdsActive: mdsIn('up:active'),
     osds: intOf(osdmap['num_osds']),
     osdsUp: intOf(osdmap['num_up_osds']),
     osdsIn: intOf(osdmap['num_in_osds']),
     groups: intOf(pgmap['num_pgs']),
+    /** Placement groups by state, most frequent first. */
     groupStates: rowsOf(pgmap['pgs_by_state'])
       .flatMap((row) => {
         const state = textOf(row['state_name']);
@@ -145,6 +80,7 @@ export function parseCephStatus(data: unknown): CephStatus {
     available: numberOf(pgmap['bytes_avail']),
     total: numberOf(pgmap['bytes_total']),
     objects: intOf(pgmap['num_objects']),
+    /** Fraction of object replicas that are missing. */
     degraded: numberOf(pgmap['degraded_ratio']),
     misplaced: numberOf(pgmap['misplaced_ratio']),
     readRate: numberOf(pgmap['read_bytes_sec']),
@@ -201,9 +137,9 @@ function parseChecks(health: Raw): readonly CephCheck[] {
     .sort((a, b) => rank(a) - rank(b) || byText(a.check, b.check));
 }
 
-export function parseCephPools(data: unknown): readonly CephPool[] {
+export function parseCephPools(data: unknown) {
   return listOf(data, 'Ceph pools')
-    .flatMap((row): CephPool[] => {
+    .flatMap((row) => {
       const name = textOf(row['pool_name']) ?? textOf(row['name']);
       if (name === undefined) return [];
       const cephfs = rawOf(rawOf(row['application_metadata'])['cephfs']);
@@ -212,15 +148,19 @@ export function parseCephPools(data: unknown): readonly CephPool[] {
           name: oneLine(name, 80),
           id: intOf(row['pool']),
           type: textOf(row['type']),
+          /** Number of replicas, and the minimum required for I/O. */
           size: intOf(row['size']),
           minSize: intOf(row['min_size']),
           groups: intOf(row['pg_num']),
+          /** The PG count recommended by the autoscaler. */
           wantedGroups: intOf(row['pg_num_final']),
           autoscale: textOf(row['pg_autoscale_mode']),
           used: numberOf(row['bytes_used']),
+          /** Fraction of the pool's capacity. */
           usedShare: numberOf(row['percent_used']),
           rule: textOf(row['crush_rule_name']),
           applications: Object.keys(rawOf(row['application_metadata'])).sort(byText),
+          /** The CephFS file system whose data or metadata it holds. */
           fileSystem: textOf(cephfs['data'] ?? cephfs['metadata']),
           isMetadata: 'metadata' in cephfs,
         },
@@ -237,7 +177,7 @@ export function parseCephFlags(data: unknown): readonly string[] {
 }
 
 /** Groups daemons by type and version. */
-export function parseCephVersions(data: unknown): readonly CephVersion[] {
+export function parseCephVersions(data: unknown) {
   const found = new Map<string, { kind: string; version: string; who: string[] }>();
   const add = (kind: string, version: string | undefined, who: string) => {
     if (version === undefined) return;
@@ -321,9 +261,9 @@ function listLength(value: unknown): number | undefined {
   return Array.isArray(value) ? value.length : undefined;
 }
 
-export function parseCephDaemons(kind: CephDaemon['kind'], data: unknown): readonly CephDaemon[] {
+export function parseCephDaemons(kind: 'mon' | 'mgr' | 'mds', data: unknown) {
   return listOf(data, 'Ceph daemons')
-    .flatMap((row): CephDaemon[] => {
+    .flatMap((row) => {
       const name = short(row['name']);
       if (name === undefined) return [];
       return [
@@ -332,8 +272,11 @@ export function parseCephDaemons(kind: CephDaemon['kind'], data: unknown): reado
           name,
           host: short(row['host']),
           address: short(row['addr']),
+          /** For example, `running`, `active`, `standby` or `up:active`. */
           state: short(row['state']),
+          /** Only for monitors. */
           inQuorum: kind === 'mon' ? boolOf(row['quorum']) : undefined,
+          /** The file system that a metadata server serves. */
           fileSystem: short(row['fs_name']),
         },
       ];
