@@ -31,28 +31,13 @@ export interface GuestInterface {
 export type OsInfo = Readonly<ReturnType<typeof parseOsInfo>>;
 
 /** A mounted file system in a VM. */
-export interface FileSystem {
-  readonly mount: string;
-  readonly type: string | undefined;
-  /** Bytes; absent if the agent can't measure it. */
-  readonly used: number | undefined;
-  readonly total: number | undefined;
-  /** The device name inside the guest. */
-  readonly device: string | undefined;
-  /** The disks that it lies on, such as `scsi1`. Absent unless the agent shows that for all of them. */
-  readonly diskKeys?: readonly string[] | undefined;
-}
+export type FileSystem = Readonly<ReturnType<typeof parseFileSystems>[number]>;
 
 /** CPUs as reported by the guest OS. */
 export type GuestCpus = Readonly<NonNullable<ReturnType<typeof parseAgentCpus>>>;
 
 /** A logged-in user. */
-export interface GuestUser {
-  readonly user: string;
-  readonly domain: string | undefined;
-  /** In seconds since the epoch. */
-  readonly since: number | undefined;
-}
+export type GuestUser = Readonly<ReturnType<typeof parseAgentUsers>[number]>;
 
 /** Whether the agent is worth querying. It only responds in a running VM, and a timeout takes several seconds. */
 export function canQueryAgent(guest: Guest, enabled: boolean): boolean {
@@ -205,7 +190,7 @@ const UNMOUNTED = 'System Reserved';
  * Returns each file system once, fullest first. Read-only images (snaps, CD-ROMs) and file systems without usage data come last.
  * One that is mounted several times (bind mounts, btrfs subvolumes) is listed under its shortest mount point.
  */
-export function parseFileSystems(data: unknown): readonly FileSystem[] {
+export function parseFileSystems(data: unknown) {
   const mounts = listIn(data, "the guest's file systems")
     .flatMap((row) => {
       const mount = agentText(row['mountpoint']);
@@ -214,14 +199,17 @@ export function parseFileSystems(data: unknown): readonly FileSystem[] {
     .sort((a, b) => a.mount.length - b.mount.length);
   // Only `name` identifies a file system: on Windows, all partitions of a disk have the same `dev`.
   const byName = groupBy(mounts, ({ row, mount }) => textOf(row['name']) ?? mount);
-  const found = [...byName.values()].map(([{ row, mount }]): FileSystem => {
+  const found = [...byName.values()].map(([{ row, mount }]) => {
     const total = numberOf(row['total-bytes']);
     return {
       mount,
       type: agentText(row['type']),
+      /** Bytes; absent if the agent can't measure it. */
       used: total === undefined ? undefined : numberOf(row['used-bytes']),
       total,
+      /** The device name inside the guest. */
       device: agentText(rowsOf(row['disk'])[0]?.['dev']) ?? agentText(row['name']),
+      /** The disks that it lies on, such as `scsi1`. Absent unless the agent shows that for all of them. */
       diskKeys: diskKeysOf(row['disk']),
     };
   });
@@ -239,14 +227,33 @@ function diskKeysOf(disks: unknown): readonly string[] | undefined {
  * Returns the used fraction of a file system, or undefined if the agent can't measure it or it is full by design, like a
  * read-only image.
  */
-export function fullness({ mount, type = '', used, total }: FileSystem): number | undefined {
+export function fullness({
+  mount,
+  type = '',
+  used,
+  total,
+}: {
+  mount: string;
+  type?: string;
+  used?: number;
+  total?: number;
+}): number | undefined {
   return ALWAYS_FULL.test(type) || mount === UNMOUNTED ? undefined : shareOf(used, total);
 }
 
-export function parseAgentUsers(data: unknown): readonly GuestUser[] {
+export function parseAgentUsers(data: unknown) {
   const users = listIn(data, "the guest's users").flatMap((row) => {
     const user = agentText(row['user']);
-    return user === undefined ? [] : [{ user, domain: agentText(row['domain']), since: timeOf(row['login-time']) }];
+    return user === undefined
+      ? []
+      : [
+          {
+            user,
+            domain: agentText(row['domain']),
+            /** In seconds since the epoch. */
+            since: timeOf(row['login-time']),
+          },
+        ];
   });
   return users.sort((a, b) => byText(a.user, b.user) || (a.since ?? 0) - (b.since ?? 0));
 }

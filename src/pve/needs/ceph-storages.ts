@@ -23,7 +23,8 @@ export interface CephStorages {
   readonly stoppages: Stoppages;
 }
 
-type Defined = Pick<StorageDefinition, 'storage' | 'ceph' | 'cephIfOwn' | 'externalMonitors'> & { readonly enabled?: boolean };
+type Defined = Pick<StorageDefinition, 'storage'> &
+  Partial<Pick<StorageDefinition, 'ceph' | 'cephIfOwn' | 'externalMonitors' | 'enabled'>>;
 
 export function onOwnCeph(definitions: readonly Defined[]): readonly { readonly storage: string; readonly ceph: CephPlace }[] {
   return definitions.flatMap(({ storage, ceph, enabled }) => (ceph === undefined || enabled === false ? [] : { storage, ceph }));

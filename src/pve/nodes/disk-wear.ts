@@ -16,14 +16,7 @@ export interface Wear {
 /** The percentages of life left that an attribute can stand for: none if it says nothing, two if it can be read both ways. */
 type Meanings = readonly number[];
 
-interface Figures {
-  readonly value: number;
-  /** NaN unless it is one decimal number. */
-  readonly raw: number;
-  readonly rawText: string;
-  /** Only a value that counts down can have a threshold. */
-  readonly hasThreshold: boolean;
-}
+type Figures = Readonly<ReturnType<typeof figuresOf>>;
 
 /** By id and smartctl's name, as in `177 Wear_Leveling_Count`. The first row that matches decides. */
 const WEAR_ATTRIBUTES: readonly (readonly [RegExp, (figures: Figures) => Meanings])[] = [
@@ -67,8 +60,15 @@ export function undecidedWearText({ undecided }: Wear): string | undefined {
   return figures.length === 0 ? undefined : `wear unknown: ${figures.join(' and ')}`;
 }
 
-function figuresOf({ value, raw = '', threshold }: SmartAttribute): Figures {
-  return { value: Number(value), raw: /^\d+$/.test(raw) ? Number(raw) : NaN, rawText: raw, hasThreshold: Number(threshold) > 0 };
+function figuresOf({ value, raw = '', threshold }: SmartAttribute) {
+  return {
+    value: Number(value),
+    /** NaN unless it is one decimal number. */
+    raw: /^\d+$/.test(raw) ? Number(raw) : NaN,
+    rawText: raw,
+    /** Only a value that counts down can have a threshold. */
+    hasThreshold: Number(threshold) > 0,
+  };
 }
 
 /** An attribute that the firmware doesn't use often stays at 0, so that value can also mean a new drive. */

@@ -7,39 +7,7 @@ import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import type { Call } from '../api/call.ts';
 
 /** A configured network interface, or an unconfigured NIC detected on the node. */
-export interface NodeInterface {
-  readonly name: string;
-  /** For example, `eth`, `bridge`, `bond`, `vlan`, `alias`, `OVSBridge`, `OVSBond`, `OVSPort`, `OVSIntPort`, `vnet` or `fabric`. */
-  readonly type: string;
-  /** Whether the interface is switched on. It says nothing of a carrier: a NIC without a cable is still active. */
-  readonly active: boolean;
-  readonly autostart: boolean;
-  /** True for a NIC that the node has. The API leaves it out both for a missing NIC and for bridges and bonds. */
-  readonly exists: boolean | undefined;
-  /** For example, `static`, `dhcp` or `manual`. */
-  readonly method: string | undefined;
-  readonly method6: string | undefined;
-  /** Addresses in CIDR notation, IPv4 first. */
-  readonly addresses: readonly string[];
-  readonly gateways: readonly string[];
-  /** Ports of a bridge or members of a bond. */
-  readonly ports: readonly string[];
-  /** The Open vSwitch bridge that the interface belongs to. */
-  readonly bridge: string | undefined;
-  readonly bond: string | undefined;
-  readonly vlanId: number | undefined;
-  readonly vlanDevice: string | undefined;
-  readonly vlanAware: boolean | undefined;
-  /** VLANs allowed on a bridge, such as `2-4094`. */
-  readonly vids: string | undefined;
-  readonly mtu: number | undefined;
-  readonly comment: string | undefined;
-  /** Additional configuration lines (`post-up ...`), with secrets redacted. */
-  readonly options: readonly string[];
-  /** Each VRF has its own routes. Older releases name it only among the options. */
-  readonly vrf?: string | undefined;
-  readonly altNames: readonly string[];
-}
+export type NodeInterface = Readonly<ReturnType<typeof parseInterface>>;
 
 /** Network configuration changes that haven't been applied yet. */
 export interface PendingNetwork {
@@ -82,28 +50,38 @@ export function parseInterfaces(data: unknown): readonly NodeInterface[] {
   return namedRows(listOf(data, 'network interfaces'), 'iface', (name, row) => parseInterface(row, name));
 }
 
-function parseInterface(row: Raw, name: string): NodeInterface {
+function parseInterface(row: Raw, name: string) {
   const type = cleaned(row['type']) ?? 'unknown';
   return {
     name,
+    /** For example, `eth`, `bridge`, `bond`, `vlan`, `alias`, `OVSBridge`, `OVSBond`, `OVSPort`, `OVSIntPort`, `vnet` or `fabric`. */
     type,
+    /** Whether the interface is switched on. It says nothing of a carrier: a NIC without a cable is still active. */
     active: boolOf(row['active']) ?? false,
     autostart: boolOf(row['autostart']) ?? false,
+    /** True for a NIC that the node has. The API leaves it out both for a missing NIC and for bridges and bonds. */
     exists: boolOf(row['exists']),
+    /** For example, `static`, `dhcp` or `manual`. */
     method: cleaned(row['method']),
     method6: cleaned(row['method6']),
+    /** Addresses in CIDR notation, IPv4 first. */
     addresses: [address(row, ''), address(row, '6')].filter((a) => a !== undefined),
     gateways: [cleaned(row['gateway']), cleaned(row['gateway6'])].filter((g) => g !== undefined),
+    /** Ports of a bridge or members of a bond. */
     ports: words(row['bridge_ports'] ?? row['slaves'] ?? row['ovs_ports'] ?? row['ovs_bonds']),
+    /** The Open vSwitch bridge that the interface belongs to. */
     bridge: cleaned(row['ovs_bridge']),
     bond: bondText(row),
     vlanId: intOf(row['vlan-id']) ?? intOf(ovsTag(row)) ?? intOf(vlanSuffix(name, type)),
     vlanDevice: cleaned(row['vlan-raw-device']),
     vlanAware: type === 'bridge' ? (boolOf(row['bridge_vlan_aware']) ?? false) : undefined,
+    /** VLANs allowed on a bridge, such as `2-4094`. */
     vids: cleaned(row['bridge_vids']),
     mtu: intOf(row['mtu']),
     comment: comment(row),
+    /** Additional configuration lines (`post-up ...`), with secrets redacted. */
     options: [...lines(row['options']), ...lines(row['options6']), ...lines(row['ovs_options']), ...forwarding(row)],
+    /** Each VRF has its own routes. Older releases name it only among the options. */
     vrf: cleaned(row['vrf']),
     altNames: lines(row['altnames']),
   };

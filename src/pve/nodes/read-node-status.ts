@@ -6,39 +6,8 @@ import type { Call } from '../api/call.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 
 /** Used and total memory or disk space, in bytes. */
-type Usage = Readonly<ReturnType<typeof usageOf>>;
-
 /** A node's self-reported status. */
-export interface NodeStatus {
-  readonly cpuModel: string | undefined;
-  readonly sockets: number | undefined;
-  /** Total physical cores across all sockets. */
-  readonly cores: number | undefined;
-  /** Logical CPUs available to guests. */
-  readonly cpus: number | undefined;
-  /** For example, `vmx` or `avx2`. Undefined if the node doesn't report them. */
-  readonly cpuFlags?: ReadonlySet<string> | undefined;
-  /** Whether the CPU offers hardware virtualisation; undefined if the node doesn't say. */
-  readonly virtualises?: boolean | undefined;
-  /** The 1, 5 and 15 minute load averages. */
-  readonly load: readonly number[];
-  /** The share of time spent waiting for I/O since the API worker last measured it. Undefined the first time. */
-  readonly ioWait?: number | undefined;
-  readonly memory: Usage;
-  readonly swap: Usage;
-  readonly root: Usage;
-  /** Bytes saved by memory deduplication. */
-  readonly ksm: number | undefined;
-  /** Release of the running kernel, e.g. `6.17.4-2-pve`. */
-  readonly kernel: string | undefined;
-  /** Version of pve-manager, e.g. `9.2.11`. */
-  readonly manager: string | undefined;
-  /** Boot mode: `efi` or `legacy-bios`. Reported by 8.0 and later. */
-  readonly boot: string | undefined;
-  readonly secureBoot: boolean | undefined;
-  /** In seconds. */
-  readonly uptime: number | undefined;
-}
+export type NodeStatus = Readonly<ReturnType<typeof parseNodeStatus>>;
 
 /**
  * Reads a node's live status. CPU usage is omitted because it is unreliable: each API worker process reports 0 the first time it is
@@ -50,7 +19,7 @@ export async function readNodeStatus(call: Call, node: string): Promise<NodeStat
   return parseNodeStatus((await call.get('/nodes/{node}/status', { node })).data);
 }
 
-export function parseNodeStatus(data: unknown): NodeStatus {
+export function parseNodeStatus(data: unknown) {
   const row = rawOf(data);
   const cpu = rawOf(row['cpuinfo']);
   const boot = rawOf(row['boot-info']);
@@ -58,21 +27,30 @@ export function parseNodeStatus(data: unknown): NodeStatus {
   return {
     cpuModel: cleaned(cpu['model']),
     sockets: intOf(cpu['sockets']),
+    /** Total physical cores across all sockets. */
     cores: intOf(cpu['cores']),
+    /** Logical CPUs available to guests. */
     cpus: intOf(cpu['cpus']),
-    cpuFlags: flags === undefined ? undefined : new Set(flags.split(' ')),
+    /** Whether the CPU offers hardware virtualisation; undefined if the node doesn't say. */
     // The API derives `hvm` from x86 flags, so on other CPUs, which lack sse2, it says nothing.
     virtualises: flags?.includes('sse2') === true ? (boolOf(cpu['hvm']) ?? /\b(?:vmx|svm)\b/.test(flags)) : undefined,
+    /** The 1, 5 and 15 minute load averages. */
     load: Array.isArray(row['loadavg']) ? row['loadavg'].flatMap((value) => numberOf(value) ?? []) : [],
+    /** The share of time spent waiting for I/O since the API worker last measured it. Undefined the first time. */
     ioWait: numberOf(row['cpu']) === 0 && numberOf(row['wait']) === 0 ? undefined : numberOf(row['wait']),
     memory: usageOf(row['memory']),
     swap: usageOf(row['swap']),
     root: usageOf(row['rootfs']),
+    /** Bytes saved by memory deduplication. */
     ksm: numberOf(rawOf(row['ksm'])['shared']),
+    /** Release of the running kernel, e.g. `6.17.4-2-pve`. */
     kernel: cleaned(rawOf(row['current-kernel'])['release']) ?? /^Linux (\S+)/.exec(textOf(row['kversion']) ?? '')?.[1],
+    /** Version of pve-manager, e.g. `9.2.11`. */
     manager: managerVersion(textOf(row['pveversion'])),
+    /** Boot mode: `efi` or `legacy-bios`. Reported by 8.0 and later. */
     boot: cleaned(boot['mode']),
     secureBoot: boolOf(boot['secureboot']),
+    /** In seconds. */
     uptime: timeOf(row['uptime']),
   };
 }

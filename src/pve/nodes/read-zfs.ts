@@ -93,21 +93,7 @@ export interface ZfsDevice {
   readonly children: readonly ZfsDevice[];
 }
 
-export interface ZfsDetail {
-  readonly status: string | undefined;
-  readonly action: string | undefined;
-  /** Last scrub or resilver, as ZFS reports it. */
-  readonly scan: string | undefined;
-  /** The last scrub of only the damaged blocks, if no full one has followed. */
-  readonly errorScrub?: string | undefined;
-  /** The last expansion of a RAIDZ group. */
-  readonly expansion?: string | undefined;
-  /** The last removal of a device. */
-  readonly removal?: string | undefined;
-  readonly errors: string | undefined;
-  /** The pool itself, then the headings `dedup`, `special`, `logs`, `cache` and `spares`, if it has such devices. */
-  readonly tree: readonly ZfsDevice[];
-}
+export type ZfsDetail = Readonly<ReturnType<typeof parseZfsDetail>>;
 
 /** Matches pool names that are safe to use in an API path. Pools with other names, such as `my pool`, aren't queried. */
 const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
@@ -119,16 +105,21 @@ async function readZfsDetail(call: Call, node: string, pool: string): Promise<Zf
   return parseZfsDetail((await call.get('/nodes/{node}/disks/zfs/{name}', { node, name: pool })).data);
 }
 
-export function parseZfsDetail(data: unknown): ZfsDetail {
+export function parseZfsDetail(data: unknown) {
   const row = rawOf(data);
   return {
     status: cleaned(row['status']),
     action: cleaned(row['action']),
+    /** Last scrub or resilver, as ZFS reports it. */
     scan: cleaned(row['scan']),
+    /** The last scrub of only the damaged blocks, if no full one has followed. */
     errorScrub: cleaned(row['scrub']),
+    /** The last expansion of a RAIDZ group. */
     expansion: cleaned(row['expand']),
+    /** The last removal of a device. */
     removal: cleaned(row['remove']),
     errors: cleaned(row['errors']),
+    /** The pool itself, then the headings `dedup`, `special`, `logs`, `cache` and `spares`, if it has such devices. */
     tree: childrenOf(row, 0),
   };
 }

@@ -8,45 +8,7 @@ import { type Inventory, type StorageRow, storageCoverage } from '../inventory/r
 import { LUN_PLUGINS, parseContent } from '../inventory/storage-kinds.ts';
 
 /** A storage's definition in the cluster's configuration. */
-export interface StorageDefinition {
-  readonly storage: string;
-  readonly plugin: string;
-  readonly content: readonly string[];
-  /** The nodes that the storage is restricted to; empty means all nodes. */
-  readonly nodes: readonly string[];
-  readonly enabled: boolean;
-  readonly shared: boolean;
-  /** The data location: `/var/lib/vz`, `nas.example:/export/vm`, a pool or a volume group. */
-  readonly place: string | undefined;
-  /** The storage's directory on the nodes, if any. */
-  readonly path: string | undefined;
-  /** The directory that must be a mount point for the storage to be used (`is_mountpoint`). */
-  readonly mountPoint?: string | undefined;
-  /** Backup retention, e.g. `keep-last=3`. */
-  readonly retention: string | undefined;
-  /** PBS namespace; this storage can't see other namespaces of the datastore. */
-  readonly namespace: string | undefined;
-  /** The name or address of the machine that serves it, without a port. */
-  readonly server?: string | undefined;
-  /** Set for a storage on a Proxmox Backup Server. */
-  readonly backupServer?: ServerReference | undefined;
-  readonly vgname: string | undefined;
-  readonly thinpool: string | undefined;
-  /** Whether snapshots are kept as a chain of volumes (9.0 and later). */
-  readonly volumeChain?: boolean | undefined;
-  /** Whether ZFS volumes take space only as they are written. */
-  readonly sparse?: boolean | undefined;
-  /** The monitors of a Ceph cluster that doesn't run on these nodes. */
-  readonly externalMonitors?: string | undefined;
-  /** Set for a storage on the Ceph that runs on these nodes. */
-  readonly ceph?: CephPlace | undefined;
-  /** For a storage that names its monitors, where it is if those are the monitors of these nodes. */
-  readonly cephIfOwn?: CephPlace | undefined;
-  /** The storage whose LUN holds this storage's volume group. */
-  readonly base?: string | undefined;
-  /** The settings that change how it is mounted or written to, as `key=value`. */
-  readonly options?: readonly string[] | undefined;
-}
+export type StorageDefinition = Readonly<ReturnType<typeof parseStorageDefinitions>[number]>;
 
 export type ServerReference = Readonly<ReturnType<typeof referenceOf>>;
 
@@ -69,7 +31,7 @@ export async function readDisabledStorages(call: Call): Promise<Reading<readonly
   return { data: data.filter((s) => !s.enabled).map((s) => s.storage), ...gaps };
 }
 
-export function parseStorageDefinitions(data: unknown): readonly StorageDefinition[] {
+export function parseStorageDefinitions(data: unknown) {
   return listOf(data, 'storage definitions')
     .flatMap((row) => {
       const storage = textOf(row['storage']);
@@ -80,24 +42,39 @@ export function parseStorageDefinitions(data: unknown): readonly StorageDefiniti
           storage,
           plugin,
           content: parseContent(row['content']),
+          /** The nodes that the storage is restricted to; empty means all nodes. */
           nodes: [...commaList(row['nodes'])].sort(byText),
           enabled: boolOf(row['disable']) !== true,
           shared: boolOf(row['shared']) === true || ALWAYS_SHARED.has(plugin),
+          /** The data location: `/var/lib/vz`, `nas.example:/export/vm`, a pool or a volume group. */
           place: placeOf(row),
+          /** The storage's directory on the nodes, if any. */
           path: textOf(row['path']),
+          /** The directory that must be a mount point for the storage to be used (`is_mountpoint`). */
           mountPoint: mountPointOf(row),
+          /** Backup retention, e.g. `keep-last=3`. */
           retention: retentionText(row['prune-backups']),
+          /** PBS namespace; this storage can't see other namespaces of the datastore. */
           namespace: textOf(row['namespace']),
+          /** The name or address of the machine that serves it, without a port. */
           server: serverOf(row),
+          /** Set for a storage on a Proxmox Backup Server. */
           backupServer: plugin === 'pbs' ? referenceOf(row) : undefined,
           vgname: textOf(row['vgname']),
           thinpool: textOf(row['thinpool']),
+          /** Whether snapshots are kept as a chain of volumes (9.0 and later). */
           volumeChain: boolOf(row['snapshot-as-volume-chain']),
+          /** Whether ZFS volumes take space only as they are written. */
           sparse: boolOf(row['sparse']),
+          /** The monitors of a Ceph cluster that doesn't run on these nodes. */
           externalMonitors: textOf(row['monhost']),
+          /** Set for a storage on the Ceph that runs on these nodes. */
           ceph: cephPlaceOf(row),
+          /** For a storage that names its monitors, where it is if those are the monitors of these nodes. */
           cephIfOwn: row['monhost'] === undefined ? undefined : cephPlaceOf({ ...row, monhost: undefined }),
+          /** The storage whose LUN holds this storage's volume group. */
           base: textOf(row['base'])?.split(':')[0],
+          /** The settings that change how it is mounted or written to, as `key=value`. */
           options: optionsOf(row),
         },
       ];
