@@ -8,16 +8,7 @@ import { systemClock } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 
 /** A server's leaf certificate. The text fields come from the server, so they are sanitised. */
-export interface Leaf {
-  /** SHA-256 as colon-separated upper-case hex, the format used by PROXMOX_TLS_FINGERPRINT. */
-  readonly fingerprint: string;
-  readonly subject: string;
-  readonly issuer: string;
-  /** The certificate's subject alternative names, such as `DNS:pve1` and `IP:192.0.2.1`. */
-  readonly names: readonly string[];
-  /** In epoch seconds. */
-  readonly validUntil: number | undefined;
-}
+export type Leaf = Readonly<NonNullable<ReturnType<typeof leafOf>>>;
 
 /**
  * Whether and how a server's certificate is trusted.
@@ -91,17 +82,20 @@ export function judge(tls: TlsSettings, leaf: Leaf | undefined, fault: string | 
   return fault === undefined ? { state: 'verified', by, why: undefined } : { state: 'untrusted', by, why: fault };
 }
 
-function leafOf(certificate: PeerCertificate): Leaf | undefined {
+function leafOf(certificate: PeerCertificate) {
   // Without a certificate, Node returns an empty object.
   if (certificate.fingerprint256 === undefined) return undefined;
   const until = Date.parse(certificate.valid_to);
   return {
+    /** SHA-256 as colon-separated upper-case hex, the format used by PROXMOX_TLS_FINGERPRINT. */
     fingerprint: certificate.fingerprint256,
     subject: nameOf(certificate.subject),
     issuer: nameOf(certificate.issuer),
+    /** The certificate's subject alternative names, such as `DNS:pve1` and `IP:192.0.2.1`. */
     names: cleanText(certificate.subjectaltname ?? '')
       .split(/,\s*/)
       .flatMap((name) => (name === '' ? [] : [name.replace(/^IP Address:/, 'IP:')])),
+    /** In epoch seconds. */
     validUntil: Number.isNaN(until) ? undefined : until / 1000,
   };
 }

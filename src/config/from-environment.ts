@@ -5,7 +5,6 @@ import type { Problems } from './problems.ts';
 import { BACKUP_SERVER, PROXMOX_VE, type ProductSettings } from './products.ts';
 import { readHeaders } from './proxy-settings.ts';
 import { parseBoolean, parseHealthSkip, parseMaxAnswerChars, parseOutput, parseTimeout } from './scalars.ts';
-import type { HealthSkip } from './settings.ts';
 import {
   type ConnectionSettings,
   ENVIRONMENT_BACKUP_SERVER,
@@ -17,21 +16,14 @@ import type { Sources } from './sources.ts';
 import { readTls } from './tls-settings.ts';
 import { parseTokenId } from './token.ts';
 import { readSecretFile, takeSecret } from './token-secret.ts';
-import { parseTools, type ToolChoice } from './toolsets.ts';
+import { parseTools } from './toolsets.ts';
 import { FOREIGN_NAMES, type VariableName } from './variables.ts';
 
 /** Settings read from BEHAVIOUR_VARIABLES and the equivalent flags, before defaults are applied. */
-export interface Behaviour {
-  readonly tools: ToolChoice | undefined;
-  readonly output: OutputForm | undefined;
-  readonly maxAnswerChars: number | undefined;
-  readonly logExcerpts: boolean | undefined;
-  readonly timeoutMs: number | undefined;
-  readonly healthSkip: readonly HealthSkip[] | undefined;
-}
+export type Behaviour = Readonly<ReturnType<typeof behaviourFromEnvironment>>;
 
 /** Reads BEHAVIOUR_VARIABLES and the equivalent flags, which take precedence. Adds errors to `problems`. */
-export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, problems: Problems): Behaviour {
+export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, problems: Problems) {
   return {
     tools:
       flags.toolsets === undefined

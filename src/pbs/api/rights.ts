@@ -10,12 +10,7 @@ import type { ServerCall } from './server-call.ts';
 /** Maps each privilege held on a path to whether it propagates. */
 type Held = ReadonlyMap<string, boolean>;
 
-export interface AclEntry {
-  readonly path: string;
-  readonly role: string;
-  /** A user or a token. */
-  readonly holder: string;
-}
+export type AclEntry = Readonly<Awaited<ReturnType<typeof readOwnAcl>>[number]>;
 
 export interface Rights {
   /** The paths on which the token has any privilege. */
@@ -43,13 +38,22 @@ export const readRights = oncePerCall(async (call: ServerCall): Promise<Rights> 
   return rightsFrom(granted, seesAcl ? (await attempt({}, () => readOwnAcl(call))).data : undefined);
 });
 
-async function readOwnAcl(call: ServerCall): Promise<readonly AclEntry[]> {
+async function readOwnAcl(call: ServerCall) {
   const { identity } = call.session;
   const own = [identity, identity.split('!')[0]];
   const entries = listOf((await call.get('/access/acl', {})).data, 'the ACL');
   return entries.flatMap((entry) => {
     const [path, role = '', holder = ''] = ['path', 'roleid', 'ugid'].map((key) => textOf(entry[key]));
-    return path !== undefined && own.includes(holder) ? [{ path, role, holder }] : [];
+    return path !== undefined && own.includes(holder)
+      ? [
+          {
+            path,
+            role,
+            /** A user or a token. */
+            holder,
+          },
+        ]
+      : [];
   });
 }
 

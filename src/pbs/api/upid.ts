@@ -1,21 +1,21 @@
 /** The parts of a task id. */
-export interface Upid {
-  readonly node: string;
-  /** In seconds since the epoch. */
-  readonly start: number;
-  readonly type: string;
-  /** What the task worked on, such as `main:vm/100`. Empty for tasks about the host. */
-  readonly id: string;
-  readonly user: string;
-}
+export type Upid = Readonly<NonNullable<ReturnType<typeof parseUpid>>>;
 
 /** Unlike in Proxmox VE, there are four hexadecimal fields, and the id is escaped like a systemd unit name. */
 export const UPID =
   /^UPID:([A-Za-z0-9-]{1,63}):[0-9A-Fa-f]{8}:[0-9A-Fa-f]{8,9}:[0-9A-Fa-f]{8,16}:([0-9A-Fa-f]{8}):([\w.-]{1,64}):((?:[\w.-]|\\x[0-9a-f]{2}){0,600}):([^\s:/?#%\\]{1,160}):$/;
 
-export function parseUpid(upid: string | undefined): Upid | undefined {
+export function parseUpid(upid: string | undefined) {
   const [, node, start = '', type = '', escaped = '', user = ''] = UPID.exec(upid ?? '') ?? [];
   if (node === undefined) return undefined;
   const id = escaped.replaceAll('-', '/').replace(/\\x(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)));
-  return { node, start: Number.parseInt(start, 16), type, id, user };
+  return {
+    node,
+    /** In seconds since the epoch. */
+    start: Number.parseInt(start, 16),
+    type,
+    /** What the task worked on, such as `main:vm/100`. Empty for tasks about the host. */
+    id,
+    user,
+  };
 }

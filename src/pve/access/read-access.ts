@@ -6,47 +6,15 @@ import type { Call } from '../api/call.ts';
 import { type AclRow, parseAcl, parseRoles } from '../api/rights.ts';
 import { type Realm, readRealms } from '../inventory/read-realms.ts';
 
-export interface AccessToken {
-  /** In the form `user@realm!name`. */
-  readonly id: string;
-  readonly user: string;
-  /**
-   * Whether privilege separation is enabled, which limits the token to the privileges granted by its own ACL entries. Defaults to
-   * true.
-   */
-  readonly privsep: boolean;
-  /** In epoch seconds. */
-  readonly expires: number | 'never' | undefined;
-  readonly comment?: string | undefined;
-}
+export type AccessToken = Readonly<ReturnType<typeof parseTokens>[number]>;
 
-export interface AccessUser {
-  /** In the form `user@realm`. */
-  readonly user: string;
-  readonly realm: string;
-  /** First and last name. */
-  readonly name?: string | undefined;
-  readonly comment?: string | undefined;
-  readonly hasEmail?: boolean;
-  readonly enabled: boolean;
-  /** In epoch seconds. */
-  readonly expires: number | 'never' | undefined;
-  readonly groups: readonly string[];
-  /** True if the user has a legacy second factor: a TOTP seed or YubiKey id in the `keys` field. */
-  readonly legacyKeys: boolean;
-  readonly tokens: readonly AccessToken[];
-}
+export type AccessUser = Readonly<ReturnType<typeof parseAccessUsers>[number]>;
 
 type AccessGroup = Readonly<ReturnType<typeof parseGroups>[number]>;
 
 type AccessRole = Readonly<ReturnType<typeof parseAccessRoles>[number]>;
 
-export interface SecondFactors {
-  readonly user: string;
-  /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
-  readonly enabled: readonly string[];
-  readonly disabled: readonly string[];
-}
+export type SecondFactors = Readonly<ReturnType<typeof parseTfa>[number]>;
 
 /** All access control data. A field is `undefined` only if it could not be read. */
 export interface AccessData {
@@ -102,7 +70,7 @@ function withMembers(users: readonly AccessUser[], groups: readonly AccessGroup[
 }
 
 /** Parses `/access/users?full=1`, where tokens are a list. For a single user, the API returns tokens as an object keyed by name. */
-export function parseAccessUsers(data: unknown): readonly AccessUser[] {
+export function parseAccessUsers(data: unknown) {
   return listOf(data, 'users')
     .flatMap((row) => {
       const found = textOf(row['userid']);
@@ -111,14 +79,18 @@ export function parseAccessUsers(data: unknown): readonly AccessUser[] {
       const keys = textOf(row['keys']);
       return [
         {
+          /** In the form `user@realm`. */
           user,
           realm: user.slice(user.lastIndexOf('@') + 1),
+          /** First and last name. */
           name: [row['firstname'], row['lastname']].flatMap((part) => commentOf(part) || []).join(' ') || undefined,
           comment: commentOf(row['comment']) || undefined,
           hasEmail: Boolean(textOf(row['email'])),
           enabled: boolOf(row['enable']) ?? true,
+          /** In epoch seconds. */
           expires: expiryOf(row['expire']),
           groups: commaList(row['groups']).map((g) => cleanText(g)),
+          /** True if the user has a legacy second factor: a TOTP seed or YubiKey id in the `keys` field. */
           legacyKeys: keys !== undefined && !keys.startsWith('x'),
           tokens: parseTokens(row['tokens'], user),
         },
@@ -127,7 +99,7 @@ export function parseAccessUsers(data: unknown): readonly AccessUser[] {
     .sort((a, b) => byText(a.user, b.user));
 }
 
-function parseTokens(value: unknown, user: string): readonly AccessToken[] {
+function parseTokens(value: unknown, user: string) {
   const rows: readonly Raw[] = isRaw(value)
     ? Object.entries(value).flatMap(([tokenid, row]) => (isRaw(row) ? [{ ...row, tokenid }] : []))
     : rowsOf(value);
@@ -137,9 +109,15 @@ function parseTokens(value: unknown, user: string): readonly AccessToken[] {
       if (name === undefined) return [];
       return [
         {
+          /** In the form `user@realm!name`. */
           id: `${user}!${cleanText(name)}`,
           user,
+          /**
+           * Whether privilege separation is enabled, which limits the token to the privileges granted by its own ACL entries. Defaults to
+           * true.
+           */
           privsep: boolOf(row['privsep']) ?? true,
+          /** In epoch seconds. */
           expires: expiryOf(row['expire']),
           comment: commentOf(row['comment']) || undefined,
         },
@@ -175,7 +153,7 @@ export function parseAccessRoles(data: unknown) {
     .sort((a, b) => byText(a.role, b.role));
 }
 
-export function parseTfa(data: unknown): readonly SecondFactors[] {
+export function parseTfa(data: unknown) {
   return listOf(data, 'second factors')
     .flatMap((row) => {
       const user = textOf(row['userid']);
@@ -186,7 +164,14 @@ export function parseTfa(data: unknown): readonly SecondFactors[] {
       }));
       const kinds = (on: boolean): readonly string[] =>
         [...new Set(entries.filter((e) => e.on === on).map((e) => e.type))].sort(byText);
-      return [{ user: cleanText(user), enabled: kinds(true), disabled: kinds(false) }];
+      return [
+        {
+          user: cleanText(user),
+          /** Enabled factor types: `totp`, `webauthn`, `recovery`, ... */
+          enabled: kinds(true),
+          disabled: kinds(false),
+        },
+      ];
     })
     .sort((a, b) => byText(a.user, b.user));
 }

@@ -78,35 +78,26 @@ export function nestedPools(pools: readonly Pool[], name: string): readonly Pool
 }
 
 /** Total resources assigned to and used by a pool's guests. */
-export interface PoolSums {
-  readonly guests: number;
-  readonly running: number;
-  /** Number of guests whose state is unknown because their node isn't reporting. Undefined if there are none. */
-  readonly unknown: number | undefined;
-  /** CPUs assigned to all guests except templates. */
-  readonly cpus: number;
-  /** CPUs currently used by running guests; undefined if unknown. */
-  readonly cpusUsed: number | undefined;
-  /** Total memory assigned to guests, excluding templates, in bytes. */
-  readonly memory: number;
-  /** Bytes currently in use; undefined if unknown. */
-  readonly memoryUsed: number | undefined;
-  /** Total size of the boot disks and root file systems, in bytes. */
-  readonly disk: number;
-}
+export type PoolSums = Readonly<ReturnType<typeof sumGuests>>;
 
-export function sumGuests(guests: readonly Guest[]): PoolSums {
+export function sumGuests(guests: readonly Guest[]) {
   const real = guests.filter((g) => !g.template);
   const running = real.filter((g) => g.status === 'running');
   const unknown = real.filter((g) => g.status === 'unknown').length;
   return {
     guests: guests.length,
     running: running.length,
+    /** Number of guests whose state is unknown because their node isn't reporting. Undefined if there are none. */
     unknown: unknown === 0 ? undefined : unknown,
+    /** CPUs assigned to all guests except templates. */
     cpus: sum(real.map((g) => g.maxCpu)) ?? 0,
+    /** CPUs currently used by running guests; undefined if unknown. */
     cpusUsed: sum(running.map((g) => (g.cpu === undefined || g.maxCpu === undefined ? undefined : g.cpu * g.maxCpu))),
+    /** Total memory assigned to guests, excluding templates, in bytes. */
     memory: sum(real.map((g) => g.maxMem)) ?? 0,
+    /** Bytes currently in use; undefined if unknown. */
     memoryUsed: sum(running.map((g) => g.mem)),
+    /** Total size of the boot disks and root file systems, in bytes. */
     // A template's disks take up space, too.
     disk: sum(guests.map((g) => g.maxDisk)) ?? 0,
   };

@@ -7,26 +7,13 @@ import { type LogLine, readTaskLogForSearch, readTaskLogPage } from '../tasks/re
 import { hasSucceeded, type Task, taskVmid } from '../tasks/read-tasks.ts';
 import { type SurvivedError, survivedErrors } from '../tasks/survived-errors.ts';
 import { backupOutcomes, type GuestOutcome } from '../tasks/task-failure.ts';
-import { type SavedGuest, savedGuests } from './saved-guests.ts';
+import { savedGuests } from './saved-guests.ts';
 
 const HEAD_LINES = 10;
 /** Enough for a run of a thousand VMs. */
 export const MAX_BACKUP_LINES = 150_000;
 
-export interface BackupLog {
-  readonly task: Task;
-  /** Its first lines, which hold the command. */
-  readonly head: readonly LogLine[];
-  readonly guests: readonly GuestOutcome[];
-  readonly saved: readonly SavedGuest[];
-  readonly errors: readonly SurvivedError[];
-  readonly storage: string | undefined;
-  /** True if it wrote to a directory or to another program, and not to a storage. */
-  readonly isOutside: boolean;
-  readonly isWhole: boolean;
-  /** The number of lines that were read. */
-  readonly length: number;
-}
+export type BackupLog = Readonly<Awaited<ReturnType<typeof readBackupLog>>>;
 
 /** The result of a backup run for one guest. */
 export interface GuestRun {
@@ -47,7 +34,7 @@ export interface GuestRun {
 export type RunsByGuest = ReadonlyMap<number, readonly GuestRun[]>;
 
 /** Source: GET /nodes/{node}/tasks/{upid}/log; one request for every 5,000 lines, which is about 70 VMs. */
-export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> {
+export async function readBackupLog(call: Call, task: Task) {
   const { lines, total } = await readTaskLogForSearch(call, task.node, task.upid, MAX_BACKUP_LINES);
   const isWhole = lines.length >= total;
   // The search of a very long log leaves out its beginning, which the session has cached.
@@ -57,17 +44,20 @@ export async function readBackupLog(call: Call, task: Task): Promise<BackupLog> 
   const guests = backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished');
   return {
     task,
+    /** Its first lines, which hold the command. */
     head,
     guests,
     saved: savedGuests(task, lines, guests),
     errors: survivedErrors(lines),
     storage: option('storage'),
+    /** True if it wrote to a directory or to another program, and not to a storage. */
     // The command that is logged can leave out --stdout.
     isOutside:
       option('dumpdir') !== undefined ||
       option('stdout') === '1' ||
       lines.some(({ text }) => text === 'INFO: sending archive to stdout'),
     isWhole,
+    /** The number of lines that were read. */
     length: lines.length,
   };
 }

@@ -12,25 +12,7 @@ import { unknownSettings } from '../inventory/unknown-settings.ts';
 const HEARTBEAT_LIMIT_S = 120;
 
 /** A guest under HA management, as the manager sees it. */
-export interface HaResource {
-  /** The HA resource ID, e.g. `vm:100` or `ct:203`. */
-  readonly sid: string;
-  readonly vmid: number | undefined;
-  /** State reported by the manager: `started`, `error`, `fence`, `recovery`, `not found`, ... */
-  readonly state: string;
-  /** The manager's own state, of which `state` is a friendlier form: `request_stop`, `stopped`, ... */
-  readonly managerState?: string | undefined;
-  /** State requested in the configuration. */
-  readonly requested: string | undefined;
-  /** Undefined if the manager can't find the resource's guest. */
-  readonly node: string | undefined;
-  /** The resource's HA group (replaced by rules in 9.0). */
-  readonly group: string | undefined;
-  readonly maxRestart: number | undefined;
-  readonly maxRelocate: number | undefined;
-  readonly failback: boolean | undefined;
-  readonly comment: string | undefined;
-}
+export type HaResource = Readonly<ReturnType<typeof resourceOf>[number]>;
 
 /** The cluster resource manager (`master`) or a node's local resource manager (`lrm`). */
 export interface HaManager {
@@ -91,14 +73,7 @@ interface AnyRule {
 }
 
 /** An HA group. Groups exist before 9.0, and on later releases until they are migrated to rules. */
-export interface HaGroup {
-  readonly group: string;
-  readonly nodes: readonly string[];
-  /** True if the group's resources are restricted to its nodes. */
-  readonly restricted: boolean;
-  readonly noFailback: boolean;
-  readonly comment: string | undefined;
-}
+export type HaGroup = Readonly<ReturnType<typeof parseHaGroups>[number]>;
 
 /** How placement is configured. `migrated`: the groups were turned into rules and no longer exist. */
 type HaPlacement = 'rules' | 'groups' | 'migrated' | 'unknown';
@@ -205,17 +180,23 @@ export function parseHaStatus(data: unknown, clockOffset = 0): HaStatus {
   return { resources, managers, quorate, quorumText, armed, armedText, clockOffset };
 }
 
-function resourceOf(row: Raw, id: string): HaResource[] {
+function resourceOf(row: Raw, id: string) {
   const sid = textOf(row['sid']) ?? id.replace(/^service:/, '');
   if (sid === '') return [];
   return [
     {
+      /** The HA resource ID, e.g. `vm:100` or `ct:203`. */
       sid,
       vmid: vmidOf(sid.split(':')[1]),
+      /** State reported by the manager: `started`, `error`, `fence`, `recovery`, `not found`, ... */
       state: cleaned(row['state']) ?? cleaned(row['crm_state']) ?? 'unknown',
+      /** The manager's own state, of which `state` is a friendlier form: `request_stop`, `stopped`, ... */
       managerState: cleaned(row['crm_state']),
+      /** State requested in the configuration. */
       requested: cleaned(row['request_state']),
+      /** Undefined if the manager can't find the resource's guest. */
       node: textOf(row['node']),
+      /** The resource's HA group (replaced by rules in 9.0). */
       group: cleaned(row['group']),
       maxRestart: intOf(row['max_restart']),
       maxRelocate: intOf(row['max_relocate']),
@@ -280,14 +261,15 @@ function errorTexts(errors: unknown): readonly string[] {
 }
 
 /** Parses the response from `/cluster/ha/groups`. */
-export function parseHaGroups(data: unknown): readonly HaGroup[] {
-  const groups = listOf(data, 'HA groups').flatMap((row): HaGroup[] => {
+export function parseHaGroups(data: unknown) {
+  const groups = listOf(data, 'HA groups').flatMap((row) => {
     const group = textOf(row['group']);
     if (group === undefined) return [];
     return [
       {
         group,
         nodes: [...commaList(row['nodes'])].sort(byText),
+        /** True if the group's resources are restricted to its nodes. */
         restricted: boolOf(row['restricted']) ?? false,
         noFailback: boolOf(row['nofailback']) ?? false,
         comment: cleaned(row['comment']),

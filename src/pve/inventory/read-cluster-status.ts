@@ -106,13 +106,7 @@ export function parseClusterStatus(data: unknown): ClusterStatus {
 /** An external vote provider that breaks ties between cluster partitions. */
 export type QDevice = Readonly<NonNullable<ReturnType<typeof parseQDevice>>>;
 
-export interface CorosyncNode {
-  readonly node: string;
-  readonly nodeId: number | undefined;
-  readonly votes: number;
-  /** Addresses by link number. */
-  readonly links: ReadonlyMap<number, string>;
-}
+export type CorosyncNode = Readonly<ReturnType<typeof parseCorosyncNodes>[number]>;
 
 /** Quorum vote counts. */
 export interface Votes {
@@ -162,7 +156,7 @@ export async function readCorosyncNodes(call: Call): Promise<readonly CorosyncNo
   return parseCorosyncNodes((await call.get('/cluster/config/nodes', {})).data);
 }
 
-export function parseCorosyncNodes(data: unknown): readonly CorosyncNode[] {
+export function parseCorosyncNodes(data: unknown) {
   return listOf(data, 'corosync nodes')
     .flatMap((row) => {
       const node = cleaned(row['name']) ?? cleaned(row['node']);
@@ -173,7 +167,15 @@ export function parseCorosyncNodes(data: unknown): readonly CorosyncNode[] {
         const address = cleaned(value);
         if (link !== undefined && address !== undefined) links.set(Number(link), address);
       }
-      return [{ node, nodeId: intOf(row['nodeid']), votes: intOf(row['quorum_votes']) ?? 1, links }];
+      return [
+        {
+          node,
+          nodeId: intOf(row['nodeid']),
+          votes: intOf(row['quorum_votes']) ?? 1,
+          /** Addresses by link number. */
+          links,
+        },
+      ];
     })
     .sort((a, b) => byText(a.node, b.node));
 }

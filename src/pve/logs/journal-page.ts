@@ -12,15 +12,7 @@ import { readTimeZone } from '../inventory/read-zone.ts';
 import { pageClock } from './journal-clock.ts';
 
 /** The place of an entry in a journal. */
-export interface Cursor {
-  readonly text: string;
-  /** In seconds since the epoch. */
-  readonly time: number;
-  readonly bootId: string | undefined;
-  /** Entries are numbered without gaps, as long as `series` stays the same. */
-  readonly number: number;
-  readonly series: string | undefined;
-}
+export type Cursor = Readonly<ReturnType<typeof cursorOf>>;
 
 interface PageRequest {
   readonly lines: number;
@@ -76,11 +68,19 @@ async function readHasFilters(call: Call, node: string): Promise<boolean> {
   return release !== undefined && atLeast(release, '9.2.4');
 }
 
-function cursorOf(text: string): Cursor {
+function cursorOf(text: string) {
   const field = (name: string): string | undefined => new RegExp(`\\b${name}=(\\w+)`).exec(text)?.[1];
   const time = Number.parseInt(field('t') ?? '', 16) / 1e6;
   if (Number.isNaN(time)) throw new ApiError('malformed-answer', "The journal's cursor has no time.");
-  return { text, time, bootId: field('b'), number: Number.parseInt(field('i') ?? '', 16), series: field('s') };
+  return {
+    text,
+    /** In seconds since the epoch. */
+    time,
+    bootId: field('b'),
+    /** Entries are numbered without gaps, as long as `series` stays the same. */
+    number: Number.parseInt(field('i') ?? '', 16),
+    series: field('s'),
+  };
 }
 
 /**

@@ -3,28 +3,7 @@ import { intOf, listOf, textOf, timeOf } from '../../api/lenient.ts';
 import type { Call } from '../api/call.ts';
 import { readNodeConfig } from '../nodes/read-node-status.ts';
 
-export interface Certificate {
-  readonly file: string;
-  /** Common name, or the whole subject if there is none. */
-  readonly subject: string | undefined;
-  readonly issuer: string | undefined;
-  readonly san: readonly string[];
-  /** In epoch seconds. */
-  readonly notBefore: number | undefined;
-  readonly notAfter: number | undefined;
-  /** SHA-256, `AA:BB:...`. */
-  readonly fingerprint: string | undefined;
-  /** Algorithm and size, such as `rsaEncryption 2048`. */
-  readonly key: string | undefined;
-  /** The size of an RSA key. */
-  readonly rsaBits: number | undefined;
-  /**
-   * - `web`: used by the API and the web interface
-   * - `node`: issued by the cluster, but overridden by a custom certificate
-   * - `ca`: the cluster CA, identical on every node
-   */
-  readonly use: 'web' | 'node' | 'ca' | 'other';
-}
+export type Certificate = Readonly<ReturnType<typeof parseCertificates>[number]>;
 
 /** Source: GET /nodes/{node}/certificates/info (any user). */
 export async function readCertificates(call: Call, node: string): Promise<readonly Certificate[]> {
@@ -42,7 +21,7 @@ export async function readUsesAcme(call: Call, node: string): Promise<boolean> {
   return [...values].some(([key, value]) => /^acmedomain\d+$/.test(key) || (key === 'acme' && value.includes('domains=')));
 }
 
-export function parseCertificates(data: unknown): readonly Certificate[] {
+export function parseCertificates(data: unknown) {
   const rows = listOf(data, 'certificates');
   const ownShown = rows.some((row) => textOf(row['filename']) === 'pveproxy-ssl.pem');
   return namedRows(rows, 'filename', (file, row) => {
@@ -50,20 +29,30 @@ export function parseCertificates(data: unknown): readonly Certificate[] {
     const type = cleaned(row['public-key-type']);
     return {
       file,
+      /** Common name, or the whole subject if there is none. */
       subject: nameOf(cleaned(row['subject'])),
       issuer: nameOf(cleaned(row['issuer'])),
       san: sanOf(row['san']),
+      /** In epoch seconds. */
       notBefore: timeOf(row['notbefore']),
       notAfter: timeOf(row['notafter']),
+      /** SHA-256, `AA:BB:...`. */
       fingerprint: cleaned(row['fingerprint']),
+      /** Algorithm and size, such as `rsaEncryption 2048`. */
       key: type === undefined ? undefined : bits === undefined ? type : `${type} ${bits}`,
+      /** The size of an RSA key. */
       rsaBits: /rsa/i.test(type ?? '') ? bits : undefined,
+      /**
+       * - `web`: used by the API and the web interface
+       * - `node`: issued by the cluster, but overridden by a custom certificate
+       * - `ca`: the cluster CA, identical on every node
+       */
       use: useOf(file, ownShown),
     };
   });
 }
 
-function useOf(file: string, ownShown: boolean): Certificate['use'] {
+function useOf(file: string, ownShown: boolean): 'web' | 'node' | 'ca' | 'other' {
   if (file === 'pveproxy-ssl.pem') return 'web';
   if (file === 'pve-ssl.pem') return ownShown ? 'node' : 'web';
   return file === 'pve-root-ca.pem' ? 'ca' : 'other';

@@ -1,6 +1,6 @@
 /** What the last day of its node's journal says about one guest. */
 
-import type { Boot, Digest, LineGroup } from '../../logs/digest.ts';
+import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { complaintsIn } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import type { Period } from '../../util/time/period.ts';
@@ -12,22 +12,7 @@ import { cameIn, distinctLines, echoes, failedStartsSince, isOfUnknownVm, linesA
 const BEFORE_STOP_SECONDS = 30;
 
 /** Each list has its most telling line first. */
-export interface GuestJournal {
-  /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
-  readonly own: readonly LineGroup[];
-  /** The complaints about the pools, disks and links under those. */
-  readonly below: readonly LineGroup[];
-  /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
-  readonly ofBoot: readonly LineGroup[];
-  /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
-  readonly nearby: readonly LineGroup[];
-  /** The complaints that ordinary days have too. */
-  readonly chronic: readonly LineGroup[];
-  /** The last line that itself says that the guest was killed or crashed. */
-  readonly end: LineGroup | undefined;
-  /** Its node's last boot, if no shutdown came before it. */
-  readonly crash: Boot | undefined;
-}
+export type GuestJournal = Readonly<ReturnType<typeof guestJournalIn>>;
 
 export interface GuestPast {
   readonly guest: Pick<Guest, 'vmid' | 'type' | 'status'>;
@@ -43,7 +28,7 @@ export interface GuestPast {
   readonly isDueAtBoot: boolean;
 }
 
-export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast): GuestJournal {
+export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast) {
   const { guest, since, tasks } = past;
   const own = complaintsIn(about.own).filter(({ last }) => last > since);
   // What every day has concerns a guest only if it is in trouble.
@@ -61,12 +46,19 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
     (group) => ![...own, ...below].includes(group),
   );
   return {
+    /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
     own: own.filter((group) => !echoes(group, tasks)),
+    /** The complaints about the pools, disks and links under those. */
     below,
+    /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
     ofBoot: ofNode.filter((group) => ofBoot.includes(group)),
+    /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
     nearby: ofNode.filter((group) => !ofBoot.includes(group)),
+    /** The complaints that ordinary days have too. */
     chronic: about.chronic.filter(({ last }) => last > since),
+    /** The last line that itself says that the guest was killed or crashed. */
     end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
+    /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.after === 'abrupt' ? boot : undefined,
   };
 }

@@ -14,15 +14,7 @@ export const MAX_SUBNET_READS = 24;
 type Pending = 'applied' | 'new' | 'changed' | 'deleted';
 
 /** An SDN object, including any pending changes. An object that is pending deletion keeps its current settings. */
-export interface SdnObject {
-  readonly id: string;
-  readonly type: string | undefined;
-  readonly pending: Pending;
-  /** Changes that take effect when the SDN configuration is next applied, e.g. `mtu: unset -> 1496`. */
-  readonly changes: readonly string[];
-  /** All other settings, as single-line strings; secrets are hidden. */
-  readonly settings: ReadonlyMap<string, string>;
-}
+export type SdnObject = Readonly<NonNullable<ReturnType<typeof sdnObject>>>;
 
 interface SdnSubnet extends SdnObject {
   readonly vnet: string;
@@ -169,7 +161,7 @@ export function parseSdnObjects(data: unknown, idKey: string): readonly SdnObjec
     .sort((a, b) => byText(a.id, b.id));
 }
 
-function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
+function sdnObject(row: Raw, idKey: string) {
   const pendingValues = rawOf(row['pending']);
   const id = textOf(row[idKey]) ?? textOf(row['id']) ?? textOf(pendingValues[idKey]);
   if (id === undefined) return undefined;
@@ -195,8 +187,10 @@ function sdnObject(row: Raw, idKey: string): SdnObject | undefined {
     id: oneLine(id, 100),
     type: textOf(row['type']) ?? textOf(pendingValues['type']),
     pending,
+    /** Changes that take effect when the SDN configuration is next applied, e.g. `mtu: unset -> 1496`. */
     // A new object needs no list of changes: it would only repeat the settings.
     changes: pending === 'changed' ? changes : [],
+    /** All other settings, as single-line strings; secrets are hidden. */
     settings: new Map([...settings].sort(([a], [b]) => byText(a, b))),
   };
 }

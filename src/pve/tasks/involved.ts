@@ -2,23 +2,14 @@
 
 import { labelOf } from '../inventory/guest-names.ts';
 import { statusOf } from '../inventory/guest-state.ts';
-import type { Guest, Inventory, Node, StorageRow } from '../inventory/read-inventory.ts';
+import type { Inventory } from '../inventory/read-inventory.ts';
 import { type Task, taskVmid } from './read-tasks.ts';
 
 /** Maximum number of guests that are shown with their current state. */
 const MAX_GUESTS = 8;
 const DISK_LINE = /^INFO: (?:include disk|exclude disk|skip unused drive) .*/gm;
 
-export interface Involved {
-  readonly node: Node | undefined;
-  readonly guests: readonly Guest[];
-  /** The node's storages that the log names. */
-  readonly storages: readonly StorageRow[];
-  /** All of the node's storages. */
-  readonly candidates: readonly StorageRow[];
-  /** The node that a migration went to. */
-  readonly target: string | undefined;
-}
+export type Involved = Readonly<ReturnType<typeof involvedIn>>;
 
 /** The task's own guest, and those that a backup missed. */
 export function vmidsOfTask(
@@ -29,14 +20,17 @@ export function vmidsOfTask(
   return [taskVmid(task), ...missed].filter((vmid) => vmid !== undefined);
 }
 
-export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory): Involved {
+export function involvedIn(node: string, vmids: readonly number[], log: string, inventory: Inventory) {
   const candidates = inventory.storages.filter((storage) => storage.node === node);
   const relevant = withoutSavedGuests(log);
   return {
     node: inventory.nodes.find((each) => each.node === node),
     guests: inventory.guests.filter(({ vmid }) => vmids.includes(vmid)),
+    /** The node's storages that the log names. */
     storages: candidates.filter(({ storage }) => mentionsStorage(relevant, storage)),
+    /** All of the node's storages. */
     candidates,
+    /** The node that a migration went to. */
     target: inventory.nodes.find((each) => each.node === migrationTarget(log))?.node,
   };
 }

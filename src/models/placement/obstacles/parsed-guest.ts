@@ -1,7 +1,7 @@
 /** A guest as the tables of obstacles see it: its configuration, taken apart once. */
 
 import { propertiesOf } from '../../../api/lenient.ts';
-import { type ClaimedDevice, claimedDevices } from '../../../pve/guests/claimed-devices.ts';
+import { claimedDevices } from '../../../pve/guests/claimed-devices.ts';
 import { defaultCpuType } from '../../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../../pve/guests/read-guest-config.ts';
@@ -9,8 +9,8 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { snippetsOf } from '../../../pve/storage-map/storage-map.ts';
 import { oneLine } from '../../../redact/plain-text.ts';
 import { cpusToStart, isNeeded } from '../guest-dependencies.ts';
-import type { Host, Model, Replica, SnapshotVolumes, StorageFacts } from '../model.ts';
-import { type Link, linksOf } from './links.ts';
+import type { Host, Model, StorageFacts } from '../model.ts';
+import { linksOf } from './links.ts';
 
 export interface Volume extends GuestDisk {
   /** Undefined for a path on the node, and for a storage that is hidden or not defined. */
@@ -22,28 +22,7 @@ export interface Volume extends GuestDisk {
   readonly snapshot: string | undefined;
 }
 
-export interface ParsedGuest {
-  readonly model: Model;
-  readonly guest: Guest;
-  readonly config: GuestConfig;
-  /** The volumes of the configuration and of its snapshots, without empty drives. */
-  readonly volumes: readonly Volume[];
-  /** The volumes that must be there for a start. */
-  readonly needed: readonly Volume[];
-  /** The storages of those volumes and of the guest's snippets. */
-  readonly sharedStorages: readonly string[];
-  readonly localStorages: readonly string[];
-  /** Whether it has local disks, and replication jobs that cover them all. */
-  readonly startsFromReplica: boolean;
-  readonly devices: readonly ClaimedDevice[];
-  readonly links: readonly Link[];
-  readonly cpuType: string;
-  /** The CPUs that a node must have. */
-  readonly cpus: number;
-  /** Undefined if they weren't read. */
-  readonly snapshots: readonly SnapshotVolumes[] | undefined;
-  readonly replicas: readonly Replica[];
-}
+export type ParsedGuest = Readonly<ReturnType<typeof parseGuest>>;
 
 /** A guest and a node that it might go to. */
 export interface GuestOnTarget {
@@ -51,7 +30,7 @@ export interface GuestOnTarget {
   readonly host: Host;
 }
 
-export function parseGuest(model: Model, guest: Guest, config: GuestConfig): ParsedGuest {
+export function parseGuest(model: Model, guest: Guest, config: GuestConfig) {
   const snapshots = model.facts.snapshots?.get(guest.vmid);
   const held = new Map(snapshots?.flatMap(({ name, disks = [] }) => disks.map((disk) => [disk.volume, { disk, name }] as const)));
   const volumeOf = (disk: GuestDisk, isCurrent: boolean): Volume => {
@@ -73,15 +52,21 @@ export function parseGuest(model: Model, guest: Guest, config: GuestConfig): Par
     model,
     guest,
     config,
+    /** The volumes of the configuration and of its snapshots, without empty drives. */
     volumes,
+    /** The volumes that must be there for a start. */
     needed,
+    /** The storages of those volumes and of the guest's snippets. */
     sharedStorages: storages.filter((storage) => model.storages.get(storage)?.shared === true),
     localStorages: storages.filter((storage) => model.storages.get(storage)?.shared === false),
+    /** Whether it has local disks, and replication jobs that cover them all. */
     startsFromReplica: replicas.length > 0 && disks.length > 0 && disks.every(isReplicable),
     devices: claimedDevices(config),
     links: linksOf(model, guest.node, config.nics),
     cpuType: cpuTypeOf(config),
+    /** The CPUs that a node must have. */
     cpus: cpusToStart(config),
+    /** Undefined if they weren't read. */
     snapshots,
     replicas,
   };
