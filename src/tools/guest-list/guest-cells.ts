@@ -19,6 +19,7 @@ import type { VlanOfVnet } from '../../pve/sdn/read-address-sources.ts';
 import type { LastChange } from '../../pve/tasks/last-change.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { shortNotes } from '../guests/short-notes.ts';
+import { isKey } from '../search/match-settings.ts';
 
 export const NOT_SET = 'not set';
 const UNKNOWN = 'unknown';
@@ -182,7 +183,7 @@ function settingOf(config: GuestConfig, name: string): string | undefined {
   if (name === 'sshkeys') return sshKeys.map((key) => key.comment ?? key.fingerprint ?? key.type).join('; ') || undefined;
   const byDefault = defaultValues(config).get(name);
   if (byDefault !== undefined) return `${NOT_SET} (default: ${byDefault})`;
-  const numbered = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => key.replace(/\d+$/, '') === name);
+  const numbered = [...values].map(([key, value]) => ({ key, value })).filter(({ key }) => isKey(name, key));
   const raw = rawLines.filter(({ key }) => `${key}.`.startsWith(`${name}.`));
   const all = [...numbered, ...raw].map(({ key, value }) => (key === name ? value : `${key}: ${value}`));
   return values.get(name) ?? (all.sort().join('; ') || undefined);
