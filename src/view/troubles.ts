@@ -12,8 +12,7 @@ export interface Trouble {
   readonly id: string;
   readonly severity: Severity;
   readonly what: string;
-  /** One row for each finding and object: `own`, then `others`. */
-  readonly findings: readonly Row[];
+  /** One row for each finding and object. */
   readonly own: readonly Row[];
   /** What follows from `own`, and their cause if that is less severe. */
   readonly others: readonly Row[];
@@ -31,7 +30,6 @@ export function troublesOf(health: Answer | undefined): readonly Trouble[] {
       id,
       severity: severityOf(row),
       what: text(row, 'what') ?? id,
-      findings: [...own, ...others],
       own,
       others,
     };

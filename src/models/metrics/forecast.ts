@@ -34,10 +34,6 @@ export interface Forecast {
   readonly confidence: Confidence | undefined;
   /** Goodness of fit of the linear trend, from 0 to 1. */
   readonly fit: number;
-  /** Number of days with a measurement. */
-  readonly days: number;
-  /** Days from the first measurement to the last. */
-  readonly span: number;
 }
 
 const MIN_DAYS = 4;
@@ -68,8 +64,6 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
     fullIn: undefined,
     confidence: undefined,
     fit,
-    days: days.length,
-    span,
   });
   if (first === undefined || last === undefined || days.length < MIN_DAYS || span < MIN_DAYS - 1 || total <= 0)
     return none('short-history');
@@ -88,8 +82,6 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
     fullIn: left * DAY,
     confidence: hasLevelledOff(days, slope) ? 'low' : confidenceOf(fit, span),
     fit,
-    days: days.length,
-    span,
   };
 }
 

@@ -22,7 +22,6 @@ export function outcomeOf(status: string | undefined): Outcome {
 
 export interface TaskFilter {
   readonly since?: number | undefined;
-  readonly until?: number | undefined;
   /** Only tasks that aren't OK, which includes those that are running. */
   readonly errors?: boolean | undefined;
   readonly running?: boolean | undefined;

@@ -105,9 +105,7 @@ function parsePressure(row: Raw) {
   const pressure = {
     cpuSome: share('pressurecpusome'),
     ioSome: share('pressureiosome'),
-    ioFull: share('pressureiofull'),
     memorySome: share('pressurememorysome'),
-    memoryFull: share('pressurememoryfull'),
   };
   return Object.values(pressure).every((value) => value === undefined) ? undefined : pressure;
 }

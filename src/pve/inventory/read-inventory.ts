@@ -83,8 +83,6 @@ export interface Node extends NodeState {
   readonly disk: number | undefined;
   readonly maxDisk: number | undefined;
   readonly uptime: number | undefined;
-  /** Subscription level: `c` (Community), `b` (Basic), `s` (Standard), `p` (Premium), or empty if there is no subscription. */
-  readonly level: string | undefined;
   readonly haState: string | undefined;
 }
 
@@ -291,7 +289,6 @@ function parseNode(row: Raw, node: string): Node {
     disk: numberOf(row['disk']),
     maxDisk: numberOf(row['maxdisk']),
     uptime: timeOf(row['uptime']),
-    level: textOf(row['level']),
     haState: textOf(row['hastate']),
   };
 }

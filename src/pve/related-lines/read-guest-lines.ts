@@ -8,7 +8,7 @@ import { claimedDevices, hostPaths } from '../guests/claimed-devices.ts';
 import type { GuestConfig } from '../guests/read-guest-config.ts';
 import type { GuestNetwork } from '../guests/read-guest-network.ts';
 import type { GuestStatus } from '../guests/read-guest-status.ts';
-import type { Guest, Inventory } from '../inventory/read-inventory.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
 import { stackOf } from '../nodes/network-faults.ts';
 import { readDisks } from '../nodes/read-disks.ts';
 import { readMappings } from '../nodes/read-mappings.ts';
@@ -24,7 +24,6 @@ const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
 
 interface GuestFacts {
   readonly guest: Guest;
-  readonly inventory: Inventory;
   readonly config: GuestConfig | undefined;
   readonly live: GuestStatus | undefined;
   readonly network: GuestNetwork | undefined;

@@ -139,7 +139,7 @@ async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence
     isUnasked: wentDownUnasked(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
   };
-  return readGuestLines(assumingFullView(call), digest, { ...details, guest, inventory, needs: dependencies.list }, past);
+  return readGuestLines(assumingFullView(call), digest, { ...details, guest, needs: dependencies.list }, past);
 }
 
 /** The times to hold its node's journal against. */

@@ -62,7 +62,7 @@ async function readOnNode(
     runsThere && namesProcess ? attempt({ node: guest.node, vmid: guest.vmid }, () => readGuestStatus(call, guest)) : NOT_ASKED,
     readDependencies(call, inventory, needsOfGuest(there, config)),
   ]);
-  const known = { guest: there, inventory, config, live: live.data, network: inside.data, needs: needs.data.list };
+  const known = { guest: there, config, live: live.data, network: inside.data, needs: needs.data.list };
   const logged = await readLoggedGuest(call, digest, known);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
   return withGaps(logged.data, inside.isByDesign === true ? NO_GAPS : inside, live, needs, logged);
