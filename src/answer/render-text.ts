@@ -29,24 +29,18 @@ const CELL_CAPS = [MAX_CELL_CHARS, 100, 50, 25, 12, 6] as const;
 const LINE_CAPS = [600, ...CELL_CAPS] as const;
 
 /** Maximum lengths in characters, calculated from the budget. */
-interface Limits {
-  /** The current time, used to format ages. */
-  readonly now: number;
-  readonly total: number;
-  readonly headline: number;
-  /** Maximum length of a table row, a record value or a line of prose. */
-  readonly row: number;
-  /** Maximum length of a note or a line about missing data. */
-  readonly footer: number;
-}
+type Limits = Readonly<ReturnType<typeof limitsOf>>;
 
-function limitsOf(options: RenderOptions): Limits {
+function limitsOf(options: RenderOptions) {
   const { maxChars, now } = options;
   return {
+    /** The current time, used to format ages. */
     now,
     total: maxChars,
     headline: portion(maxChars, 0.15, 60, 450),
+    /** Maximum length of a table row, a record value or a line of prose. */
     row: portion(maxChars, 0.2, 60, 2000),
+    /** Maximum length of a note or a line about missing data. */
     footer: portion(maxChars, 0.12, 60, 400),
   };
 }

@@ -3,7 +3,7 @@ import { ApiError } from '../api/errors.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { type Page, pageOf } from './page.ts';
 import { compareNatural } from './sort-key.ts';
-import type { Cell, Column, Columns, OutputSpec, Paged, SortKey } from './spec.ts';
+import type { Cell, Column, Columns, OutputSpec, Paged } from './spec.ts';
 
 export type Row = Readonly<Record<string, Cell>>;
 export type NamedColumn = readonly [key: string, column: Column];
@@ -40,12 +40,7 @@ export interface ProseSection {
 }
 export type Section = TableSection | RecordSection | EntriesSection | ProseSection;
 
-export interface SectionOptions {
-  readonly fields?: readonly string[] | undefined;
-  readonly limit?: number | undefined;
-  readonly after?: SortKey | undefined;
-  readonly before?: number | undefined;
-  readonly beside?: number | undefined;
+export interface SectionOptions extends Pick<RenderOptions, 'fields' | 'limit' | 'after' | 'before' | 'beside'> {
   /** Include content that is normally shown only on request. */
   readonly whole?: boolean | undefined;
   /** Only structured output has the deprecated sections and columns. */

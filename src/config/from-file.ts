@@ -10,35 +10,17 @@ import { readHeaders } from './proxy-settings.ts';
 import { permissionWarning, readNamedFile } from './read-file.ts';
 import { timeoutFromSeconds } from './scalars.ts';
 import { jsonPath, noteSchemaIssues } from './schema-issues.ts';
-import {
-  type ClusterSettings,
-  type ConnectionSettings,
-  type HealthSettings,
-  type OutputForm,
-  TIMEOUT_SECONDS,
-} from './settings.ts';
+import { type ClusterSettings, TIMEOUT_SECONDS } from './settings.ts';
 import type { Sources } from './sources.ts';
 import { closest } from './suggest.ts';
 import { readTls } from './tls-settings.ts';
 import { parseTokenId } from './token.ts';
 import { readSecretFile, takeSecret } from './token-secret.ts';
-import { selectTools, selectToolsets, type ToolChoice } from './toolsets.ts';
+import { selectTools, selectToolsets } from './toolsets.ts';
 import type { RawSetting } from './variables.ts';
 
 /** The settings from a configuration file. A field is undefined if the file doesn't set it. */
-export interface FileSettings {
-  readonly path: string;
-  /** Undefined if the file defines no connection at all, so that the variables must. */
-  readonly clusters: ReadonlyMap<string, ClusterSettings> | undefined;
-  readonly backupServers: ReadonlyMap<string, ConnectionSettings> | undefined;
-  readonly tools: ToolChoice | undefined;
-  readonly output: OutputForm | undefined;
-  readonly maxAnswerChars: number | undefined;
-  readonly logExcerpts: boolean | undefined;
-  readonly health: HealthSettings | undefined;
-  /** The environment variables that connections take their secrets from. */
-  readonly secretVariables: ReadonlySet<string>;
-}
+export type FileSettings = Readonly<NonNullable<ReturnType<typeof readConfigFile>>>;
 
 /** The file is checked as a whole, and the schema library's stack holds the issues of this many values. */
 const MAX_VALUES = 40_000;
@@ -70,7 +52,7 @@ export function readConfigFile(
   sources: Sources,
   timeoutMs: number | undefined,
   problems: Problems,
-): FileSettings | undefined {
+) {
   const file = problems.take(variable, readNamedFile(sources.readFile, path, 'the path of a JSON configuration file'));
   if (file === undefined) return undefined;
   const json = parseJsonFile(file.text, MAX_VALUES);
@@ -109,6 +91,7 @@ export function readConfigFile(
   checkThresholds(fileData?.health?.thresholds ?? {}, problems);
   return {
     path: file.path,
+    /** Undefined if the file defines no connection at all, so that the variables must. */
     clusters: lacksConnections(json.value) ? undefined : clusters,
     backupServers,
     tools: fileData?.toolsets && problems.take('toolsets', selectTools(fileData.toolsets)),
@@ -120,6 +103,7 @@ export function readConfigFile(
       thresholds: fileData.health.thresholds ?? {},
       ...(fileData.health.skip && { skip: fileData.health.skip }),
     },
+    /** The environment variables that connections take their secrets from. */
     secretVariables,
   };
 }

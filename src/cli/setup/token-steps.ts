@@ -2,13 +2,7 @@ import { AUDIT_ROLES } from '../../models/backup-server/token-commands.ts';
 import { shellQuoted } from '../../util/words/shell-word.ts';
 
 /** The parts of `user@realm!name`. */
-interface TokenParts {
-  readonly user: string;
-  readonly realm: string;
-  readonly name: string;
-}
-
-function partsOf(tokenId: string): TokenParts {
+function partsOf(tokenId: string) {
   const bang = tokenId.lastIndexOf('!');
   const user = tokenId.slice(0, bang);
   return { user, realm: user.slice(user.lastIndexOf('@') + 1), name: tokenId.slice(bang + 1) };

@@ -14,7 +14,7 @@ type AccessGroup = Readonly<ReturnType<typeof parseGroups>[number]>;
 
 type AccessRole = Readonly<ReturnType<typeof parseAccessRoles>[number]>;
 
-export type SecondFactors = Readonly<ReturnType<typeof parseTfa>[number]>;
+type SecondFactors = Readonly<ReturnType<typeof parseTfa>[number]>;
 
 /** All access control data. A field is `undefined` only if it could not be read. */
 export interface AccessData {

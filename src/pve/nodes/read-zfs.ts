@@ -93,7 +93,7 @@ export interface ZfsDevice {
   readonly children: readonly ZfsDevice[];
 }
 
-export type ZfsDetail = Readonly<ReturnType<typeof parseZfsDetail>>;
+type ZfsDetail = Readonly<ReturnType<typeof parseZfsDetail>>;
 
 /** Matches pool names that are safe to use in an API path. Pools with other names, such as `my pool`, aren't queried. */
 const PLAIN_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;

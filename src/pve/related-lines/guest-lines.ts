@@ -32,26 +32,21 @@ export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
 }
 
 /** Each list has its most telling line first. */
-export interface GuestLines {
-  /** The news about the guest itself, its storages and the devices that it was given. */
-  readonly own: readonly LineGroup[];
-  /** The news about what those stand on. */
-  readonly below: readonly LineGroup[];
-  /** The rest of the node's news, without that of other guests, of tasks and of requests. */
-  readonly ofNode: readonly LineGroup[];
-  /** The frequent complaints about the guest itself that ordinary days have too. */
-  readonly chronic: readonly LineGroup[];
-}
+export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
 
-export function linesAboutGuest(digest: Digest, guest: LoggedGuest): GuestLines {
+export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
   const relationOf = judgeOf(guest, { ...guest, usbPorts: digest.usbPorts });
   const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
   const { news, chronic } = linesThatAre('own');
   const named = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
+    /** The news about the guest itself, its storages and the devices that it was given. */
     own: [...new Set([...troubleIn(named), ...named])],
+    /** The news about what those stand on. */
     below: linesThatAre('below').news,
+    /** The rest of the node's news, without that of other guests, of tasks and of requests. */
     ofNode: linesThatAre('node').news,
+    /** The frequent complaints about the guest itself that ordinary days have too. */
     chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
   };
 }

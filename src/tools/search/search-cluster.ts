@@ -59,19 +59,11 @@ interface Found {
 }
 
 /** The search terms and search depth. */
-interface Plan {
-  readonly text: string;
-  readonly search: Search;
-  readonly address: AddressQuery | undefined;
-  /** Whether to read guest configurations. Set for deep searches, and for addresses and settings, which the inventory lacks. */
-  readonly configs: boolean;
-  /** The data to request from running guests; undefined to skip querying them. */
-  readonly live: LiveQuery | undefined;
-}
+type Plan = Readonly<ReturnType<typeof planOf>>;
 
 const HOST_NAME = /^[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?$/;
 
-function planOf(text: string, deep: boolean, seesSettings: boolean): Plan {
+function planOf(text: string, deep: boolean, seesSettings: boolean) {
   const search = parseSearch(text, seesSettings);
   const address = parseAddressQuery(search.text);
   const live: LiveQuery = {
@@ -84,7 +76,9 @@ function planOf(text: string, deep: boolean, seesSettings: boolean): Plan {
     text,
     search,
     address,
+    /** Whether to read guest configurations. Set for deep searches, and for addresses and settings, which the inventory lacks. */
     configs: address !== undefined || needsSettings,
+    /** The data to request from running guests; undefined to skip querying them. */
     live: deep && (live.interfaces || live.hostNames || live.os) ? live : undefined,
   };
 }

@@ -56,18 +56,11 @@ interface Field {
   readonly overshoot: number | undefined;
 }
 
-interface Pattern {
-  readonly weekdays: readonly number[];
-  readonly years: readonly number[];
-  readonly months: readonly number[];
-  readonly dates: Field;
-  readonly clock: Clock;
-  readonly utc: boolean;
-}
+type Pattern = Readonly<NonNullable<ReturnType<typeof patternOf>>>;
 
 type Clock = readonly [hours: Field, minutes: Field, seconds: Field];
 
-function patternOf(schedule: string): Pattern | undefined {
+function patternOf(schedule: string) {
   const whole = schedule.trim().toLowerCase();
   const given = whole.replace(/utc$/, '').trim();
   const fields = /^(?:([a-z][a-z.,]*)\s*)?(?:([^\s-]+-\S+)(?:\s+|$))?(\S+)?$/.exec(WORDS.get(given) ?? given);
