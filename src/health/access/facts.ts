@@ -7,22 +7,20 @@ import { type AccessFacts, factsOf } from '../../models/access/holders.ts';
 import { knownObjects } from '../../models/access/read-known-objects.ts';
 import { readAccess } from '../../pve/access/read-access.ts';
 import { clusterFact, derivedFact, type Facts, omissionsOf, type ReadContext } from '../engine/define-fact.ts';
-import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/readings.ts';
 
 const access = clusterFact('users, tokens, permissions and second factors', 5, readAccessReview, {
   quotesNothing: true,
-  when: 'at once',
-  readings: COMPLETE,
+  ...LISTING,
 });
 
 export const accessFacts = {
   access,
   /** Only set if the token can list users. */
-  users: derivedFact(access, ({ facts }) => facts.users, { when: 'at once', readings: COMPLETE }),
+  users: derivedFact(access, ({ facts }) => facts.users, LISTING),
   pools: {
     quotesNothing: true,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
     async read({ call, base }: ReadContext) {
       const gaps = await call.rights.canSeeAll({ privilege: 'Pool.Audit', under: '/pool', what: 'pools' });
       return { data: base.inventory.pools, omissions: omissionsOf(gaps) };

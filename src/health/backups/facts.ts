@@ -50,7 +50,7 @@ import {
   type ReadContext,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
-import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { readOpensGroup, serverOmissions } from './server-facts.ts';
 
@@ -68,8 +68,7 @@ const MAX_ASKED = 60;
 
 const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, base.inventory), {
   quotesNothing: true,
-  when: 'at once',
-  readings: COMPLETE,
+  ...LISTING,
 });
 
 const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKUPS, readBackups, {
@@ -77,48 +76,34 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKU
   disturbs: 'storages',
   from: [jobs],
   keep: 2 * MINUTE,
-  when: 'at once',
-  readings: COMPLETE,
+  ...LISTING,
 });
 
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: onlineOnly({
-    what: 'failed runs of backup jobs',
-    node: 2,
-    from: [jobs],
-    when: 'at once',
-    readings: COMPLETE,
-    read: readRuns,
-  }),
+  failedRuns: onlineOnly({ what: 'failed runs of backup jobs', node: 2, from: [jobs], ...LISTING, read: readRuns }),
   /** The ids of the jobs whose storage is away, but whose last run worked. It costs nothing while no storage is away. */
   workingJobs: audited(
     'last runs of backup jobs',
     0,
     async ({ call, base, once }) => readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], MAX_RECENT_LOGS),
-    { from: [jobs], when: 'at once', readings: NO_READINGS },
+    { from: [jobs], ...EXTRA },
   ),
   /** It costs nothing while no container has a mount point in its backups. */
   nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     from: [jobs, details],
     keep: RECENT_S,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
   }),
   backups,
   /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
-  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, {
-    from: [jobs, backups],
-    when: 'at once',
-    readings: NO_READINGS,
-  }),
+  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups], ...EXTRA }),
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
     from: [backups],
-    when: 'at once',
-    readings: COMPLETE,
+    ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data, omissions } = await context.once(backups.read);
       if (data === undefined) return { data, omissions };
@@ -137,8 +122,7 @@ export const backupFacts = {
   allBackups: {
     what: 'backups of deleted guests',
     from: [backups],
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
     async read(context: ReadContext): Promise<Fact<true>> {
       const { data } = await context.once(backups.read);
       const byGuest = (data?.places ?? []).flatMap(({ state, needs }) => (state === 'guests' && needs ? [denied(needs)] : []));
@@ -150,8 +134,7 @@ export const backupFacts = {
   serverBackups: {
     what: 'backups on backup servers',
     from: [backups],
-    when: 'at once',
-    readings: COMPLETE,
+    ...LISTING,
     async read(context: ReadContext): Promise<Fact<true>> {
       if (backupServersOf(context.call).length === 0) return ABSENT;
       const { data, omissions } = await context.once(backups.read);

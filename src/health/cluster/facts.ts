@@ -3,7 +3,7 @@
 import { complete, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { type ClusterStatus, type Quorum, readClusterStatus, readQuorum } from '../../pve/inventory/read-cluster-status.ts';
 import { audited, baseFact, type Facts, type ReadContext } from '../engine/define-fact.ts';
-import { COMPLETE, whole } from '../engine/readings.ts';
+import { LISTING, whole } from '../engine/readings.ts';
 import { onlyIf } from '../engine/when.ts';
 
 export const membership = audited(
@@ -34,8 +34,7 @@ export const clusterFacts = {
     cluster: 6,
   },
   release: {
-    when: 'at once',
-    readings: COMPLETE,
+    ...LISTING,
     read: async ({ call }: ReadContext) => ({ data: await call.release(), omissions: [] }),
     quotesNothing: true,
   },
@@ -48,7 +47,7 @@ export const clusterFacts = {
             data: undefined,
             omissions: [{ why: 'these checks compare nodes; omit node= and vmid= to run them', skipped: 'asked' }],
           },
-    { when: 'at once', readings: COMPLETE },
+    LISTING,
   ),
   membership,
   quorum: audited(

@@ -64,14 +64,12 @@ export const diskFacts = {
     })),
     read: (context: ReadContext) => readNodes(context, nodesInScope(context), readZfsPools),
   },
-  volumeGroups: {
-    ...nodeFact('volume groups', readVolumeGroups, {
-      when: 'at once',
-      readings: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
-    }),
+  volumeGroups: nodeFact('volume groups', readVolumeGroups, {
     keep: 60,
     quotesNothing: true,
-  },
+    when: 'at once',
+    readings: perPart(({ name, devices }, node) => ({ ...onPart(node, name), state: devices.length > 0 })),
+  }),
   /** The same disks with their SMART values, which take one request per disk. */
   smart: {
     what: 'SMART error counters',

@@ -22,6 +22,11 @@ export const NODE_SETTINGS: Readings<ReadonlyMap<string, unknown>> = perNode(() 
 /** For a fact that no check has in `needs`: such a check would never pass. */
 export const NO_READINGS: Readings<unknown> = whole(() => ({ state: undefined }));
 
+/** A fact's `when` and `readings`, for settings or a list that needn't wait for a symptom. */
+export const LISTING = { when: 'at once', readings: COMPLETE } as const;
+/** The same for a fact that checks have only in `also` or `uses`. */
+export const EXTRA = { when: 'at once', readings: NO_READINGS } as const;
+
 export function whole<T>(valuesOf: (data: T) => Values): Readings<T> {
   return { objects: (data) => [{ name: EVERY_OBJECT, ...valuesOf(data) }] };
 }

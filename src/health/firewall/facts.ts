@@ -17,7 +17,7 @@ import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { audited, clusterFact, type Facts, nodeFact, type PerNode, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact, readEveryFirewall } from '../engine/read-guests.ts';
-import { COMPLETE, NO_READINGS, NODE_SETTINGS, perGuest } from '../engine/readings.ts';
+import { COMPLETE, EXTRA, LISTING, NODE_SETTINGS, perGuest } from '../engine/readings.ts';
 import { IF_UNEXPLAINED, ofSafeguards, onlyIf } from '../engine/when.ts';
 
 /** Maximum number of VNets whose firewall is read. */
@@ -59,8 +59,7 @@ export const firewallFacts = {
   firewallNames: audited("the datacenter's IP sets", 2 + MAX_DATACENTER_SETS, readNames, {
     from: [clusterFirewall],
     quotesNothing: true,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
   }),
   guestFirewalls,
   /**
@@ -70,8 +69,7 @@ export const firewallFacts = {
   everyFirewall: {
     from: [guestFirewalls],
     quotesNothing: true,
-    when: 'at once',
-    readings: COMPLETE,
+    ...LISTING,
     read: (context: ReadContext) => readEveryFirewall(context, guestFirewalls),
   },
 } as const satisfies Facts;

@@ -20,7 +20,7 @@ import {
   type ReadContext,
 } from '../engine/define-fact.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
-import { COMPLETE, NO_READINGS, perGuest } from '../engine/readings.ts';
+import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/readings.ts';
 import { liveStatus } from './live-status-facts.ts';
 
 const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
@@ -28,10 +28,7 @@ const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   space: disk !== 0 && shareOf(disk, maxDisk),
 }));
 
-const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }), {
-  when: 'at once',
-  readings: COMPLETE,
-});
+const guests = baseFact(({ inventory, guests: gaps }) => ({ data: inventory.guests, omissions: omissionsOf(gaps) }), LISTING);
 
 export const details = guestFact(
   'guest configurations',
@@ -72,7 +69,7 @@ export const guestFacts = {
     },
   }),
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
-  allGuests: completeOnly(guests, { when: 'at once', readings: COMPLETE }),
+  allGuests: completeOnly(guests, LISTING),
   details,
   snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
     quotesNothing: true,
@@ -84,28 +81,11 @@ export const guestFacts = {
     'ISO images',
     2,
     async (context) => readMissingImages(context.call, context.base.inventory, await configsOf(context)),
-    {
-      node: 1,
-      from: [details],
-      disturbs: 'storages',
-      keep: RECENT_S,
-      quotesNothing: true,
-      when: 'at once',
-      readings: NO_READINGS,
-    },
+    { node: 1, from: [details], disturbs: 'storages', keep: RECENT_S, quotesNothing: true, ...EXTRA },
   ),
-  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, {
-    from: [details],
-    quotesNothing: true,
-    when: 'at once',
-    readings: NO_READINGS,
-  }),
+  takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true, ...EXTRA }),
   /** The stopped guests that start at boot and whose last order was to start. */
-  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, {
-    from: [details],
-    when: 'at once',
-    readings: COMPLETE,
-  }),
+  lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details], ...LISTING }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
     from: [details],

@@ -9,7 +9,7 @@ import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../pve/storage-ma
 import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/read-guests.ts';
-import { NO_READINGS, perGuest } from '../engine/readings.ts';
+import { EXTRA, perGuest } from '../engine/readings.ts';
 import { agents, configsOf, details } from './facts.ts';
 
 export const fileSystemFacts = {
@@ -29,8 +29,7 @@ export const fileSystemFacts = {
     from: [details],
     disturbs: 'guests',
     keep: RECENT_S,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
   }),
 } as const satisfies Facts;
 

@@ -7,7 +7,7 @@ import { isActive, isFrozen } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Fact, Facts, PerNode, ReadContext } from '../engine/define-fact.ts';
 import { guestFact } from '../engine/read-guests.ts';
-import { NO_READINGS, perGuest } from '../engine/readings.ts';
+import { EXTRA, perGuest } from '../engine/readings.ts';
 import { nodeFacts, readAgedInventory } from '../nodes/facts.ts';
 
 export const liveStatus = guestFact(
@@ -29,9 +29,9 @@ export const liveStatus = guestFact(
 export const liveStatusFacts = {
   liveStatus,
   /** Holds nothing. Its omission names the VMs that the API calls "running" without having heard it from QEMU. */
-  confirmedStates: { from: [liveStatus], when: 'at once', readings: NO_READINGS, read: readUnconfirmed },
+  confirmedStates: { from: [liveStatus], ...EXTRA, read: readUnconfirmed },
   /** How far each node's clock is ahead of ours, in seconds. Only read if a balloon driver's last report seems old. */
-  reportClocks: { what: 'clocks', from: [liveStatus], when: 'at once', readings: NO_READINGS, read: readClocksIfNeeded },
+  reportClocks: { what: 'clocks', from: [liveStatus], ...EXTRA, read: readClocksIfNeeded },
 } as const satisfies Facts;
 
 /** A current cache is enough for containers and stopped VMs. It can't show that a running VM is alive. */

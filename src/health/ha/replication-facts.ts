@@ -4,7 +4,7 @@ import { withGaps } from '../../api/reading.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
-import { NO_READINGS } from '../engine/readings.ts';
+import { EXTRA } from '../engine/readings.ts';
 
 const replication = clusterFact(
   'replication jobs',
@@ -30,6 +30,6 @@ export const replicationFacts = {
     'replication logs',
     MAX_REPLICATION_LOGS,
     async ({ call, once }) => readReplicationLogs(call, (await once(replication.read)).data?.jobs.filter(failsVaguely) ?? []),
-    { from: [replication], when: 'at once', readings: NO_READINGS },
+    { from: [replication], ...EXTRA },
   ),
 } as const satisfies Facts;

@@ -28,7 +28,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
-import { NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
+import { EXTRA, NO_READINGS, NODE_SETTINGS, perNode } from '../engine/readings.ts';
 import { IF_CLOCK, IF_INFRASTRUCTURE, ifWithNode, ofNode } from '../engine/when.ts';
 
 const history = nodeFact('node histories', (call, node) => readMetrics(call, { kind: 'node', node }, 'hour'), {
@@ -70,15 +70,7 @@ export const nodeFacts = {
   }),
   certificates,
   /** Whether ACME is set up, for the nodes that have a certificate of their own. */
-  usesAcme: {
-    what: 'ACME settings',
-    node: 1,
-    from: [certificates],
-    quotesNothing: true,
-    when: 'at once',
-    readings: NO_READINGS,
-    read: readAcme,
-  },
+  usesAcme: { what: 'ACME settings', node: 1, from: [certificates], quotesNothing: true, ...EXTRA, read: readAcme },
   clocks: nodeFact('clocks', readNodeClock, {
     quotesNothing: true,
     when: (subject) => ofNode(subject, subject.isClustered ? IF_CLOCK : IF_INFRASTRUCTURE),

@@ -25,7 +25,7 @@ import {
   type ReadContext,
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
-import { COMPLETE, NO_READINGS, perStorage } from '../engine/readings.ts';
+import { EXTRA, LISTING, perStorage } from '../engine/readings.ts';
 import { ofStorage } from '../engine/when.ts';
 
 const STORAGE_STATE = perStorage((_, { state }) => ({ state, health: state !== 'inactive' }));
@@ -36,8 +36,7 @@ const FORECAST_S = 300;
 const { jobs } = backupFacts;
 const definitions = clusterFact('storage configuration', 1, ({ call }) => readStorageDefinitions(call), {
   quotesNothing: true,
-  when: 'at once',
-  readings: COMPLETE,
+  ...LISTING,
 });
 
 /** One history per storage, and the free space from the nodes on which a storage is filling. */
@@ -88,7 +87,7 @@ export const storageFacts = {
   }),
   definitions,
   /** Only set if the token is known to see every storage. */
-  allStorages: completeOnly(definitions, { when: 'at once', readings: COMPLETE }),
+  allStorages: completeOnly(definitions, LISTING),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
   silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
     // It hangs on a dead mount.
@@ -99,8 +98,7 @@ export const storageFacts = {
   absences: clusterFact('history of absent storages', 2 * MAX_ABSENCES, readStorageAbsences, {
     from: [definitions, jobs],
     keep: FORECAST_S,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
   }),
   fillings,
   storageOutlooks: detailOnly(fillings),
@@ -131,7 +129,7 @@ export const storageFacts = {
       quotesNothing: true,
       ...SOURCE_ONLY,
     }),
-    { when: 'at once', readings: NO_READINGS },
+    EXTRA,
   ),
 } as const satisfies Facts;
 

@@ -9,7 +9,7 @@ import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';
 import { clusterFact, type Fact, type Facts, type ReadContext } from '../engine/define-fact.ts';
-import { NO_READINGS } from '../engine/readings.ts';
+import { EXTRA } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { networkFacts } from '../network/facts.ts';
 import { storageFacts } from './facts.ts';
@@ -24,8 +24,7 @@ export const storageMapFacts = {
   storageMap: {
     from: [definitions, zfsPools, volumeGroups, details, membership, networks],
     quotesNothing: true,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
     read: readMap,
   },
   /** The live addresses of guests that backups leave out, wholly or in part, as far as it takes to find a backup server among them. */
@@ -33,8 +32,7 @@ export const storageMapFacts = {
     from: [definitions, jobs, details],
     disturbs: 'guests',
     keep: 300,
-    when: 'at once',
-    readings: NO_READINGS,
+    ...EXTRA,
   }),
 } as const satisfies Facts;
 

@@ -28,7 +28,7 @@ import {
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
-import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { COMPLETE, EXTRA, LISTING } from '../engine/readings.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
@@ -93,20 +93,19 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
 
 const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
   quotesNothing: true,
-  when: 'at once',
-  readings: COMPLETE,
+  ...LISTING,
 });
 const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'never', readings: COMPLETE });
 
 export const taskFacts = {
-  running: derivedFact(tasks, (day) => day.running, { when: 'at once', readings: COMPLETE }),
+  running: derivedFact(tasks, (day) => day.running, LISTING),
   /** Tasks from the last day that didn't finish cleanly. */
-  ended: derivedFact(tasks, (day) => day.trouble, { when: 'at once', readings: COMPLETE }),
-  latestTasks: derivedFact(tasks, (day) => day.latest, { when: 'at once', readings: NO_READINGS }),
+  ended: derivedFact(tasks, (day) => day.trouble, LISTING),
+  latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
-  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], when: 'at once', readings: NO_READINGS }),
-  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, { when: 'at once', readings: NO_READINGS }),
-  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, { when: 'at once', readings: NO_READINGS }),
+  deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
+  taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
+  guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
   /** The failed backups whose later success went to another place. It costs nothing until a guest's backup has been repeated. */
   savedElsewhere: audited(
     'logs of repeated backups',
@@ -115,7 +114,7 @@ export const taskFacts = {
       const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
       return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), MAX_REPEATED);
     },
-    { from: [tasks], when: 'at once', readings: NO_READINGS },
+    { from: [tasks], ...EXTRA },
   ),
   /** The last run of each backup job, with what its log says. */
   lastRuns: {
@@ -154,7 +153,6 @@ export const taskFacts = {
   },
   metricServers: audited('metric servers', 1, async ({ call }) => complete(await readMetricServers(call)), {
     quotesNothing: true,
-    when: 'at once',
-    readings: COMPLETE,
+    ...LISTING,
   }),
 } as const satisfies Facts;
