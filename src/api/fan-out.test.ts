@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
 import { checkSegment } from '../pve/api/segments.ts';
 import { ApiError } from './errors.ts';
-import { fanOut } from './fan-out.ts';
+import { fanOut, readByNode } from './fan-out.ts';
 
 const call = stubCall(() => []);
 const read = (item: string) =>
@@ -18,6 +18,12 @@ describe('fan-out', () => {
     const { results, gaps } = await read('b/../ad');
     expect(results.map((r) => r.item)).toEqual(['good']);
     expect(gaps).toMatchObject({ coverage: 'partial', problems: [{ kind: 'malformed-answer', where: { node: 'b/../ad' } }] });
+  });
+
+  test('readByNode has the nodes that answered, and the gaps of the others', async () => {
+    const { data, ...gaps } = await readByNode(call, ['good', 'b/ad'], async (_, node) => checkSegment('node', node).length);
+    expect([...data]).toEqual([['good', 4]]);
+    expect(gaps).toMatchObject({ coverage: 'partial', problems: [{ where: { node: 'b/ad' } }] });
   });
 
   test.each(['cancelled', 'unauthenticated'] as const)('a %s error fails the whole read', async (kind) => {

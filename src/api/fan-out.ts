@@ -1,6 +1,6 @@
 import { type CallContext, isOutOfTime } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Where } from './reading.ts';
+import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, type Where } from './reading.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
@@ -70,6 +70,14 @@ export function eachNode<C extends CallContext, T>(
     (node) => ({ node }),
     (node) => read(call, node),
   );
+}
+
+/** Like {@link eachNode}, as a `Reading` with the data of each node that answered. */
+export async function readByNode<C extends CallContext, T>(
+  ...args: Parameters<typeof eachNode<C, T>>
+): Promise<Reading<ReadonlyMap<string, T>>> {
+  const { results, gaps } = await eachNode(...args);
+  return { data: new Map(results.map(({ item, data }) => [item, data])), ...gaps };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, byText, commaList, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type HeldPrivileges, parseAcl, parsePermissions, parseRoles } from '../../pve/api/rights.ts';
 import { cleanText } from '../../redact/plain-text.ts';
@@ -34,10 +34,7 @@ export async function readTokenAccess(call: Call): Promise<Reading<TokenAccess>>
         attempt({}, async () => parseAcl((await call.get('/access/acl', {})).data)),
         attempt({}, async () => parsePermissions((await call.get('/access/permissions', {}, { userid: user })).data)),
       ])
-    : [
-        { data: undefined, ...NO_GAPS },
-        { data: undefined, ...NO_GAPS },
-      ];
+    : [NOT_ASKED, NOT_ASKED];
   // Look up each `Read` by value rather than by identity, because `areasOf` creates new objects on every call.
   const reach = new Map(reaches.map(([read, found]) => [keyOf(read), found]));
   const access = assessToken({

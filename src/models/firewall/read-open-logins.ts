@@ -1,5 +1,5 @@
-import { eachNode } from '../../api/fan-out.ts';
-import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { eachNode, readByNode } from '../../api/fan-out.ts';
+import { attempt, attemptReading, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { levelEnabled, readLevelRules, readSecurityGroups } from '../../pve/firewall/read-rules.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
@@ -21,12 +21,10 @@ export async function readOpenLogins(call: Call, inventory: Inventory): Promise<
   if (clusterFirewall === undefined || !levelEnabled('cluster', clusterFirewall.options))
     return withGaps(openLogins({ networks, clusterFirewall }), ...gaps, datacenter);
 
-  const [own, groups, names] = await Promise.all([
-    eachNode(call, exposed, (_, node) => readLevelRules(call, { scope: 'node', node })),
-    attemptReading(() => readSecurityGroups(call)),
-    readDatacenterNames(call, clusterFirewall.rules),
-  ]);
-  const nodeFirewalls = new Map(own.results.map(({ item, data }) => [item, data]));
-  const defences = { networks, clusterFirewall, nodeFirewalls, securityGroups: groups.data, firewallNames: names.data };
-  return withGaps(openLogins(defences), ...gaps, own.gaps, groups, names);
+  const { data, ...unread } = await gather({
+    nodeFirewalls: readByNode(call, exposed, (_, node) => readLevelRules(call, { scope: 'node', node })),
+    securityGroups: attemptReading(() => readSecurityGroups(call)),
+    firewallNames: readDatacenterNames(call, clusterFirewall.rules),
+  });
+  return withGaps(openLogins({ networks, clusterFirewall, ...data }), ...gaps, unread);
 }

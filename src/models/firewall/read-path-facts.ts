@@ -72,12 +72,13 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   const rules = [...[...ends, ...vnets.data].flatMap((level) => level.rules ?? []), ...forwardRulesOf(routing.data)];
   const groups = await readUsedGroups(call, datacenter, rules);
   const all = withGroupRules(rules, groups.data);
-  const [opened, ofTarget, ofSource] = await Promise.all([
-    openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
-    openGuestSets(call, to, all),
-    from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
-  ]);
-  const needsNetwork = opened.data.contents.has(MANAGEMENT) && opened.data.aliases?.has(LOCAL_NETWORK) !== true;
+  const { data: sets, ...unopened } = await gather({
+    opened: openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [...referredSets(all).dc, 'blacklist']),
+    ofTarget: openGuestSets(call, to, all),
+    ofSource: from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
+  });
+  const { opened, ofTarget, ofSource } = sets;
+  const needsNetwork = opened.contents.has(MANAGEMENT) && opened.aliases?.has(LOCAL_NETWORK) !== true;
   const [toNetwork, fromNetwork] = await Promise.all(
     [target, source].map((guest) =>
       needsNetwork && guest ? attemptReading(() => readLocalNetwork(call, guest.node)) : undefined,
@@ -86,17 +87,17 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   const data: PathReading = {
     datacenterOn: datacenter.on,
     groups: groups.data,
-    names: namesOf(opened.data, undefined, toNetwork?.data),
+    names: namesOf(opened, undefined, toNetwork?.data),
     vnets: vnets.data,
     routing: routing.data,
-    to: { firewall: to, names: namesOf(opened.data, ofTarget.data, toNetwork?.data) },
+    to: { firewall: to, names: namesOf(opened, ofTarget, toNetwork?.data) },
     from:
-      from === undefined || ofSource.data === undefined
+      from === undefined || ofSource === undefined
         ? undefined
-        : { firewall: from, names: namesOf(opened.data, ofSource.data, fromNetwork?.data) },
+        : { firewall: from, names: namesOf(opened, ofSource, fromNetwork?.data) },
   };
   const sides = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, gaps, vnets, routing, groups, opened, ofTarget, ofSource, ...sides);
+  return withGaps(data, gaps, vnets, routing, groups, unopened, ...sides);
 }
 
 /** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
@@ -215,30 +216,20 @@ async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<Gues
   const { node, vmid, type } = guest;
   const level = { scope: 'guest', node, vmid, type } as const;
   const where = { node, vmid };
-  const [network, options, rules, aliasesAndSets] = await Promise.all([
+  const [network, firewall] = await Promise.all([
     readGuestNetwork(call, guest),
-    attempt(where, () => readFirewallOptions(call, level)),
-    attempt(where, () => readFirewallRules(call, level)),
-    readAliasesAndSets(call, level),
+    gather({
+      options: attempt(where, () => readFirewallOptions(call, level)),
+      rules: attempt(where, () => readFirewallRules(call, level)),
+      aliasesAndSets: readAliasesAndSets(call, level),
+    }),
   ]);
   const { data, ...missing } = network;
   // Always report errors. If the guest's live addresses were simply not queried, mention this only when it affects the verdict.
   const failed = !data.nicsKnown || missing.problems.length > 0;
-  return withGaps(
-    {
-      guest,
-      network: data,
-      options: options.data,
-      rules: rules.data,
-      aliasesAndSets: aliasesAndSets.data,
-      addressGaps:
-        failed || missing.why === undefined ? NO_GAPS : { ...missing, why: missing.why.map((why) => `guest ${vmid}: ${why}`) },
-    },
-    failed ? missing : NO_GAPS,
-    options,
-    rules,
-    aliasesAndSets,
-  );
+  const addressGaps =
+    failed || missing.why === undefined ? NO_GAPS : { ...missing, why: missing.why.map((why) => `guest ${vmid}: ${why}`) };
+  return withGaps({ guest, network: data, ...firewall.data, addressGaps }, failed ? missing : NO_GAPS, firewall);
 }
 
 async function openSets(

@@ -1,6 +1,6 @@
 /** The line or two of recent history in the answer about one guest or node. */
 
-import { attempt, attemptReading, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type MetricsTarget, type Point, readHistory, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
@@ -50,18 +50,19 @@ export async function readGuestHistory(
   const target = { kind: 'guest', node, vmid, type } as const;
   const host = { kind: 'node', node } as const;
   const seesHost = (await call.rights.atVisible(`/nodes/${node}`)).has('Sys.Audit');
-  const [day, week, hostDay] = await Promise.all([
-    readPoints(call, target, 'day'),
-    readPoints(call, target, 'week'),
-    seesHost ? readPoints(call, host, 'day') : withGaps([]),
-  ]);
+  const { data: parts, ...gaps } = await gather({
+    day: readPoints(call, target, 'day'),
+    week: readPoints(call, target, 'week'),
+    hostDay: seesHost ? readPoints(call, host, 'day') : withGaps([]),
+  });
+  const { day, week, hostDay } = parts;
   // Before 9.0, a day's history lags by up to an hour.
-  const stoppedLately = guest.status === 'stopped' && day.data.slice(-1).some(isMeasured);
+  const stoppedLately = guest.status === 'stopped' && day.slice(-1).some(isMeasured);
   const hour = stoppedLately ? await readPoints(call, target, 'hour') : withGaps([]);
   const lateEnd = observe(hour.data, 'guest').filter(({ kind }) => kind === 'end');
-  const own = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day.data, week.data, now)];
-  const shared = notableIn(host, hostDay.data, [])
-    .filter(({ observation }) => slowedGuest(observation, day.data))
+  const own = [...lateEnd.map((observation) => ({ observation, target })), ...notableIn(target, day, week, now)];
+  const shared = notableIn(host, hostDay, [])
+    .filter(({ observation }) => slowedGuest(observation, day))
     .map((found) => ({ ...found, isOfHost: true as const }));
 
   // A mild change of its own mustn't push out its node's trouble.
@@ -71,7 +72,7 @@ export async function readGuestHistory(
   const hosted = await Promise.all(lines.data.map((line) => (seesHost ? withHost(call, line) : withGaps(line))));
   return withGaps(
     hosted.map(({ data }) => data),
-    ...[day, week, hostDay, hour, notable, lines, ...hosted],
+    ...[gaps, hour, notable, lines, ...hosted],
   );
 }
 

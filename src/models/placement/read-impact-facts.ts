@@ -96,10 +96,7 @@ async function readNodeFacts(call: Call, target: DependencyTarget, inventory: In
   const { data, ...gaps } = await gather({
     guests: guestCoverage(call),
     placement: readPlacementOf(call, inventory, target.id),
-    jobs: hiddenAs(
-      'backup jobs',
-      attemptReading(() => readBackupJobs(call, inventory)),
-    ),
+    jobs: readJobs(call, inventory),
     replication: attemptReading(() => readReplication(call, inventory, undefined)),
     mappings: attemptReading(() => readMappings(call)),
   });
@@ -114,21 +111,17 @@ async function readNodeFacts(call: Call, target: DependencyTarget, inventory: In
 }
 
 async function readStorageFacts(call: Call, target: DependencyTarget, inventory: Inventory): Promise<Reading<ImpactFacts>> {
-  const [guests, jobs, storages] = await Promise.all([
-    guestCoverage(call),
-    attemptReading(() => readBackupJobs(call, inventory)),
-    attemptReading(() => readStorageDefinitions(call)),
-  ]);
+  const definitions = attemptReading(() => readStorageDefinitions(call));
+  const { data, ...gaps } = await gather({ guests: guestCoverage(call), jobs: readJobs(call, inventory), definitions });
+  const storages = await definitions;
   const names = [...new Set([...(storages.data ?? []).map((s) => s.storage), ...inventory.storages.map((s) => s.storage)])];
   requireKnown(target, names, storages);
   const hasServer = storages.data?.some(({ storage, server }) => storage === target.id && server !== undefined) === true;
   // The nodes' addresses only add a note on who serves the storage, so what is missing from them leaves no dependent out.
   const networks = hasServer ? await readNetworks(call, inventory) : undefined;
   return withGaps(
-    { target, inventory, jobs: jobs.data, storages: storages.data, networks: networks?.data },
-    guests,
-    deniedAsHidden(jobs, 'backup jobs'),
-    storages,
+    { target, inventory, jobs: data.jobs, storages: storages.data, networks: networks?.data },
+    gaps,
     othersOffline(inventory),
   );
 }
@@ -198,4 +191,8 @@ export function candidateGuests(facts: ImpactFacts): readonly Guest[] {
   if (target.kind !== 'storage') return inventory.guests;
   const limited = storages?.find((s) => s.storage === target.id)?.nodes ?? [];
   return limited.length === 0 ? inventory.guests : inventory.guests.filter((g) => limited.includes(g.node));
+}
+
+async function readJobs(call: Call, inventory: Inventory): Promise<Reading<ImpactFacts['jobs']>> {
+  return hiddenAs('backup jobs', await attemptReading(() => readBackupJobs(call, inventory)));
 }

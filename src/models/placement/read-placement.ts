@@ -1,11 +1,10 @@
-import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attemptReading,
-  deniedAsHidden,
   type Gaps,
   gather,
   hiddenAs,
-  NO_GAPS,
+  NOT_ASKED,
   type Reading,
   truncationGaps,
   withGaps,
@@ -167,19 +166,14 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
   const local = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copies = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => local.has(storage)));
   const isMapped = configs.some((config) => claimedDevices(config).some(({ mapping }) => mapping !== undefined));
-  const [mappings, cpus, space] = await Promise.all([
-    isMapped ? attemptReading(() => readMappings(call)) : undefined,
-    eachNode(call, configs.some((config) => dependsOnCpu(config, isMoving)) ? online : [], readNodeCpu),
-    eachNode(call, copies ? online : [], readFreeOn),
-  ]);
-  const data = {
-    configs: new Map(scan.configs.map(({ guest, config }) => [guest.vmid, config])),
-    mappings: mappings?.data,
-    cpus: new Map(cpus.results.map(({ item, data }) => [item, data])),
-    freeSpace: new Map(space.results.map(({ item, data }) => [item, data])),
-  };
-  const unread = unreadGuestGaps(scan.stoppedAfter, guests);
-  return withGaps(data, scan.gaps, unread, mappings ?? NO_GAPS, deniedAsHidden(cpus.gaps, 'node CPU models'), space.gaps);
+  const needsCpus = configs.some((config) => dependsOnCpu(config, isMoving));
+  const { data, ...gaps } = await gather({
+    mappings: isMapped ? attemptReading(() => readMappings(call)) : NOT_ASKED,
+    cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),
+    freeSpace: readByNode(call, copies ? online : [], readFreeOn),
+  });
+  const byGuest = new Map(scan.configs.map(({ guest, config }) => [guest.vmid, config]));
+  return withGaps({ configs: byGuest, ...data }, scan.gaps, unreadGuestGaps(scan.stoppedAfter, guests), gaps);
 }
 
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {

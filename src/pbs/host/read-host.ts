@@ -1,6 +1,6 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
 import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { ServerCall } from '../api/call.ts';
 import type { Privilege } from '../api/endpoints.ts';
@@ -42,21 +42,21 @@ export async function readHost(call: ServerCall): Promise<Reading<Host>> {
     rights.has(privilege, path)
       ? attempt({}, () => read(call))
       : withGaps(undefined, hiddenGaps([{ what: "the host's state", privilege, path }]));
-  const [version, status, services, zfsPools] = await Promise.all([
+  const [version, parts] = await Promise.all([
     call.get('/version', {}),
-    part('Sys.Audit', '/system/status', readStatus),
-    part('Sys.Audit', '/system/services', readServices),
-    part('Sys.Audit', '/system/disks', readZfsPools),
+    gather({
+      status: part('Sys.Audit', '/system/status', readStatus),
+      services: part('Sys.Audit', '/system/services', readServices),
+      zfsPools: part('Sys.Audit', '/system/disks', readZfsPools),
+    }),
   ]);
   const numbers = ['version', 'release'].flatMap((key) => textOf(rawOf(version.data)[key]) ?? []);
   const host = {
     version: textOf(numbers.join('.')),
     certificateExpires: version.certificateExpiresAt && version.certificateExpiresAt / 1000,
-    status: status.data,
-    services: services.data,
-    zfsPools: zfsPools.data,
+    ...parts.data,
   };
-  return withGaps(host, ...[status, services, zfsPools].map((gaps) => deniedAsHidden(gaps, "the host's state")));
+  return withGaps(host, deniedAsHidden(parts, "the host's state"));
 }
 
 async function readStatus(call: ServerCall): Promise<Host['status']> {

@@ -4,7 +4,7 @@ import { bool, bytes, list, percent, table, text } from '../../answer/spec.ts';
 import { formatBytes, shareOf, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { sizeOf } from '../../api/lenient.ts';
-import { mergeGaps } from '../../api/reading.ts';
+import { gather, mergeGaps } from '../../api/reading.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import type { FailoverVerdict } from '../../models/placement/capacity.ts';
 import { quorumWithout } from '../../models/placement/fencing.ts';
@@ -78,14 +78,14 @@ export async function newGuestAnswer(
   onNode?: string,
 ) {
   const { disk } = wish;
-  const [placement, live, guests, figures] = await Promise.all([
-    readPlacement(call, inventory),
-    readFreeSpace(call, disk === undefined ? [] : storages, inventory),
-    guestCoverage(call),
-    nodeCoverage(call, inventory),
-  ]);
-  const model = placement.data;
-  const { free, silent } = live.data;
+  const { data, ...gaps } = await gather({
+    figures: nodeCoverage(call, inventory),
+    guests: guestCoverage(call),
+    model: readPlacement(call, inventory),
+    live: readFreeSpace(call, disk === undefined ? [] : storages, inventory),
+  });
+  const { model } = data;
+  const { free, silent } = data.live;
   const roomy = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits }) => (fits ? [storage] : []));
   const stops = await readWriteStops(call, inventory, { storages: roomy, silent, node: onNode });
   const writable = new Map(free);
@@ -115,7 +115,7 @@ export async function newGuestAnswer(
       candidate_storages: storageRows?.slice(0, MAX_SPACES),
     },
     inExport: { candidate_storages: storageRows },
-    gaps: mergeGaps(figures, guests, placement, live, stops),
+    gaps: mergeGaps(gaps, stops),
     notes: [
       ...stoppedNotes(roomy, stops.data),
       ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),

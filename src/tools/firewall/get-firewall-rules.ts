@@ -2,7 +2,16 @@ import { z } from 'zod';
 import { entries, int, list, type RowOf, record, table, text } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { attempt, attemptReading, deniedAsHidden, errorOf, type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
+import {
+  attempt,
+  attemptReading,
+  deniedAsHidden,
+  errorOf,
+  gather,
+  mergeGaps,
+  NOT_ASKED,
+  type Problem,
+} from '../../api/reading.ts';
 import { macroPatterns } from '../../models/firewall/macros.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
@@ -95,47 +104,47 @@ export const getFirewallRules = defineTool({
     const wants = (section: Section): boolean => args.sections === undefined || args.sections.includes(section);
     const where = 'node' in level ? { node: level.node } : {};
     const hasNames = level.scope === 'cluster' || level.scope === 'guest';
-    const [options, rules, aliases, ipsets, macros, datacenter, config] = await Promise.all([
-      attempt(where, () => readFirewallOptions(call, level)),
-      attempt(where, () => readFirewallRules(call, level)),
-      wants('aliases') && hasNames ? attempt(where, () => readFirewallAliases(call, level)) : undefined,
-      wants('ipsets') && hasNames ? attemptReading(() => readIpSets(call, level), where) : undefined,
+    const optionsRead = attempt(where, () => readFirewallOptions(call, level));
+    const [own, macros, datacenter] = await Promise.all([
+      gather({
+        options: optionsRead,
+        rules: attempt(where, () => readFirewallRules(call, level)),
+        aliases: wants('aliases') && hasNames ? attempt(where, () => readFirewallAliases(call, level)) : NOT_ASKED,
+        ipsets: wants('ipsets') && hasNames ? attemptReading(() => readIpSets(call, level), where) : NOT_ASKED,
+        config: owner ? attempt(where, () => readGuestConfig(call, owner, { current: true })) : NOT_ASKED,
+      }),
       // The hundred or so macros are the same in every cluster, so they are read only on request.
-      args.sections?.includes('macros') === true ? attempt({}, () => readFirewallMacros(call)) : undefined,
-      level.scope === 'cluster' ? undefined : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
-      owner && attempt(where, () => readGuestConfig(call, owner, { current: true })),
+      args.sections?.includes('macros') === true ? attempt({}, () => readFirewallMacros(call)) : NOT_ASKED,
+      level.scope === 'cluster' ? NOT_ASKED : attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
     ]);
-    if (level.scope === 'vnet' && options.data === undefined && rules.data === undefined)
-      throw noVnet(level.vnet, options.problems);
+    const { options, rules, aliases, ipsets, config } = own.data;
+    if (level.scope === 'vnet' && options === undefined && rules === undefined)
+      throw noVnet(level.vnet, (await optionsRead).problems);
     // Show all security groups for the datacenter; for other levels, only the groups that their rules refer to.
-    const named = new Set((rules.data ?? []).filter((r) => r.type === 'group').map((r) => r.action));
+    const named = new Set((rules ?? []).filter((r) => r.type === 'group').map((r) => r.action));
     const groups =
       wants('groups') && (level.scope === 'cluster' || named.size > 0)
         ? await attemptReading(() => readSecurityGroups(call, level.scope === 'cluster' ? undefined : named))
-        : undefined;
-    const gapsIn = (readings: readonly (Gaps | undefined)[], of: string) =>
-      readings.flatMap((reading) => (reading === undefined ? [] : [deniedAsHidden(reading, `${of} firewall`)]));
-    const gaps = mergeGaps(
-      ...gapsIn([options, rules, aliases, ipsets, config], label),
-      ...gapsIn([datacenter, groups, macros], DATACENTER),
-    );
-    const state = stateOf(level, options.data, datacenter?.data, config?.data?.nics);
+        : NOT_ASKED;
+    const ofDatacenter = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
+    const gaps = mergeGaps(deniedAsHidden(own, `${label} firewall`), ofDatacenter);
+    const state = stateOf(level, options, datacenter.data, config?.nics);
     return {
-      headline: `${capitalise(label)} firewall: ${state.firewall}; ${ruleCount(rules.data)}`,
+      headline: `${capitalise(label)} firewall: ${state.firewall}; ${ruleCount(rules)}`,
       sections: {
         state: { level: label, ...state },
-        rules: wants('rules') ? rules.data?.map(ruleRow) : undefined,
-        options: wants('options') ? options.data : undefined,
-        group_rules: groups?.data?.flatMap(groupRows),
-        aliases: aliases?.data,
-        ipsets: ipsets?.data,
-        macros: macros?.data?.map((m) => ({ ...m, ports: macroPorts(m.macro) })),
+        rules: wants('rules') ? rules?.map(ruleRow) : undefined,
+        options: wants('options') ? options : undefined,
+        group_rules: groups.data?.flatMap(groupRows),
+        aliases,
+        ipsets,
+        macros: macros.data?.map((m) => ({ ...m, ports: macroPorts(m.macro) })),
       },
       gaps,
       notes,
       next: [
-        ...(rules.data?.some(isInvalid) ? [see('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
-        ...pathHint(level, config?.data?.nics),
+        ...(rules?.some(isInvalid) ? [see('check_health', 'area=firewall lists the invalid rules of all levels')] : []),
+        ...pathHint(level, config?.nics),
       ],
     };
   },

@@ -1,4 +1,4 @@
-import { attempt, complete, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { attempt, complete, gather, isNotApplicable, mergeGaps, NO_GAPS, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isAgentSilent } from '../../pve/api/http-error.ts';
 import {
@@ -67,29 +67,18 @@ export async function queryAgent(call: Call, guest: Guest, config: GuestConfig |
     const silent = await osRead.then(() => false, isAgentSilent);
     return { agent: report(silent ? 'not responding' : 'enabled'), live: undefined, gaps: os };
   }
-  const [live, fileSystems, hostName, users, timezone, clock, cpus] = await Promise.all([
-    query.network ? readVmAddresses(call, guest, config) : undefined,
-    attempt(where, () => readFileSystems(call, guest)),
-    query.everything ? attempt(where, () => readAgentHostName(call, guest)) : undefined,
-    query.everything ? attempt(where, () => readAgentUsers(call, guest)) : undefined,
-    query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : undefined,
-    query.everything ? attempt(where, () => readAgentClock(call, guest)) : readClockUnasked(call, guest),
-    query.everything ? attempt(where, () => readAgentCpus(call, guest)) : undefined,
-  ]);
-  const gaps: readonly (Gaps | undefined)[] = [os, live, fileSystems, hostName, users, timezone, clock, cpus];
-  return {
-    agent: report('responding', {
-      os: os.data,
-      fileSystems: fileSystems.data,
-      hostName: hostName?.data,
-      users: users?.data,
-      timezone: timezone?.data,
-      clockAhead: query.everything || isClockOff(clock.data) ? clock.data : undefined,
-      cpus: cpus?.data,
-    }),
-    live: live?.data,
-    gaps: mergeGaps(...gaps.filter((gap) => gap !== undefined)),
-  };
+  const { data, ...gaps } = await gather({
+    live: query.network ? readVmAddresses(call, guest, config) : NOT_ASKED,
+    fileSystems: attempt(where, () => readFileSystems(call, guest)),
+    hostName: query.everything ? attempt(where, () => readAgentHostName(call, guest)) : NOT_ASKED,
+    users: query.everything ? attempt(where, () => readAgentUsers(call, guest)) : NOT_ASKED,
+    timezone: query.everything ? attempt(where, () => readAgentTimezone(call, guest)) : NOT_ASKED,
+    clock: query.everything ? attempt(where, () => readAgentClock(call, guest)) : readClockUnasked(call, guest),
+    cpus: query.everything ? attempt(where, () => readAgentCpus(call, guest)) : NOT_ASKED,
+  });
+  const { live, clock, ...details } = data;
+  const clockAhead = query.everything || isClockOff(clock) ? clock : undefined;
+  return { agent: report('responding', { os: os.data, ...details, clockAhead }), live, gaps: mergeGaps(os, gaps) };
 }
 
 /** An agent can be set to refuse single commands. That is no problem for an answer that wasn't asked for the clock. */

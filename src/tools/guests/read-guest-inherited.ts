@@ -1,6 +1,6 @@
 /** The settings of a guest's node, storages and datacenter that apply to it. */
 
-import { attempt, attemptReading, deniedAsHidden, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type FirewallOptions, levelEnabled, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
@@ -37,23 +37,19 @@ export async function readInherited(
   const hasBridge = wants('network') && config?.nics.some(({ bridge }) => bridge !== undefined) === true;
   const isFiltered = details.firewall !== undefined && levelEnabled('guest', details.firewall);
   const keys = wants('agent') ? datacenterKeys(guest, details, call.now() / 1000) : [];
-  const [dns, network, definitions, firewall, options] = await Promise.all([
-    hasDns ? attempt({ node }, () => readDns(call, node)) : NOT_ASKED,
-    hasBridge ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
-    wants('disks') && config !== undefined ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
-    isFiltered ? attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED,
-    keys.length > 0 ? attempt({}, () => readDatacenterOptions(call)) : NOT_ASKED,
-  ]);
-  const ofDatacenter = [...(options.data?.values ?? [])].flatMap(([key, value]) =>
+  const inherited = 'settings that it inherits';
+  const { data, ...gaps } = await gather({
+    dns: hiddenAs(inherited, hasDns ? attempt({ node }, () => readDns(call, node)) : NOT_ASKED),
+    firewall: hiddenAs(inherited, isFiltered ? attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })) : NOT_ASKED),
+    network: hasBridge ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+    definitions: wants('disks') && config !== undefined ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
+    options: keys.length > 0 ? attempt({}, () => readDatacenterOptions(call)) : NOT_ASKED,
+  });
+  const { options, ...settings } = data;
+  const ofDatacenter = [...(options?.values ?? [])].flatMap(([key, value]) =>
     keys.includes(key) ? [`${key} (${value}) from the datacenter`] : [],
   );
-  return withGaps(
-    { dns: dns.data, network: network.data, definitions: definitions.data, firewall: firewall.data, ofDatacenter },
-    deniedAsHidden(mergeGaps(dns, firewall), 'settings that it inherits'),
-    network,
-    definitions,
-    options,
-  );
+  return withGaps({ ...settings, ofDatacenter }, gaps);
 }
 
 function datacenterKeys({ haState }: Guest, { tasks = [] }: GuestDetails, now: number): readonly string[] {

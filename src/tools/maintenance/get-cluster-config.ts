@@ -12,6 +12,7 @@ import {
   NO_GAPS,
   NOT_ASKED,
   type Reading,
+  withGaps,
 } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../../pve/inventory/read-cluster-status.ts';
@@ -104,18 +105,12 @@ export const getClusterConfig = defineTool({
     const read = <T>(section: Section, reader: () => Promise<Reading<T>>) => (wanted.has(section) ? reader() : NOT_ASKED);
     const { data, ...gaps } = await gather({
       options: wanted.has('options') || wanted.has('notes') ? readOptions(call) : NOT_ASKED,
-      corosync: hiddenAs(
-        'corosync configuration',
-        read('corosync', () => readCorosync(call)),
-      ),
+      corosync: read('corosync', () => hiddenAs('corosync configuration', readCorosync(call))),
       notifications: hiddenAs(
         'notification targets and matchers',
         read('notifications', () => ifSupported(() => readNotifications(call, named.has('notifications')))),
       ),
-      metrics: hiddenAs(
-        'metric servers',
-        read('metrics', () => readMetrics(call, named.has('metrics'))),
-      ),
+      metrics: read('metrics', () => hiddenAs('metric servers', readMetrics(call, named.has('metrics')))),
       realms: read('realms', () => attempt({}, () => readRealms(call))),
       syncs: hiddenAs(
         'realm syncs',
@@ -264,27 +259,22 @@ interface Acme {
 
 /** Reading ACME plugins requires Sys.Modify, so they are skipped if the token lacks it. */
 async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
-  const [accounts, directories, may] = await Promise.all([
-    attempt({}, () => readAcmeAccounts(call)),
-    detailed ? attempt({}, () => readAcmeDirectories(call)) : NOT_ASKED,
-    attempt({}, () => call.rights.has('Sys.Modify', '/')),
-  ]);
-  if (may.data !== true) {
+  const { data, ...gaps } = await gather({
+    accounts: attempt({}, () => readAcmeAccounts(call)),
+    authorities: detailed ? attempt({}, () => readAcmeDirectories(call)) : NOT_ASKED,
+    may: attempt({}, () => call.rights.has('Sys.Modify', '/')),
+  });
+  const { may, ...acme } = data;
+  if (may !== true) {
     const hidden: Gaps = {
       ...NO_GAPS,
       coverage: 'partial',
       hidden: [{ what: 'ACME plugins', privilege: 'Sys.Modify', path: '/' }],
     };
-    return {
-      data: { accounts: accounts.data, authorities: directories.data, plugins: undefined },
-      ...mergeGaps(accounts, directories, may, hidden),
-    };
+    return withGaps({ ...acme, plugins: undefined }, gaps, hidden);
   }
   const plugins = await attempt({}, () => readAcmePlugins(call));
-  return {
-    data: { accounts: accounts.data, authorities: directories.data, plugins: plugins.data },
-    ...mergeGaps(accounts, directories, may, plugins),
-  };
+  return withGaps({ ...acme, plugins: plugins.data }, gaps, plugins);
 }
 
 async function readModels(call: Call) {

@@ -1,9 +1,11 @@
 import { isoTime } from '../../answer/units.ts';
-import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
   deniedAsHidden,
+  gather,
+  hiddenAs,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -95,7 +97,9 @@ export async function readTimelineSources(
   const nodes = online.filter((node) => node === (query.node ?? guest?.node ?? node));
   const guests = (guest === undefined ? inventory.guests : [guest]).filter(({ template }) => !template);
   const booted = inventory.nodes.filter(({ node, uptime = 0 }) => nodes.includes(node) && inventory.readAt - uptime >= from);
-  const [tasks, log, ha, replication, metrics, crashes, coverage, updates] = await Promise.all([
+  const bootedNodes = booted.map(({ node }) => node);
+  const mayUseHa = guest === undefined || guest.haState !== undefined;
+  const [tasks, log, others] = await Promise.all([
     // The guest may have been on another node at the time, so don't restrict the search to its current node.
     attemptReading(() =>
       readTasks(call, inventory, {
@@ -106,18 +110,21 @@ export async function readTimelineSources(
         perNode: TASKS_PER_NODE,
       }),
     ),
-    guest === undefined && call.journal !== 'needs-logs' ? readLog(call, from) : undefined,
-    guest === undefined || guest.haState !== undefined ? attempt({}, () => readHaStatus(call)) : undefined,
-    attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
-    readAllMetrics(call, inventory, query),
-    readCrashes(
-      call,
-      inventory,
-      booted.map(({ node }) => node),
-    ),
-    guestCoverage(call),
-    eachNode(call, nodes, (_, node) => readAptRuns(call, node, query)),
+    guest === undefined && call.journal !== 'needs-logs' ? readLog(call, from) : NOT_ASKED,
+    gather({
+      crashes: readCrashes(call, inventory, bootedNodes),
+      ha: hiddenAs('HA status', mayUseHa ? attempt({}, () => readHaStatus(call)) : NOT_ASKED),
+      replication: attemptReading(() => readReplication(call, inventory, query.node ?? guest?.node)),
+      metrics: hiddenAs('metrics', readAllMetrics(call, inventory, query)),
+      updates: hiddenAs(
+        'package updates',
+        readByNode(call, nodes, (_, node) => readAptRuns(call, node, query)),
+      ),
+      // If the token can't see a guest, it can't see that guest's replication jobs either.
+      coverage: guestCoverage(call),
+    }),
   ]);
+  const { crashes, ha, replication, metrics, updates } = others.data;
   const runs = foldRoutine(tasks.data?.tasks ?? [], to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   const explain = runs.map(({ last }) => last);
   const quote = guest && tasks.data?.tasks.find(isTroubled);
@@ -126,7 +133,7 @@ export async function readTimelineSources(
     readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
     guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
     readTaskOrigins(call, inventory, inPeriod, query),
-    readWhereabouts(call, inventory, query, { tasks: inPeriod, ha: ha?.data, crashes: crashes.data }),
+    readWhereabouts(call, inventory, query, { tasks: inPeriod, ha, crashes }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
     readHangs(
       call,
@@ -147,7 +154,8 @@ export async function readTimelineSources(
     const isDueAtBoot = digest.node === guest.node && startsByItself(config.data, guest);
     return focused(digest, { guest, subject, tasks: there, isDueAtBoot, wasThere: (time) => wasOn(digest.node, time) });
   });
-  const jobs = replication.data?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
+  const jobs = replication?.jobs.filter((r) => guest === undefined || r.job.vmid === guest.vmid);
+  const configGaps = digests.length > 0 ? config : NO_GAPS;
   return {
     data: {
       tasks: tasks.data?.tasks,
@@ -155,39 +163,21 @@ export async function readTimelineSources(
       causes: evidence.data.causes,
       excerpt: evidence.data.excerpt,
       jobBackups: backups.data,
-      log: log?.data,
+      log: log.data,
       digests: picked,
       hosts,
       wasOn,
       fencings,
       origins: origins.data,
-      crashes: crashes.data,
-      ha: ha?.data,
+      crashes,
+      ha,
       replication: jobs,
-      metrics: metrics.data,
+      metrics,
       deaths: deaths.data,
       hangs: hangs.data,
-      updates: updates.results.flatMap(({ data }) => data),
+      updates: [...updates.values()].flat(),
     },
-    ...mergeGaps(
-      tasks,
-      evidence,
-      backups,
-      log ?? NO_GAPS,
-      origins,
-      whereabouts,
-      digests.length > 0 ? config : NO_GAPS,
-      inFocus,
-      deaths,
-      hangs,
-      crashes,
-      deniedAsHidden(ha ?? NO_GAPS, 'HA status'),
-      replication,
-      deniedAsHidden(metrics, 'metrics'),
-      deniedAsHidden(updates.gaps, 'package updates'),
-      // If the token can't see a guest, it can't see that guest's replication jobs either.
-      coverage,
-    ),
+    ...mergeGaps(tasks, evidence, backups, log, origins, whereabouts, configGaps, inFocus, deaths, hangs, others),
   };
 }
 
