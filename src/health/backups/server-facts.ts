@@ -3,6 +3,7 @@
 import { isOutOfTime, within } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
+import type { ObjectReadings } from '../../findings/readings.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
 import {
@@ -28,7 +29,7 @@ import {
   unknownIfEmpty,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
-import { COMPLETE, NO_READINGS } from '../engine/readings.ts';
+import { EXTRA, LISTING } from '../engine/readings.ts';
 
 /** The part of the call's time that the backup servers get, so that a slow one doesn't hold up the answer about the cluster. */
 const SHARE = { brief: 1 / 2, whole: 3 / 4 };
@@ -102,9 +103,15 @@ function lateGroupsOf({ survey, groups }: ServerReport): readonly ServerGroup[] 
   return groups.filter(({ snapshots }) => snapshots === undefined).map(({ group }) => group);
 }
 
-function partFact(what: string, part: ReportPart, use: FactUse<readonly ServerReport[]>): FactEntry<readonly ServerReport[]> {
+function partFact(
+  what: string,
+  part: ReportPart,
+  readingsOf: (report: ServerReport) => readonly ObjectReadings[],
+  mustList?: 'object',
+): FactEntry<readonly ServerReport[]> {
   return {
-    ...use,
+    when: 'at once',
+    readings: { mustList, objects: (reports) => reports.flatMap(readingsOf) },
     what,
     async read(context) {
       if (backupServersOf(context.call).length === 0) return ABSENT;
@@ -142,24 +149,12 @@ function wholeFact<T>(pick: (reading: ServerReading) => T | undefined, use: NoIn
 }
 
 export const backupServerFacts = {
-  unreadServers: wholeFact(({ unread }) => unread, { when: 'at once', readings: COMPLETE }),
-  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt, { when: 'at once', readings: NO_READINGS }),
-  serverDatastores: partFact("backup servers' datastores", 'datastores', {
-    when: 'at once',
-    readings: { mustList: 'object', objects: (reports) => reports.flatMap(datastoreReadings) },
-  }),
-  serverJobs: partFact("backup servers' jobs", 'jobs', {
-    when: 'at once',
-    readings: { objects: (reports) => reports.flatMap(jobReadings) },
-  }),
-  serverSnapshots: partFact("backup servers' snapshots", 'backups', {
-    when: 'at once',
-    readings: { objects: (reports) => reports.flatMap(groupReadings) },
-  }),
-  serverHosts: partFact("backup servers' hosts", 'host', {
-    when: 'at once',
-    readings: { mustList: 'object', objects: (reports) => reports.flatMap(hostReadings) },
-  }),
+  unreadServers: wholeFact(({ unread }) => unread, LISTING),
+  nextGroupPage: wholeFact(({ stoppedAt }) => stoppedAt, EXTRA),
+  serverDatastores: partFact("backup servers' datastores", 'datastores', datastoreReadings, 'object'),
+  serverJobs: partFact("backup servers' jobs", 'jobs', jobReadings),
+  serverSnapshots: partFact("backup servers' snapshots", 'backups', groupReadings),
+  serverHosts: partFact("backup servers' hosts", 'host', hostReadings, 'object'),
 };
 
 type ServerFacts = { readonly [K in keyof typeof backupServerFacts]: Awaited<ReturnType<(typeof backupServerFacts)[K]['read']>> };
