@@ -35,3 +35,8 @@ test('a node that is rebooted twice and a round of updates are maintenance, and 
     `"4 migrations, the last 59 min ago: 2 from b by HA itself or ha-manager; 2 from a asked for by mover@pve"`,
   );
 });
+
+test('a failed migration uses up its request', () => {
+  const failed = thereAndBack(HOUR).map((one) => (one.type === 'qmigrate' ? task(one.type, { ...one, state: 'failed' }) : one));
+  expect(movesIn(failed, 0).map(({ askedBy }) => askedBy)).toEqual([undefined, 'mover@pve']);
+});

@@ -37,9 +37,11 @@ test.each([
   ['the host', { actual: GIB }],
   ['the guest', { actual: GIB, total_mem: GIB, free_mem: GIB / 2 }],
 ])('before release 9, the live status shows that %s reports the figure', async (reporter, ballooninfo) => {
-  const vms = [{ cached: { memhost: undefined }, live: { memhost: undefined, ballooninfo } }];
+  const vms = [{ cached: { memhost: undefined }, live: { mem: 0.99 * GIB, memhost: undefined, ballooninfo } }];
   const { answer } = await askLive({ vms }, 'get_guest_status', { vmid: 100 });
   expect(answer['status']).toMatchObject({ mem_reported_by: expect.stringContaining(reporter) });
+  const { text } = await askLive({ vms, form: 'text' }, 'get_guest', { vmid: 100 });
+  expect(text.includes("the host's view")).toBe(reporter === 'the host');
 });
 
 test('a list of containers has no note on ballooning', async () => {

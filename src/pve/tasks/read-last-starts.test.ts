@@ -12,7 +12,7 @@ test.each([
   [['qmigrate', 'qmstart'], undefined],
   [['vzrollback', 'vzstart'], undefined],
   [['qmreboot', 'qmstart'], 'qmreboot'],
-  [['qmcreate', 'qmdestroy', 'qmstart'], undefined],
+  [['qmcreate', 'qmstart'], undefined],
   // A clone's task has the VMID of its source.
   [['qmdestroy', 'qmstart'], undefined],
   [[], undefined],
@@ -37,4 +37,8 @@ test.each([
   ['qmshutdown', undefined],
 ])('after a failed %s, the standing start is %s', (type, expected) => {
   expect(standingStart(DOWN, [task(type, { state: 'failed' }), task('qmstart')], NOW)?.type).toBe(expected);
+});
+
+test("a backup job's lock explains a stop, though the job is no task of the guest", () => {
+  expect(standingStart({ ...DOWN, lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
 });
