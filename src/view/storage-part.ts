@@ -88,8 +88,8 @@ function heading(first: Row): string {
   const host = text(first, 'node') ?? text(first, 'server');
   const name = host === undefined ? nameOf(first) : `${nameOf(first)} on ${host}`;
   const left = timeLeft(first);
-  if (failsWrites(first)) return `${name} is ${text(first, 'state')}`;
   if (left <= 0) return `${name} is full`;
+  if (failsWrites(first)) return `${name} is ${text(first, 'state')}`;
   if (left < DAY / 2) return `${name} will be full today`;
   // Without a forecast, "none fills up" would go further than the evidence.
   if (left >= FORECAST_REACH) return `the fullest is ${name}, at ${Math.round(number(first, 'used_pct') ?? 0)}%`;

@@ -91,7 +91,7 @@ export const storageSpaceChecks: readonly Check[] = [
             severity: gradeFullness(s, severity, outlook, users, by),
             evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
             remark: waste?.remark,
-            ...fullStorageAdvice(s, isReserved),
+            ...fullStorageAdvice(s, outlook?.free, isReserved),
             causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
           },
         ];
@@ -264,9 +264,10 @@ export function outlookOf(storage: Storage, outlooks: readonly StorageForecast[]
 }
 
 /** @param isReserved whether VM disks have their space set aside, and so can still be written */
-function fullStorageAdvice({ plugin, used, total }: Storage, isReserved: boolean): StateAdvice {
+function fullStorageAdvice({ plugin, used, total }: Storage, free: number | undefined, isReserved: boolean): StateAdvice {
   const byKind = plugin === 'pbs' ? DATASTORE_FILLING : {};
-  if (!isUsedUp(used, total)) return byKind;
+  // Root may still be able to write to a file system's reserve.
+  if (!isUsedUp(used, total)) return free === 0 ? { ...byKind, stopsWrites: 'some' } : byKind;
   return plugin === 'lvmthin' ? THIN_POOL_FULL : { ...byKind, stopsWrites: isReserved ? 'some' : 'all' };
 }
 

@@ -6,8 +6,9 @@ import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { type Dependencies, readDependencies } from '../../pve/needs/read-dependencies.ts';
+import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
-import type { SilentStorage } from '../../pve/storage/read-space.ts';
+import type { LiveState } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -44,9 +45,8 @@ const CONCLUSIVE: ReadonlySet<string> = new Set(
   SCREENING.filter(({ uses, also }) => [...uses, ...also].every((name) => AT_HAND.has(name))).map(({ id }) => id),
 );
 
-interface StorageList {
+interface StorageList extends Partial<LiveState> {
   readonly storages: readonly Storage[];
-  readonly silent?: readonly SilentStorage[];
   /** The only node to look from. */
   readonly node?: string | undefined;
 }
@@ -71,9 +71,10 @@ export async function readWriteStops(
 export async function examineStorages(
   call: Call,
   inventory: Inventory,
-  { storages, silent = [], node }: StorageList,
+  list: StorageList,
   wanted: 'verdicts' | 'causes',
 ): Promise<Reading<ExaminedStorages>> {
+  const { storages, silent = [], node } = list;
   const nodesOf = (storage: Storage) => storage.nodes.filter((name) => (node ?? name) === name);
   const concerns = (found: Judged, storage: Storage, from: string): boolean =>
     isAbout(found, { kind: 'storage', name: storage.storage, node: from, isOnRoot: isOnRoot(storage, inventory.nodes) });
@@ -84,13 +85,14 @@ export async function examineStorages(
   const available = storages.filter(({ state }) => state === 'available');
   const pools = await readPools(call, inventory, available, unique(available.flatMap(nodesOf)).filter(canBeAsked));
   const [verdict, logged] = await Promise.all([
-    screen(call, inventory, silent, pools.data),
+    screen(call, inventory, list, pools.data),
     readWithLoggedStates(call, pools.data),
   ]);
   const screened = distinctFindings(verdict.findings);
   const findings = screened.filter((found) => storages.some((one) => nodesOf(one).some((from) => concerns(found, one, from))));
   const operations = findings.flatMap((found) =>
     storages.flatMap((storage) => {
+      if (wanted === 'verdicts' && !mayBeOnlyReserved(storage)) return [];
       const from = nodesOf(storage).find((name) => canBeAsked(name) && concerns(found, storage, name));
       return from === undefined ? [] : [{ node: from, storages: [storage.storage] }];
     }),
@@ -99,16 +101,21 @@ export async function examineStorages(
   const onBadPools = ofPools
     .flatMap((found) => [...pools.data.values()].flatMap((ofNode) => storagesAffectedBy(found, ofNode)))
     .map((place) => ({ node: place.node, storages: [place.storage] }));
-  const suspects = wanted === 'causes' ? [...onBadPools, ...logged.data, ...operations] : logged.data;
+  const suspects = [...(wanted === 'causes' ? onBadPools : []), ...logged.data, ...operations];
   const home = inventory.nodes.length === 1 ? inventory.nodes[0]?.node : node;
   const examined = await examineOperations(call, inventory, suspects, { home, withoutNode: true });
   const conclusive = findings.filter(({ check }) => CONCLUSIVE.has(check.id));
   const all = distinctFindings([...examined.data.findings, ...conclusive]);
-  const judged = [...pools.data.values()].flatMap((ofNode) =>
-    writeStopsOf(ofNode, [...all, ...verdict.findings, ...verdict.accepted]),
-  );
+  // What was examined in full replaces the first look at it.
+  const latest = [...distinctFindings([...all, ...screened]), ...verdict.accepted];
+  const judged = [...pools.data.values()].flatMap((ofNode) => writeStopsOf(ofNode, latest));
   const stops = [...judged, ...examined.data.dependencies.flatMap(({ writeStop }) => writeStop ?? [])];
   return withGaps({ ...examined.data, findings: all, stops }, examined, pools, logged);
+}
+
+/** Only its guests tell whether a full ZFS storage stops writes, or has merely set all its space aside for them. */
+function mayBeOnlyReserved({ plugin, sparse, used, total }: Storage): boolean {
+  return plugin === 'zfspool' && sparse !== true && isUsedUp(used, total);
 }
 
 /** What the storages rest on, node by node. */
@@ -133,7 +140,7 @@ async function readPools(
 async function screen(
   call: Call,
   inventory: Inventory,
-  silent: readonly SilentStorage[],
+  { silent = [], free }: StorageList,
   pools: ReadonlyMap<string, Dependencies>,
 ): Promise<HealthVerdict> {
   const focus = { node: undefined, vmid: undefined };
@@ -142,8 +149,10 @@ async function screen(
   const hasCeph = [...pools.values()].some(({ list }) => list.some(({ kind }) => kind === 'Ceph'));
   const needed = new Set([...AT_HAND].filter((name) => hasCeph || !OF_CEPH.includes(name)));
   const scope = { ...focus, base, subject, deep: false, budget: NO_BUDGET, advice: compareAdvice([], undefined) };
+  const outlooks = [...(free ?? [])].map(([storage, bytes]) => ({ storage, free: bytes, forecast: undefined }));
+  const live = { silentStorages: { data: silent, omissions: [] }, fillings: { data: outlooks, omissions: [] } };
   const [{ facts }, { entries: acceptances }] = await Promise.all([
-    readHealthFacts(call, needed, scope, { ...poolFacts(pools), silentStorages: { data: silent, omissions: [] } }),
+    readHealthFacts(call, needed, scope, { ...poolFacts(pools), ...live }),
     readAcceptedEntries(call, inventory),
   ]);
   const by = checkContext(call.now(), call.session.health.thresholds);

@@ -123,7 +123,7 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** Reports anything that prevents jobs from writing to their storages. */
+/** Reports the jobs' storages that are unreachable or full. To stay cheap, the list doesn't read the pools beneath them. */
 async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
   // A job runs on the nodes that host its guests, so only those nodes need access to the storage.
   const writers = (storage: Storage): readonly BackupJob[] => {

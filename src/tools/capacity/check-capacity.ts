@@ -151,11 +151,8 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       : { data: [], ...NO_GAPS },
   ]);
   const { free, silent } = space.data;
-  const stops = await readWriteStops(call, inventory, {
-    storages: wanted.map((s) => withLiveState(s, silent)),
-    silent,
-    node: onNode,
-  });
+  const storages = wanted.map((s) => withLiveState(s, silent));
+  const stops = await readWriteStops(call, inventory, { storages, free, silent, node: onNode });
   const forecasts = forecastStorages(histories.data, free).filter(({ storage }) => wanted.includes(storage));
   const model = placement?.data;
   const outlooks = model === undefined ? [] : outlooksOf(model).filter((n) => onNode === undefined || n.node === onNode);

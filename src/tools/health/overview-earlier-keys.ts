@@ -5,6 +5,7 @@ import { shareOf } from '../../answer/units.ts';
 import { byText, vmidOf } from '../../api/lenient.ts';
 import { optional, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
+import { outlookOf } from '../../health/storage/storage-space.ts';
 import { writeStopsOf } from '../../health/subject/write-stops.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { dependenciesOf } from '../../pve/needs/dependencies.ts';
@@ -46,7 +47,7 @@ export const EARLIER = {
         nodes: list(),
         state: text(),
         used: percent(),
-        free: bytes('unused, with any reserve; list_storage shows what can be written'),
+        free: bytes('at most; list_storage shows what can be written'),
         total: bytes(),
       }),
     ),
@@ -98,7 +99,7 @@ function writeStopsIn({ inventory, facts, verdict }: Examination): readonly Writ
 
 /** The unreachable and the fullest storages; the running and the failed tasks. */
 export function earlierSections(examination: Examination) {
-  const { storages, running, ended } = examination.facts;
+  const { storages, fillings, running, ended } = examination.facts;
   const stops = writeStopsIn(examination);
   const all = storages.data ?? [];
   const nodesOf = ({ shared, nodes }: Storage): readonly string[] => (shared ? ['shared'] : nodes);
@@ -109,11 +110,11 @@ export function earlierSections(examination: Examination) {
     ),
   ].map(([storage, same]) => ({ storage, nodes: same.flatMap(nodesOf), state: 'inactive' }));
   const fullest = all
-    .flatMap((s) =>
-      s.state === 'available' && s.total !== undefined && s.used !== undefined
-        ? [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), ...stateAndRoom(s, stops, Math.max(0, s.total - s.used)) }]
-        : [],
-    )
+    .flatMap((s) => {
+      if (s.state !== 'available' || s.total === undefined || s.used === undefined) return [];
+      const free = outlookOf(s, fillings.data)?.free ?? Math.max(0, s.total - s.used);
+      return [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), ...stateAndRoom(s, stops, free) }];
+    })
     .sort((a, b) => (b.used ?? 0) - (a.used ?? 0));
   const failed = ended.data?.filter(({ state }) => state === 'failed') ?? [];
   return {

@@ -101,12 +101,8 @@ export const listStorage = defineTool({
     const { silent, isConfirmed } = live.data;
     const matching = reported.map((s) => withLiveState(s, silent));
     const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
-    const { data: examined, ...unexamined } = await examineStorages(
-      call,
-      inventory,
-      { storages: candidates, silent, node },
-      'causes',
-    );
+    const listed = { ...live.data, storages: candidates, node };
+    const { data: examined, ...unexamined } = await examineStorages(call, inventory, listed, 'causes');
     const stateOf = (storage: Storage): string => stateAndRoom(storage, examined.stops).state;
     const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
     const free = new Map(found.map((s) => [s, stateAndRoom(s, examined.stops, live.data.free.get(s)).free]));
