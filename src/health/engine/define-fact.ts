@@ -6,6 +6,7 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
+import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isReachable, stateText } from '../../pve/inventory/node-state.ts';
 import { type Guest, type Inventory, type Node, onlineNodes } from '../../pve/inventory/read-inventory.ts';
@@ -71,6 +72,7 @@ export interface HealthScope {
   readonly after?: number | undefined;
   /** Only guests with a vmid up to and including this one. */
   readonly upTo?: number | undefined;
+  readonly judgeReplicas?: ReplicaJudge;
   /** Advice to show if a check needs data from every guest, but time runs out before all of them are read. */
   readonly advice: { readonly fullScan: string; readonly everyFirewall: string };
 }

@@ -36,11 +36,12 @@ export const haFacts = {
   placement: audited(
     'HA failover paths',
     4,
-    async ({ call, base: { inventory }, node, vmid, deep }) => {
+    async ({ call, base: { inventory }, node, vmid, deep, judgeReplicas }) => {
       const guests = inventory.guests.filter(
         (g) => (node === undefined || g.node === node) && (vmid === undefined || g.vmid === vmid),
       );
-      const review = await readHaReview(call, inventory, guests, deep || node !== undefined ? guests.length : undefined);
+      const most = deep || node !== undefined ? guests.length : undefined;
+      const review = await readHaReview(call, inventory, guests, judgeReplicas, most);
       // If everything was read and a verdict is still open, the checks must not pass for complete.
       const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];
       const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;

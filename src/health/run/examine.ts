@@ -16,6 +16,7 @@ import type { Check } from '../engine/define-check.ts';
 import { type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
 import { absencesAmong, type ReusedData, readHealthFacts } from '../engine/read-facts.ts';
 import { type GuestScan, guestsToScan } from '../engine/read-guests.ts';
+import { judgeReplicas } from '../subject/judge-targets.ts';
 import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
 import { readAcceptedEntries, shownTo } from './read-accepted.ts';
 import { compareAdvice } from './select-checks.ts';
@@ -60,7 +61,16 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
   const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
   const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
-    readHealthFacts(call, needed, { ...place, after, upTo, deep, brief, budget, advice: compareAdvice(checks, node) }),
+    readHealthFacts(call, needed, {
+      ...place,
+      after,
+      upTo,
+      deep,
+      brief,
+      budget,
+      judgeReplicas,
+      advice: compareAdvice(checks, node),
+    }),
   ]);
   const { inventory } = current;
   const by = checkContext(call.now(), health.thresholds);

@@ -25,19 +25,24 @@ export interface HaReview {
   readonly recoveries: readonly Recovery[];
 }
 
+/** Adds the checks' verdicts on the storages of these guests' replicas. The checks lie above the model, so it is passed in. */
+export type ReplicaJudge = (call: Call, model: Model, guests: readonly Guest[]) => Promise<Reading<Model>>;
+
 /** @param guests those to review; the ones that HA doesn't manage are skipped */
 export async function readHaReview(
   call: Call,
   inventory: Inventory,
   guests: readonly Guest[],
+  judgeReplicas: ReplicaJudge | undefined,
   most = MAX_HA_GUESTS,
 ): Promise<Reading<HaReview>> {
   const managed = guests.filter(({ haState }) => isManaged(haState));
   const query = inventory.nodes.length > 1 ? { guests: managed.slice(0, most) } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
+  const judged = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);
   const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');
   const why = `only ${most} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
-  return withGaps(reviewHa(model, managed), gaps, truncationGaps(managed.length > most, why));
+  return withGaps(reviewHa(judged.data, managed), gaps, judged, truncationGaps(managed.length > most, why));
 }
 
 export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {

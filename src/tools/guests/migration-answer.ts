@@ -2,6 +2,7 @@
 
 import { bytes, record, table, text, whole } from '../../answer/spec.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { judgeTargets } from '../../health/subject/judge-targets.ts';
 import { describeRecovery } from '../../models/placement/loss-text.ts';
 import { effectOf, isStopped, type Migration, migrationOf, type TargetNode } from '../../models/placement/migration.ts';
 import { memoryNote } from '../../models/placement/model.ts';
@@ -9,7 +10,6 @@ import { readPlacement } from '../../models/placement/read-placement.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
-import { judgeTargets } from '../common/judge-targets.ts';
 
 export const migrationOutput = {
   migration: record({
@@ -36,7 +36,7 @@ export async function readMigration(call: Call, guest: Guest, inventory: Invento
   const guests = isBase ? inventory.guests.filter(({ node, type }) => node === guest.node && type === 'qemu') : [guest];
   const query = isOnline(inventory.nodes, guest.node) ? { guests, moving: [guest] } : {};
   const { data: model, ...gaps } = await readPlacement(call, inventory, query);
-  const open = migrationOf(model, guest).targets.filter(({ live, offline }) => live !== 'no' || offline !== 'no');
+  const open = migrationOf(model, guest).targets.filter((to) => to.live !== 'no' || to.offline !== 'no' || to.recovery !== 'no');
   const nodes = open.map(({ host }) => host.node);
   const judged = await judgeTargets(call, model, [guest], nodes);
   return withGaps(migrationOf(judged.data, guest), gaps, judged, offlineGaps(inventory, new Set([guest.node])));

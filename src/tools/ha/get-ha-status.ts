@@ -2,6 +2,7 @@ import { bool, duration, int, list, long, prose, record, table, text } from '../
 import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
+import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { isRestless, movesText, readRecentMoves } from '../../models/placement/ha-moves.ts';
 import { type HaOutlook, haOutlookOf } from '../../models/placement/ha-outlook.ts';
 import { readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha-review.ts';
@@ -94,7 +95,8 @@ export const getHaStatus = defineTool({
     const [ha, inventory] = await Promise.all([readHa(call, 'all'), attempt({}, () => readInventory(call))]);
     const { status, rules, groups, placement } = ha.data;
     const isUsed = inventory.data?.guests.some(({ haState }) => isManaged(haState)) === true;
-    const review = inventory.data && isUsed ? await readHaReview(call, inventory.data, inventory.data.guests) : undefined;
+    const review =
+      inventory.data && isUsed ? await readHaReview(call, inventory.data, inventory.data.guests, judgeReplicas) : undefined;
     const outlook = review && haOutlookOf(review.data);
     const moves = review === undefined ? NOT_ASKED : await readRecentMoves(call, review.data);
     const movesOf = ({ vmid }: HaResource) => moves.data?.ofGuests.get(vmid);

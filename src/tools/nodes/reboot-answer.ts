@@ -7,6 +7,7 @@ import { propertiesOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { Found } from '../../findings/check.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
+import { judgeTargets, storagesUsedBy } from '../../health/subject/judge-targets.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import { unseenServersNote } from '../../models/placement/lost-storages.ts';
 import { configuredGuests, memoryNote } from '../../models/placement/model.ts';
@@ -36,7 +37,6 @@ import { describeServer } from '../../pve/storage-map/map-text.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { judgeTargets, storagesUsedBy } from '../common/judge-targets.ts';
 
 const POLICIES: Readonly<Record<ShutdownPolicy, string>> = {
   migrate: 'HA moves its guests away first, and the shutdown waits until all have left',

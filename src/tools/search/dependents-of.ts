@@ -1,6 +1,7 @@
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { dependentGuest } from '../../models/placement/dependent-guests.ts';
 import { type Dependent, dependentObjects, impactNext, impactNotes } from '../../models/placement/impact.ts';
 import { describeLostStorages } from '../../models/placement/loss-text.ts';
@@ -17,11 +18,10 @@ import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
-import { onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { judgeTargets } from '../common/judge-targets.ts';
 
 /** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, as cursor paging requires. */
 const RUNNING = 1;
@@ -37,15 +37,11 @@ export interface Dependents {
   readonly next: readonly Words[];
 }
 
-/** HA can't start a guest from a replica whose storage takes no writes. */
 async function withJudgedReplicas(call: Call, facts: Reading<ImpactFacts>): Promise<Reading<ImpactFacts>> {
-  const { loss, target, inventory, replication = [] } = facts.data;
+  const { loss, target } = facts.data;
   if (loss === undefined) return facts;
-  const guests = inventory.guests.filter(
-    ({ node, vmid }) => node === target.id && replication.some(({ job }) => job.vmid === vmid),
-  );
-  const nodes = onlineNodes(inventory).filter((node) => node !== target.id && replication.some(({ job }) => job.target === node));
-  const judged = await judgeTargets(call, loss.model, guests, nodes);
+  const guests = loss.recoveries.map(({ guest }) => guest);
+  const judged = await judgeReplicas(call, loss.model, guests);
   return withGaps({ ...facts.data, loss: lossOf(judged.data, target.id) }, facts, judged);
 }
 

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { rowsOf } from '../../../src/api/lenient.ts';
+import { STOP_WORDS } from '../../../src/pve/storage/write-stop.ts';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { askLive } from '../../support/live-cluster.ts';
 import { GIB } from '../../support/small-cluster.ts';
@@ -73,17 +74,63 @@ test.each([
   expect(rowsOf(answer['reboot_guests']).flatMap(({ to }) => to ?? [])).toEqual(nodes);
 });
 
-test.each([
+describe.each([
   ['SUSPENDED', true],
   ['DEGRADED', false],
-])("a replica on a pool that is %s is an obstacle at a node's loss: %s", async (health, isObstacle) => {
-  const guests = { 100: { ha: 'started', replicas: { n2: {} }, config: { scsi0: 'tank:vm-100-disk-0,size=1G' } } };
-  const pools = { '/nodes/n2/disks/zfs': [{ name: 'tank', health }] };
-  const { text } = await askSmall(
-    { nodes: { n1: {}, n2: {}, n3: {} }, guests },
-    'search_inventory',
-    { depends_on: 'node:n1' },
-    pools,
-  );
-  expect(text.includes('takes no writes'), text).toBe(isObstacle);
+])('a replica on a pool that is %s', (health, isObstacle) => {
+  function ask(tool: string, args = {}, job = {}) {
+    const guests = { 100: { ha: 'started', replicas: { n2: job, n3: job }, config: { scsi0: 'tank:vm-100-disk-0,size=1G' } } };
+    const pools = [{ name: 'tank', health }];
+    return askSmall({ guests }, tool, args, { '/nodes/n2/disks/zfs': pools, '/nodes/n3/disks/zfs': pools });
+  }
+
+  test.each([
+    ['search_inventory', { depends_on: 'node:n1' }],
+    ['get_ha_status', {}],
+    ['check_health', { check: 'H13' }],
+    ['get_cluster_overview', {}],
+  ])(`hinders HA in %s: ${isObstacle}`, async (tool, args) => {
+    const { text } = await ask(tool, args);
+    expect(text.includes(STOP_WORDS.all), text).toBe(isObstacle);
+  });
+
+  test('is judged even if its failing job rules out a migration', async () => {
+    const job = { fail_count: 9, error: 'failed', last_sync: 1 };
+    const { structured } = await ask('get_guest', { vmid: 100, sections: ['migration'] }, job);
+    expect(structured).toMatchObject({ migration: { offline_migration: 'no', ha_recovery: isObstacle ? 'no' : 'risky' } });
+  });
+});
+
+/** The storage has 100 GiB, and holds a VM's disk. Its node has the pool `tank`. */
+function oneNodeWith(definition: { readonly type: string }, used: number, free: number, pool = {}) {
+  const storage = { storage: 'guests', content: 'images,backup' };
+  const space = { disk: used * GIB, maxdisk: 100 * GIB };
+  const responses = {
+    '/cluster/resources': [
+      { type: 'node', node: 'n1', status: 'online', maxmem: 64 * GIB, mem: GIB, maxcpu: 8 },
+      { type: 'qemu', vmid: 100, node: 'n1', status: 'running', maxmem: GIB },
+      { ...storage, ...space, type: 'storage', node: 'n1', plugintype: definition.type, status: 'available' },
+    ],
+    '/storage': [{ ...storage, ...definition }],
+    '/nodes/{node}/storage': [{ ...storage, active: 1, avail: free * GIB }],
+    '/nodes/{node}/disks/zfs': [{ name: 'tank', health: 'ONLINE', size: 100 * GIB, ...pool }],
+  };
+  return { vms: [{ config: { scsi0: 'guests:vm-100-disk-0' } }], responses };
+}
+
+const DIRECTORY = { type: 'dir', path: '/tank/dump' };
+
+test.each([
+  ['a pool that is reserved for VM disks', 'available', oneNodeWith(ZFS, 100, 0, { alloc: 20 * GIB })],
+  ['a pool that is full of data', 'unwritable', oneNodeWith(ZFS, 100, 0, { alloc: 97 * GIB })],
+  ['a file system with only its reserve left', 'impaired', oneNodeWith(DIRECTORY, 95, 0)],
+  ['a file system with a little room', 'available', oneNodeWith(DIRECTORY, 95, 1)],
+])('%s is %s', async (_, state, cluster) => {
+  for (const tool of ['list_storage', 'check_capacity', 'get_cluster_overview']) {
+    const { answer } = await askLive(cluster, tool, {});
+    expect(
+      rowsOf(answer['storages']).map((row) => row['state'] ?? 'available'),
+      tool,
+    ).toEqual([state]);
+  }
 });

@@ -1,9 +1,10 @@
 import { type Reading, withGaps } from '../../api/reading.ts';
-import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { configuredGuests, type Model, modelOf } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { readWriteStops } from './examine-storages.ts';
 
 /** Gives a model the checks' verdicts on the local storages that these guests would need on these nodes. */
 export async function judgeTargets(
@@ -25,8 +26,15 @@ export async function judgeTargets(
   return withGaps(modelOf({ ...model.facts, writeStops: stops.data }), stops);
 }
 
+/** HA can't start a guest from a replica whose storage takes no writes. */
+export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
+  const replicated = guests.filter(({ vmid }) => model.replicas.has(vmid));
+  const replicas = replicated.flatMap(({ vmid }) => model.replicas.get(vmid) ?? []);
+  return judgeTargets(call, model, replicated, unique(replicas.flatMap(({ job }) => job.target ?? [])));
+}
+
 export function storagesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {
   const disks = configuredGuests(model, guests).flatMap(({ config }) => config.disks);
   const written = disks.filter(({ kind }) => kind !== 'cdrom');
-  return [...new Set(written.flatMap(({ storage }) => storage ?? []))];
+  return unique(written.flatMap(({ storage }) => storage ?? []));
 }
