@@ -139,10 +139,12 @@ describe.each<[seed: number, role: DemoRole]>([
   });
 
   test('all tools agree on used and free storage', async () => {
-    const storages = rows(await ask('list_storage'), 'storages').filter((s) => s['state'] === 'available');
+    const storages = rows(await ask('list_storage'), 'storages').filter((s) => typeof s['total_bytes'] === 'number');
     const forecast = rows(await ask('check_capacity'), 'storages');
     const figures = (list: readonly Row[]) =>
-      list.map((s) => [s['storage'], s['used_pct'], s['free_bytes'], s['total_bytes']].join(' ')).sort();
+      list
+        .map((s) => [s['storage'], s['state'] ?? 'available', s['used_pct'], s['free_bytes'], s['total_bytes']].join(' '))
+        .sort();
     expect(figures(forecast)).toEqual(figures(storages));
   });
 
