@@ -12,6 +12,7 @@ export async function judgeTargets(
   model: Model,
   guests: readonly Guest[],
   nodes: readonly string[],
+  isReplication = false,
 ): Promise<Reading<Model>> {
   const { inventory, storages: definitions = [] } = model.facts;
   const local = mergeStorages(inventory, definitions).filter(({ shared, state }) => !shared && state === 'available');
@@ -19,6 +20,7 @@ export async function judgeTargets(
   const storages = nodes.flatMap((node) => {
     const here = storagesOf(node, local);
     const same = here.filter(({ storage }) => used.includes(storage));
+    if (isReplication) return same.filter(({ plugin }) => plugin === 'zfspool');
     // If the node lacks one of them, any other could become the target storage.
     return same.length < used.length ? here : same;
   });
@@ -30,7 +32,7 @@ export async function judgeTargets(
 export function judgeReplicas(call: Call, model: Model, guests: readonly Guest[]): Promise<Reading<Model>> {
   const replicated = guests.filter(({ vmid }) => model.replicas.has(vmid));
   const replicas = replicated.flatMap(({ vmid }) => model.replicas.get(vmid) ?? []);
-  return judgeTargets(call, model, replicated, unique(replicas.flatMap(({ job }) => job.target ?? [])));
+  return judgeTargets(call, model, replicated, unique(replicas.flatMap(({ job }) => job.target ?? [])), true);
 }
 
 export function storagesUsedBy(model: Model, guests: readonly Guest[]): readonly string[] {
