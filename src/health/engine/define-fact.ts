@@ -222,9 +222,10 @@ export function detailOnly<T>(source: FactEntry<T>): FactEntry<T> {
 }
 
 /** The same data as `source`, but only set if none of it is missing. */
-export function completeOnly<T>(source: FactEntry<T>, use: NoInfer<FactUse<T>>): FactEntry<T> {
+export function completeOnly<T>(source: FactEntry<T>): FactEntry<T> {
   return {
-    ...use,
+    when: source.when,
+    readings: source.readings,
     from: [source],
     quotesNothing: source.quotesNothing,
     async read(context) {

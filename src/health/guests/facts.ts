@@ -69,7 +69,7 @@ export const guestFacts = {
     },
   }),
   /** Only set if the token is known to see every guest, so that checks can assume an unlisted guest doesn't exist. */
-  allGuests: completeOnly(guests, LISTING),
+  allGuests: completeOnly(guests),
   details,
   snapshots: guestFact('snapshots', 1, async (call, { guest }) => ({ snapshots: await readSnapshots(call, guest) }), {
     quotesNothing: true,

@@ -87,7 +87,7 @@ export const storageFacts = {
   }),
   definitions,
   /** Only set if the token is known to see every storage. */
-  allStorages: completeOnly(definitions, LISTING),
+  allStorages: completeOnly(definitions),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */
   silentStorages: clusterFact('the live state of shared storages', 1, readSilentStorages, {
     // It hangs on a dead mount.
@@ -127,9 +127,8 @@ export const storageFacts = {
     clusterFact('replication jobs', 1, ({ call, base }) => readReplication(call, base.inventory, undefined), {
       node: 1,
       quotesNothing: true,
-      ...SOURCE_ONLY,
+      ...EXTRA,
     }),
-    EXTRA,
   ),
 } as const satisfies Facts;
 
