@@ -149,8 +149,8 @@ export async function serveHttp({
     draining = true;
     endpoint.drain();
     const closed = stopListening(server);
-    const deadline = clock.now() + drainMs;
-    while (endpoint.inFlight() > 0 && clock.now() < deadline) await clock.sleep(DRAIN_STEP_MS);
+    const deadline = clock.elapsed() + drainMs;
+    while (endpoint.inFlight() > 0 && clock.elapsed() < deadline) await clock.sleep(DRAIN_STEP_MS);
     await endpoint.close();
     server.closeAllConnections();
     await closed;
