@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { openHarness } from '../../test/support/harness.ts';
+import { openWorkers } from '../../test/support/node-workers.ts';
+import { readerOn, serverWithNas } from '../../test/support/server-with-nas.ts';
 import { stubCall } from '../../test/support/stub-call.ts';
 import { paced } from '../health/engine/pacing.ts';
 import { type Call, createCall, impatient, remembering } from '../pve/api/call.ts';
@@ -40,6 +42,22 @@ test('a read that is no longer waited for goes on for its other readers', async 
 test('a read whose request runs out of time still returns what it has', async () => {
   const short = within(await slowCall(), 500);
   expect(await short.wait(short.get(DNS, pve1).catch(() => 'half'))).toBe('half');
+});
+
+test('an impatient call gives up early on a request without a bound, which keeps its slot', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks/, 8_000);
+  const read = impatient(createCall(lab.start().session)).get('/nodes/{node}/disks/zfs', pve1);
+  await expect(lab.run(read)).rejects.toMatchObject({ kind: 'timeout' });
+  expect([lab.clock.elapsed(), lab.files().length]).toEqual([6_000, 1]);
+});
+
+test('on a backup server, a derived call stops waiting at its deadline', async () => {
+  const { clock, hooks, newSession } = serverWithNas();
+  hooks.before = () => clock.sleep(1_000);
+  const read = within(readerOn(newSession()), 500).get('/nodes/localhost/time', {});
+  await expect(read).rejects.toMatchObject({ kind: 'timeout' });
+  expect(clock.elapsed()).toBe(500);
 });
 
 const STEPS: readonly ((call: Call) => Call)[] = [

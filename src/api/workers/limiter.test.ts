@@ -280,3 +280,13 @@ test('a bounded request that was queued when the second slot got lost is not sen
   for (const slot of slots) slot.end('failed');
   expect([await lab.run(queued), await ask('dns'), lab.count(/agent/)]).toMatchObject([HELD_BACK, 'read', 0]);
 });
+
+test('the request ahead becomes overdue even if the date is set back', async () => {
+  const lab = await openWorkers();
+  lab.hang(/disks\/lvm$/, 25_000);
+  const { send, ask } = lab.start();
+  void send('disks/lvm');
+  await lab.pass(1);
+  lab.skip(-3_600);
+  expect(await ask('disks/zfs')).toMatchObject(HELD_BACK);
+});
