@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
+import { untimedClock } from '../support/clocks.ts';
 import { settingsFor } from '../support/harness.ts';
 import { authFile, bearer, callTool, openHttp, post, rpcOf, send, type TestServer } from '../support/http.ts';
 
@@ -14,17 +15,19 @@ const AUTH_DELAY_MS = 700;
 
 let demo: DemoCluster;
 let server: TestServer;
+let now = Date.now();
 
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: AUTH_DELAY_MS });
-  server = await openHttp(settingsFor(demoClusterSettings(demo)), {
+  const flags = {
     authFile: authFile([
       { name: 'alice', sha256: alice.sha256, maxConcurrent: 16 },
       { name: 'bob', sha256: bob.sha256, maxConcurrent: 2 },
     ]),
     callerProxmoxToken: true,
     metrics: '127.0.0.1:0',
-  });
+  };
+  server = await openHttp(settingsFor(demoClusterSettings(demo)), flags, { clock: { ...untimedClock, now: () => now } });
 });
 afterAll(async () => {
   await server.close();
@@ -129,10 +132,10 @@ describe('a request body', () => {
     for (const socket of slow) {
       socket.write(bytes([HOST, TYPE, `Authorization: ${bob.headers['authorization']}`], '{', 1_000));
     }
-    await sleep(200);
+    await expect.poll(inFlight).toBe(2);
     expect((await post(server.url, JSON.parse(ping), bob.headers)).status).toBe(429);
     for (const socket of slow) socket.destroy();
-    await sleep(200);
+    await expect.poll(inFlight).toBe(0);
     expect((await post(server.url, JSON.parse(ping), bob.headers)).status).toBe(200);
     expect(await inFlight()).toBe(0);
   });
@@ -158,11 +161,9 @@ describe('pipelined requests', () => {
     });
     const socket = await open();
     socket.write(bytes([HOST, TYPE, ALICE], status).repeat(12));
-    await sleep(500);
-    expect(await inFlight()).toBe(12);
+    await expect.poll(inFlight).toBe(12);
     socket.destroy();
-    await sleep(300);
-    expect(await inFlight()).toBe(0);
+    await expect.poll(inFlight).toBe(0);
     off();
     // The abandoned requests no longer count towards the limit.
     const all = Array.from({ length: 16 }, () => callTool(server.url, 'list_nodes', {}, alice.headers));
@@ -177,8 +178,8 @@ describe('a series of invalid Proxmox tokens', () => {
 
   it("doesn't block the configured token or another caller's new token", async () => {
     await callTool(server.url, 'list_nodes', {}, alice.headers);
-    // Wait for the two-second cache to expire, so that the next calls reach the cluster.
-    await sleep(2_200);
+    // The two-second cache expires, so that the next calls reach the cluster.
+    now += 2_200;
     let refused = 0;
     const guesses = Array.from({ length: 14 }, (_, i) =>
       callTool(server.url, 'list_nodes', {}, { ...alice.headers, ...wrong(i) }).finally(() => {

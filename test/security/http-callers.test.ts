@@ -1,5 +1,4 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
@@ -21,14 +20,6 @@ afterAll(() => demo.close());
 const settings = () => settingsFor(demoClusterSettings(demo));
 const two = () => settingsForAll(['lab', 'prod'].map((name) => demoClusterSettings(demo, 'auditor', name)));
 
-async function until(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (let i = 0; i < 200; i += 1) {
-    if (await condition()) return;
-    await sleep(25);
-  }
-  throw new Error('the condition was never met');
-}
-
 describe('the callers file', () => {
   it('is reloaded when it changes, but only applied if it is entirely valid', async () => {
     const path = authFile([{ name: 'alice', sha256: alice.sha256 }]);
@@ -37,15 +28,15 @@ describe('the callers file', () => {
     expect([await statusOf(alice), await statusOf(bob)]).toEqual([200, 401]);
 
     authFile([{ name: 'bob', sha256: bob.sha256 }], path);
-    await until(async () => (await statusOf(bob)) === 200);
+    await expect.poll(() => statusOf(bob)).toBe(200);
     expect(await statusOf(alice)).toBe(401);
 
     writeFileSync(path, '{"callers": [ {"name": "alice"');
-    await until(() => server.lines.some((line) => line.includes('the new file is invalid')));
+    await expect.poll(() => server.lines.join()).toContain('the new file is invalid');
     expect([await statusOf(alice), await statusOf(bob)]).toEqual([401, 200]);
 
     authFile([], path);
-    await until(async () => (await statusOf(bob)) === 401);
+    await expect.poll(() => statusOf(bob)).toBe(401);
     await server.close();
   });
 

@@ -33,7 +33,10 @@ export async function openHttp(
   const lines: string[] = [];
   const auditFile = join(mkdtempSync(join(tmpdir(), 'mcp-audit-')), 'audit.jsonl');
   const options = httpOptions({ http: '127.0.0.1:0', auditLog: auditFile, ...flags });
-  const server = await serveHttp({ settings, options, clock: untimedClock, printLine: (line) => lines.push(line), ...timing });
+  // The date stands still, or a call on a busy machine would reach its deadline.
+  const openedAt = untimedClock.now();
+  const clock = { ...untimedClock, now: () => openedAt };
+  const server = await serveHttp({ settings, options, clock, printLine: (line) => lines.push(line), ...timing });
   return { ...server, lines, auditFile };
 }
 
