@@ -24,6 +24,7 @@ import {
   withSnapshots,
 } from '../../models/backups/read-coverage.ts';
 import { MAX_LOOKUPS, readCreationTimes } from '../../models/backups/read-creation-times.ts';
+import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../models/backups/skipped-volumes.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
 import { jobCoverage, jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { RunsByGuest } from '../../pve/backups/read-backup-log.ts';
@@ -31,7 +32,6 @@ import { type FailedRuns, readFailedRuns } from '../../pve/backups/read-failed-r
 import { type BackupJob, readBackupJobs, targetOf } from '../../pve/backups/read-jobs.ts';
 import { readLastRuns } from '../../pve/backups/read-last-runs.ts';
 import { readWorkingJobs } from '../../pve/backups/read-working-jobs.ts';
-import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../pve/backups/skipped-volumes.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { MINUTE } from '../../util/time/durations.ts';

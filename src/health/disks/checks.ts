@@ -1,14 +1,14 @@
 import { counted, shortList } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Finding, type FindingTarget, onDisk, onNode, onPart, related, type StateAdvice } from '../../findings/finding.ts';
-import { blamesCable, type DiskVerdict, judgeDisk } from '../../pve/nodes/disk-health.ts';
-import { undecidedWearText, weighWear } from '../../pve/nodes/disk-wear.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../pve/nodes/read-lvm.ts';
 import { loadOnDisk, loadOnPool } from '../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { withLoad } from '../storage/storage-users.ts';
+import { blamesCable, type DiskVerdict, judgeDisk } from './disk-health.ts';
+import { undecidedWearText, weighWear } from './disk-wear.ts';
 import { faultText, judgePool } from './zfs-health.ts';
 
 const WEAR_UNKNOWN: StateAdvice = {

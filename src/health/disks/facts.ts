@@ -4,7 +4,6 @@ import { shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import { onDisk, onPart } from '../../findings/finding.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { judgeDisk, measuredSigns, temperatureOf } from '../../pve/nodes/disk-health.ts';
 import { type CheckedDisk, canSleep, readAllDisks, readAwakeDisks } from '../../pve/nodes/read-awake-disks.ts';
 import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
 import { withSmart } from '../../pve/nodes/read-node-disks.ts';
@@ -22,6 +21,7 @@ import {
 } from '../engine/define-fact.ts';
 import { perPart } from '../engine/readings.ts';
 import { ofStorage, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
+import { judgeDisk, measuredSigns, temperatureOf } from './disk-health.ts';
 
 const SMART_READS = { disturbs: 'disks', keep: 900 } as const;
 

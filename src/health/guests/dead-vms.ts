@@ -1,7 +1,6 @@
 /** VMs that Proxmox VE calls "running" because their process exists. One sign alone also fits a VM that is merely slow or odd. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { LONG_SILENCE, mayRunWithoutDisks, silenceOf } from '../../pve/guests/signs-of-life.ts';
 import { isFrozen, isRunningVm } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
@@ -10,6 +9,7 @@ import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { each, type GuestFault } from './each-guest.ts';
+import { LONG_SILENCE, mayRunWithoutDisks, silenceOf } from './signs-of-life.ts';
 
 export const deadVmChecks: readonly Check[] = [
   defineCheck({

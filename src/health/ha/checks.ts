@@ -12,8 +12,8 @@ import {
   related,
 } from '../../findings/finding.ts';
 import { hostsOf, plainNode } from '../../models/placement/ha-rules.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
 import { type HaGroup, type HaManager, type HaResource, type HaRule, type HaStatus, silentFor } from '../../pve/ha/read-ha.ts';
-import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';

@@ -13,8 +13,8 @@ import {
 import { constraintsOf } from '../../models/placement/ha-rules.ts';
 import { missingVlansOf } from '../../models/placement/missing-vlans.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
+import { unknownRuleText } from '../../models/placement/rule-status.ts';
 import type { Obstacle, Topic } from '../../models/placement/verdict.ts';
-import { unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import { maintenanceText } from '../../pve/inventory/node-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';

@@ -3,7 +3,6 @@ import { type Cause, type Change, CLUSTER, type Finding, type FindingTarget, onN
 import { shortenError } from '../../logs/error-line.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { unknownText } from '../../pve/inventory/unknown-settings.ts';
-import { type FailingJob, isUnheard, routeOf, undecidedMatchers, workingMatchers } from '../../pve/tasks/failure-recipients.ts';
 import { type Condition, conditionText, expressionText, plainValue, unknownIn } from '../../pve/tasks/match-expression.ts';
 import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -12,6 +11,7 @@ import { see } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
+import { type FailingJob, isUnheard, routeOf, undecidedMatchers, workingMatchers } from './failure-recipients.ts';
 
 /** A relay's outage or greylisting is over sooner. */
 const STUCK_MAIL_S = 2 * DAY;

@@ -6,7 +6,6 @@ import { readSavedElsewhere } from '../../pve/backups/read-elsewhere.ts';
 import { type LastRuns, readLastRunOf, readLastRuns } from '../../pve/backups/read-last-runs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { readMetricServers } from '../../pve/maintenance/read-cluster-config.ts';
-import { reliesOnLocalMail } from '../../pve/tasks/failure-recipients.ts';
 import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
 import { readEvidence } from '../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
@@ -30,6 +29,7 @@ import {
 import type { Omission } from '../engine/missing-data.ts';
 import { COMPLETE, EXTRA, LISTING } from '../engine/readings.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
+import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_CAUSES = 6;

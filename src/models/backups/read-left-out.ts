@@ -4,7 +4,6 @@ import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
-import { allJobsSkip, readNodePatterns, withSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { compareKeys } from '../../pve/guests/guest-disks.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -13,6 +12,7 @@ import { readExcludedFileSystems } from '../../pve/storage-map/read-excluded-fil
 import { cleanText } from '../../redact/plain-text.ts';
 import { isScratchPath, type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
+import { allJobsSkip, readNodePatterns, withSkippedVolumes } from './skipped-volumes.ts';
 
 /** Maximum number of jobs whose volumes are read in one call. */
 const MAX_JOBS = 20;

@@ -9,10 +9,10 @@ import {
   type NodeAffinityRule,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import { isUnknownRule, ruleStatus } from '../../pve/ha/rule-status.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance } from '../../pve/inventory/node-state.ts';
 import type { Guest, Inventory, Node } from '../../pve/inventory/read-inventory.ts';
+import { isUnknownRule, ruleStatus } from './rule-status.ts';
 
 export interface NodeRule {
   /** `rule web` or `group prod`. */

@@ -3,7 +3,6 @@ import { byText } from '../../api/lenient.ts';
 import { backupJobTitle, targetsOf } from '../../pve/backups/read-jobs.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { neverSynced } from '../../pve/ha/read-replication.ts';
-import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { votesWithout } from '../../pve/inventory/read-cluster-status.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { type SdnObject, zoneNodes } from '../../pve/sdn/read-sdn.ts';
@@ -15,6 +14,7 @@ import { describeStall } from './loss-text.ts';
 import { unseenServersNote } from './lost-storages.ts';
 import { memoryNote } from './model.ts';
 import type { ImpactFacts } from './read-impact-facts.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from './rule-status.ts';
 
 /** An object that depends on the target. */
 export interface Dependent {

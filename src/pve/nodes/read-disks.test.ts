@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
+import { judgeDisk } from '../../health/disks/disk-health.ts';
 import { judgePool } from '../../health/disks/zfs-health.ts';
-import { judgeDisk } from './disk-health.ts';
 import { diskNamed, parseDirectories, parseDisks } from './read-disks.ts';
 import { parseThinPools, parseVolumeGroups } from './read-lvm.ts';
 import { devicePath, parseSmart } from './read-smart.ts';

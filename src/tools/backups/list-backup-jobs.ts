@@ -1,6 +1,7 @@
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatPercent, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import { attemptReading, deniedAsHidden, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
@@ -10,7 +11,6 @@ import { type Guest, guestCoverage, type Inventory, readInventory } from '../../
 import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import { noRoomText } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { failureRecipients, routeOf } from '../../pve/tasks/failure-recipients.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see } from '../../util/words/phrase.ts';

@@ -4,7 +4,7 @@ import type { ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Failover, NodeOutlook } from '../../models/placement/capacity.ts';
 import { type Model, memoryNote } from '../../models/placement/model.ts';
-import { unknownRuleText } from '../../pve/ha/rule-status.ts';
+import { unknownRuleText } from '../../models/placement/rule-status.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { stopOf, stopText, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { DAY } from '../../util/time/durations.ts';

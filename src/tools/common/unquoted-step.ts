@@ -2,9 +2,9 @@
 
 import type { LineGroup } from '../../logs/digest.ts';
 import { isPostfix } from '../../logs/postfix-lines.ts';
-import { type Search, searchArguments, searchStep } from '../../pve/logs/search-steps.ts';
 import { onlyWith, type Phrase, phrase } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
+import { type Search, searchArguments, searchStep } from './search-steps.ts';
 
 /**
  * For the first trouble that isn't quoted, or else the first that is cut.

@@ -3,8 +3,8 @@
 import { bool, bytes, detail, extra, int, list, type RowOf, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import { defaultController } from '../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';

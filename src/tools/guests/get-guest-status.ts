@@ -1,12 +1,12 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
 import { counted, formatDuration, shareOf } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { silenceOf } from '../../health/guests/signs-of-life.ts';
 import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../pve/guests/guest-memory.ts';
 import { ageOfCache, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
-import { silenceOf } from '../../pve/guests/signs-of-life.ts';
 import { isFrozen } from '../../pve/inventory/guest-state.ts';
 import { readAhead } from '../../pve/inventory/read-ahead.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';

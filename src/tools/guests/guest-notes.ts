@@ -4,7 +4,6 @@ import { inSentence } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
-import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
@@ -13,6 +12,7 @@ import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/gue
 import { asSentence } from '../common/first-line.ts';
 import { cpuNotes } from '../common/guest-text.ts';
 import { infoNotes, isNotable } from '../common/show-findings.ts';
+import { hookStatusMeaning } from '../tasks/hook-status.ts';
 import { guestEvents } from './guest-events.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import type { GuestReview } from './read-guest-review.ts';

@@ -1,7 +1,7 @@
 import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
+import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readSkippedVolumes } from '../../pve/backups/skipped-volumes.ts';
 import { type FirewallOptions, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
 import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { hasCloudInit, readCloudInitNetwork } from '../../pve/guests/read-cloud-init.ts';

@@ -8,6 +8,7 @@ import { type HaOutlook, haOutlookOf } from '../../models/placement/ha-outlook.t
 import { readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha-review.ts';
 import { failsBack, preferredNodes } from '../../models/placement/ha-rules.ts';
 import type { Model } from '../../models/placement/model.ts';
+import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
 import {
   type HaManager,
   type HaOverview,
@@ -18,7 +19,6 @@ import {
   readHa,
   silentFor,
 } from '../../pve/ha/read-ha.ts';
-import { isUnknownRule, ruleStatus, unknownRuleText } from '../../pve/ha/rule-status.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';

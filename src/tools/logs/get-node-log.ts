@@ -20,10 +20,10 @@ import {
   readFirewallLog,
   readGuestFirewallLog,
 } from '../../pve/logs/read-node-log.ts';
-import { searchArguments } from '../../pve/logs/search-steps.ts';
 import { joinWords, onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
+import { searchArguments } from '../common/search-steps.ts';
 
 const SOURCES = ['journal', 'syslog', 'cluster', 'firewall', 'ceph'] as const;
 type Source = (typeof SOURCES)[number];

@@ -3,8 +3,8 @@
 import { counted, formatPercent, shareOf } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
+import { failedAttributes, hasErrors, judgeDisk, oddCounters } from '../../health/disks/disk-health.ts';
 import { deviceName, judgePool } from '../../health/disks/zfs-health.ts';
-import { failedAttributes, hasErrors, judgeDisk, oddCounters } from '../../pve/nodes/disk-health.ts';
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import { missingDevices, type ThinPool } from '../../pve/nodes/read-lvm.ts';
 import type { NodeDisks } from '../../pve/nodes/read-node-disks.ts';

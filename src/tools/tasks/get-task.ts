@@ -11,7 +11,6 @@ import { readServerSideSteps } from '../../models/backups/servers/server-side.ts
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type BackupFigures, backupFigures } from '../../pve/backups/backup-figures.ts';
-import { hookStatusMeaning } from '../../pve/guests/hook-status.ts';
 import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
@@ -32,6 +31,7 @@ import { optionalSteps } from '../common/facts-step.ts';
 import { upid } from '../common/params.ts';
 import { dependencyColumns, findingSections, findingsTable, stepToFacts, urgentFault } from '../common/show-findings.ts';
 import { examineTask } from './examine-task.ts';
+import { hookStatusMeaning } from './hook-status.ts';
 import { readBeforeTask } from './read-before-task.ts';
 import { lockHolderText } from './read-lock-holder.ts';
 import { readTaskConfig, startSettingsText } from './read-task-config.ts';

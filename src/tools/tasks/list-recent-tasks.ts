@@ -35,7 +35,6 @@ import {
   type TaskState,
   taskVmid,
 } from '../../pve/tasks/read-tasks.ts';
-import { foldRoutine } from '../../pve/tasks/routine.ts';
 import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
@@ -46,6 +45,7 @@ import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
+import { foldRoutine } from './routine.ts';
 
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * DAY;

@@ -7,9 +7,9 @@ import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { backupFigures } from '../../pve/backups/backup-figures.ts';
 import type { LogLine } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, MAX_STATUS_CHARS, type Task } from '../../pve/tasks/read-tasks.ts';
-import { timesText } from '../../pve/tasks/repeats.ts';
 import { backupOutcomes, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import type { Period } from '../../util/time/period.ts';
+import { timesText } from '../tasks/repeats.ts';
 
 /** One guest's part in a run of a backup job. */
 export interface JobBackup extends GuestOutcome {

@@ -28,7 +28,7 @@ import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
-import { foldRoutine } from '../../pve/tasks/routine.ts';
+import { foldRoutine } from '../tasks/routine.ts';
 import { type JobBackup, jobBackupOf } from './backup-events.ts';
 import type { History } from './history-events.ts';
 import { type FocusedDigest, focused } from './journal-events.ts';

@@ -19,9 +19,9 @@ import {
   wordsOf,
 } from '../../pve/logs/find-lines.ts';
 import { readSharingTime } from '../../pve/logs/read-digest.ts';
-import { linesAroundStep, searchArguments, searchStep } from '../../pve/logs/search-steps.ts';
 import { noServiceNotes } from '../../pve/logs/service-filter.ts';
 import type { Words } from '../../util/words/phrase.ts';
+import { linesAroundStep, searchArguments, searchStep } from '../common/search-steps.ts';
 import { hasOwnName, ownersStep } from '../common/unquoted-step.ts';
 import { type FoundEvent, foundEvents, gradeOf } from './found-events.ts';
 import type { TimelineQuery } from './read-sources.ts';

@@ -8,12 +8,12 @@ import type { Replication } from '../../pve/ha/read-replication.ts';
 import { isFailing } from '../../pve/ha/replication-status.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { FAILURES, MAX_STATUS_CHARS, type Task, type TaskState, taskVmid } from '../../pve/tasks/read-tasks.ts';
-import { type Repeats, repeatsIn, timesText } from '../../pve/tasks/repeats.ts';
-import { foldRoutine, type Runs } from '../../pve/tasks/routine.ts';
 import { streakOf } from '../../pve/tasks/streaks.ts';
 import { actionName, does } from '../../pve/tasks/task-types.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
+import { type Repeats, repeatsIn, timesText } from '../tasks/repeats.ts';
+import { foldRoutine, type Runs } from '../tasks/routine.ts';
 
 const TASK_GRADES: Readonly<Record<TaskState, Grade>> = {
   failed: 'error',

@@ -6,11 +6,11 @@ import { shortenError } from '../../logs/error-line.ts';
 import { type Incident, leadOf } from '../../models/incidents/incidents.ts';
 import { type Grade, isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
-import { type Repeats, timesText } from '../../pve/tasks/repeats.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
+import { type Repeats, timesText } from '../tasks/repeats.ts';
 
 const LEAD_CHARS = 180;
 const MAX_PLACES = 3;

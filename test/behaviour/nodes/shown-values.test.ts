@@ -1,8 +1,8 @@
 /** Values that prove no fault, but can decide a question. */
 
 import { expect, test } from 'vitest';
+import { oddCounters, temperatureOf } from '../../../src/health/disks/disk-health.ts';
 import { layoutOf } from '../../../src/health/disks/zfs-health.ts';
-import { oddCounters, temperatureOf } from '../../../src/pve/nodes/disk-health.ts';
 import { parseDisks } from '../../../src/pve/nodes/read-disks.ts';
 import { parseSmart } from '../../../src/pve/nodes/read-smart.ts';
 import { parseZfsDetail, parseZfsPools } from '../../../src/pve/nodes/read-zfs.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { NO_GAPS } from '../../../src/api/reading.ts';
-import { restartsIn, timesText } from '../../../src/pve/tasks/repeats.ts';
+import { restartsIn, timesText } from '../../../src/tools/tasks/repeats.ts';
 import { taskEvents } from '../../../src/tools/timeline/task-events.ts';
 import { timelineHeadline } from '../../../src/tools/timeline/timeline-headline.ts';
 import { DAY, MINUTE } from '../../../src/util/time/durations.ts';

@@ -2,12 +2,12 @@
 
 import { formatBytes, inSentence, shortList } from '../../../answer/units.ts';
 import type { HaResource } from '../../../pve/ha/read-ha.ts';
-import { unknownRuleText } from '../../../pve/ha/rule-status.ts';
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { QuorumOutcome } from '../fencing.ts';
 import { type HaConstraints, isWanted, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';
+import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
 import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
 

@@ -1,8 +1,15 @@
+import { unknownText } from '../../pve/inventory/unknown-settings.ts';
+import {
+  type Condition,
+  combined,
+  type Expression,
+  expressionText,
+  plainValue,
+  unknownIn,
+} from '../../pve/tasks/match-expression.ts';
+import type { NotificationMatcher, Notifications } from '../../pve/tasks/read-notifications.ts';
 import { type Coverage, runsWithin } from '../../util/time/schedule.ts';
 import { regexMatches } from '../../util/words/rust-regex.ts';
-import { unknownText } from '../inventory/unknown-settings.ts';
-import { type Condition, combined, type Expression, expressionText, plainValue, unknownIn } from './match-expression.ts';
-import type { NotificationMatcher, Notifications } from './read-notifications.ts';
 
 type Route = 'matchers' | 'own mail' | 'nowhere' | 'unknown';
 

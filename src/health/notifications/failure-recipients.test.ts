@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { parseMatchers, parseTargets } from '../../pve/tasks/read-notifications.ts';
 import { failureRecipients } from './failure-recipients.ts';
-import { parseMatchers, parseTargets } from './read-notifications.ts';
 
 const targets = parseTargets([{ name: 'mail' }, { name: 'chat' }, { name: 'old', disable: 1 }], new Map());
 const job = { id: 'nightly', type: 'vzdump', schedule: '02:00' };

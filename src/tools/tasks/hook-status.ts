@@ -1,7 +1,7 @@
 /** What the exit status of a container's hook means. Without debug mode, a start logs nothing else of its reason. */
 
 import { inSentence } from '../../answer/units.ts';
-import type { GuestConfig } from './read-guest-config.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 
 /** LXC runs a hook through the shell. */
 const OF_SHELL: ReadonlyMap<number, string> = new Map([

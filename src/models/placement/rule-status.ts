@@ -1,5 +1,5 @@
-import { unknownText } from '../inventory/unknown-settings.ts';
-import type { HaRule } from './read-ha.ts';
+import type { HaRule } from '../../pve/ha/read-ha.ts';
+import { unknownText } from '../../pve/inventory/unknown-settings.ts';
 
 /** Whether HA applies a rule. It ignores an enabled rule that has errors. */
 export function ruleStatus({ enabled, errors }: HaRule): 'enabled' | 'ignored' | 'disabled' {

@@ -3,8 +3,8 @@
  * gives its default names to the attributes of drives that it doesn't know. So all of them are weighed, and none is taken on trust.
  */
 
-import type { Disk } from './read-disks.ts';
-import type { SmartAttribute } from './read-smart.ts';
+import type { Disk } from '../../pve/nodes/read-disks.ts';
+import type { SmartAttribute } from '../../pve/nodes/read-smart.ts';
 
 export interface Wear {
   /** From 0 to 1; undefined if unknown. */

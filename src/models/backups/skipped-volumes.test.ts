@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { askLive } from '../../../test/support/live-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
-import { parseBackupJobs } from './read-jobs.ts';
+import { parseBackupJobs } from '../../pve/backups/read-jobs.ts';
 import { readNodePatterns } from './skipped-volumes.ts';
 
 const vms = [{ cached: { type: 'lxc' }, config: { mp0: 'local:subvol-100-disk-1,mp=/mnt/data1,backup=1,size=150G' } }];

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseDisks } from './guest-disks.ts';
+import { parseDisks } from '../../pve/guests/guest-disks.ts';
 import { hookStatusMeaning } from './hook-status.ts';
 
 const log = (status: number, hook = 'lxc.hook.pre-start') =>

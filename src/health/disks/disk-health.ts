@@ -1,8 +1,8 @@
 /** Judges a disk by its SMART data. Most dying disks still say PASSED, so the counters matter more than that word. */
 
+import type { Disk } from '../../pve/nodes/read-disks.ts';
+import type { Smart, SmartAttribute } from '../../pve/nodes/read-smart.ts';
 import { undecidedWearText, weighWear } from './disk-wear.ts';
-import type { Disk } from './read-disks.ts';
-import type { Smart, SmartAttribute } from './read-smart.ts';
 
 /** A sign of trouble in a disk's SMART data. */
 interface DiskSign {

@@ -1,10 +1,10 @@
 /** Tells what a cluster does by itself from what people did, so that routine doesn't drown the changes in a long period. */
 
+import { FAILURES, type Task } from '../../pve/tasks/read-tasks.ts';
+import { type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { FAILURES, type Task } from './read-tasks.ts';
-import { type Streak, streakOf, taskStreaks } from './streaks.ts';
-import { does } from './task-types.ts';
 
 /** Up to this length of a period, in seconds, every run is worth a row. */
 const UNFOLDED_SPAN_S = 2 * DAY;

@@ -1,14 +1,14 @@
 /** Finds the tasks that ran again and again in a period, and their rhythm. */
 
 import { formatDuration } from '../../answer/units.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
+import { MAX_GUEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { isVague } from '../../pve/tasks/task-failure.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
-import { migrationBehind } from './guest-moves.ts';
-import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
-import { hasSucceeded, type Task, taskVmid } from './read-tasks.ts';
-import { isVague } from './task-failure.ts';
-import { does } from './task-types.ts';
 
 /** Fewer runs are each worth a row. */
 const MANY = 5;

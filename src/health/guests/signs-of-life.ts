@@ -1,8 +1,8 @@
 /** What a VM's balloon driver and disks show of the system inside. */
 
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
-import type { GuestConfig } from './read-guest-config.ts';
 
 /** QEMU asks the balloon driver for a report every 2 s. This leaves a guest time to reboot. */
 export const LONG_SILENCE = 3 * MINUTE;

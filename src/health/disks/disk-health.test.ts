@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { parseDisks } from '../../pve/nodes/read-disks.ts';
+import { parseSmart } from '../../pve/nodes/read-smart.ts';
 import { judgeDisk, measuredSigns, oddCounters } from './disk-health.ts';
-import { parseDisks } from './read-disks.ts';
-import { parseSmart } from './read-smart.ts';
 
 const attribute = (name: string, raw: string) => ({ name, raw, value: '100', threshold: '0' });
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { NOW, task } from '../../../test/support/health-facts.ts';
+import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import type { Task, TaskState } from './read-tasks.ts';
 import { startLoopIn } from './repeats.ts';
 
 const times = (count: number, every: number, lastAgo = 60) =>

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { parseDisks } from '../../pve/nodes/read-disks.ts';
+import { parseSmart } from '../../pve/nodes/read-smart.ts';
 import { weighWear } from './disk-wear.ts';
-import { parseDisks } from './read-disks.ts';
-import { parseSmart } from './read-smart.ts';
 
 /** Each attribute is `id name value threshold raw`. Proxmox VE's own figure is 42%. */
 function weigh(...lines: string[]) {

@@ -4,12 +4,12 @@ import { lacksResponse, toApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
-import type { Call } from '../api/call.ts';
-import type { GuestDisk } from '../guests/guest-disks.ts';
-import type { GuestConfig } from '../guests/read-guest-config.ts';
-import type { Guest } from '../inventory/read-inventory.ts';
-import { knownSettingsSelect } from './job-coverage.ts';
-import { type BackupJob, readSelections } from './read-jobs.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { knownSettingsSelect } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, readSelections } from '../../pve/backups/read-jobs.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
 
 function jobsOf(guest: Guest, jobs: readonly BackupJob[]): readonly BackupJob[] {
   return guest.type === 'lxc' ? jobs.filter((job) => job.enabled && knownSettingsSelect(job, guest) !== false) : [];
