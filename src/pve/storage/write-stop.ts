@@ -37,6 +37,7 @@ export function stateAndRoom(
 }
 
 /** Follows the storage's name in a sentence. */
-export function stopText({ extent, cause }: WriteStop): string {
-  return `${STOP_WORDS[extent]} (${cause.on.name}: ${cause.evidence})`;
+export function stopText({ storage, extent, cause }: WriteStop): string {
+  const beneath = cause.on.storage === storage ? '' : `${cause.on.name}: `;
+  return `${STOP_WORDS[extent]} (${beneath}${cause.evidence})`;
 }
