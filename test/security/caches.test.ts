@@ -20,6 +20,7 @@ const SAFE: Readonly<Record<string, string>> = {
   largeOn: 'which datastores are large; it only picks the probe',
   clean: 'texts in which no pattern found a secret; it changes no answer',
   queuesOfClusters: "whose turn it is to read a node's journal; holds nothing that was read",
+  regexContext: 'an empty sandbox; each match replaces its pattern and names before it runs',
   callers: 'by HTTP request',
   accounts: 'rate limits, by caller; holds no answers',
   callerSessions: 'by cluster, token and secret',

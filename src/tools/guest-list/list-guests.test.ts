@@ -1,3 +1,4 @@
+import { createSimulatedClock } from 'fake-proxmox/simulated-clock.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
@@ -77,10 +78,13 @@ describe('list_guests', () => {
       uptime: Math.floor((uptime + session.clock.elapsed() / 1000) / 10) * 10,
     });
     // All guests started within seconds of each other, as they would after a power cut.
-    const { session } = stubCall((path) =>
-      path === '/cluster/resources'
-        ? [{ type: 'node', node: 'n1', status: 'online' }, ...Array.from({ length: 12 }, (_, i) => guest(100 + i, 500 - i * 2))]
-        : [],
+    const { session } = stubCall(
+      (path) =>
+        path === '/cluster/resources'
+          ? [{ type: 'node', node: 'n1', status: 'online' }, ...Array.from({ length: 12 }, (_, i) => guest(100 + i, 500 - i * 2))]
+          : [],
+      undefined,
+      createSimulatedClock(Date.UTC(2026, 10, 30, 12)),
     );
     const seen: (string | undefined)[] = [];
     let cursor: string | undefined;

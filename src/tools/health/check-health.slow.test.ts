@@ -286,8 +286,8 @@ describe('the embedded cluster', () => {
     const { 'PVE-B10 critical': _listed, 'PVE-B12 info': _orphans, 'PVE-V01 info': _patches, ...unchanged } = SHARED;
     expect(all).toEqual({
       ...unchanged,
-      // 113, 130 and 220 may have a newer backup in the logs of pve3, which is offline.
-      'PVE-B09 warning': ['116', '121', '122'],
+      // 130 and 220 may have a newer backup in the logs of pve3, which is offline.
+      'PVE-B09 warning': ['113', '116', '121', '122'],
       'PVE-B10 warning': ['202'],
       'PVE-U01 info': ['pve1', 'pve2'],
       'PVE-U02 info': ['pve1', 'pve2'],

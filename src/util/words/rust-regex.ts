@@ -5,17 +5,17 @@ import { LIMIT_MS } from '../time/limits.ts';
 
 const MATCH_ALL = new Script('names.map((name) => pattern.test(name))');
 /** Kept, because making one takes far longer than a match. */
-let context: Context | undefined;
+let regexContext: Context | undefined;
 
 /** Whether it matches each name, or undefined if it can't be evaluated here. */
 export function regexMatches(regex: string, names: readonly string[]): readonly boolean[] | undefined {
   // Rust's POSIX classes and class operators would be read differently here, without an error.
   if (/\[:|&&|--|~~/.test(regex)) return undefined;
-  context ??= createContext();
+  regexContext ??= createContext();
   try {
     // The flag `u` turns escapes that only Rust knows into errors; `\-` and `\_` are harmless.
     const pattern = new RegExp(regex.replaceAll('\\-', '\\x2d').replaceAll('\\_', '_'), 'u');
-    return MATCH_ALL.runInContext(Object.assign(context, { pattern, names }), { timeout: LIMIT_MS.regex });
+    return MATCH_ALL.runInContext(Object.assign(regexContext, { pattern, names }), { timeout: LIMIT_MS.regex });
   } catch {
     return undefined;
   }

@@ -20,7 +20,20 @@ const FRAME = [
 ];
 
 /** What a saved report holds besides columns of answers. */
-const SAVED = ['unseen', 'denied', 'under', 'despite', 'unanswered', 'told', 'title', 'within', 'or', 'and'];
+const SAVED = [
+  'unseen',
+  'denied',
+  'under',
+  'despite',
+  'unanswered',
+  'told',
+  'title',
+  'within',
+  'or',
+  'and',
+  'permitted',
+  'unlisted',
+];
 
 /** The views look up columns by name, so renaming a column would silently leave part of the page empty. */
 test('every column and section that the views read exists in an answer', () => {

@@ -64,7 +64,8 @@ describe('search_inventory depends_on', () => {
     expect(text).toContain('Without pve2 the cluster would have 1 of 3 votes (2 needed): it would lose quorum');
     expect(text.split('\n')[0]).toMatch(/; without it the cluster would LOSE QUORUM$/);
     const mine = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve2').length;
-    expect(requests.length).toBeLessThanOrEqual(mine + 32);
+    // Nine of them ask whether the other nodes' storages take writes.
+    expect(requests.length).toBeLessThanOrEqual(mine + 41);
   });
 
   test('an offline node: lists its guests, without a request to the node', async () => {
