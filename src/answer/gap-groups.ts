@@ -2,7 +2,7 @@
 
 import type { ErrorKind } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
-import type { Gaps, Hidden, Problem, Where } from '../api/reading.ts';
+import type { Gaps, Hidden, ReadProblem, Where } from '../api/reading.ts';
 import { privilegesText, requirementText } from '../api/requirement.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -34,7 +34,7 @@ export interface HiddenGroup {
 const PLACES = ['node', 'storage', 'vmid'] as const;
 
 /** Words a problem, with `<node>`, `<storage>` or `<vmid>` instead of its own name for each of the given parts of its location. */
-function worded({ message, needs, where }: Problem, blanked: readonly (typeof PLACES)[number][]) {
+function worded({ message, needs, where }: ReadProblem, blanked: readonly (typeof PLACES)[number][]) {
   const names = new Map<Variable, string>(
     blanked.flatMap((part) => (where[part] === undefined ? [] : [[part, `${where[part]}`]])),
   );
@@ -51,7 +51,7 @@ function placeKey(where: Where): (string | number)[] {
 }
 
 /** Merges identical problems from different locations. The result doesn't depend on the input order. */
-export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
+export function groupProblems(problems: readonly ReadProblem[]): ProblemGroup[] {
   const groups = groupBy(problems, (problem) => {
     const { message, needs = '' } = worded(problem, PLACES);
     return JSON.stringify([problem.kind, message, needs]);
@@ -107,7 +107,7 @@ function truncatedList(names: readonly string[], max: number): string {
 }
 
 /** Whether the problems belong to a multi-cluster answer, in which case each location must include its cluster's name. */
-export function manyClusters(problems: readonly Problem[]): boolean {
+export function manyClusters(problems: readonly ReadProblem[]): boolean {
   return problems.some((problem) => problem.where.cluster !== undefined);
 }
 

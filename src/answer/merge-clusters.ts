@@ -2,7 +2,7 @@
 
 import type { ApiError } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
-import { type Gaps, mergeGaps, type Problem } from '../api/reading.ts';
+import { type Gaps, mergeGaps, type ReadProblem } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';
 import { isPaged, isRow, type Row } from './sections.ts';
@@ -126,7 +126,7 @@ function gapsOf(cluster: string, gaps: Gaps): Gaps {
 
 function failureGaps(failed: readonly { readonly cluster: string; readonly error: ApiError }[]): Gaps {
   const problems = failed.map(
-    ({ cluster, error }): Problem => ({
+    ({ cluster, error }): ReadProblem => ({
       where: { cluster },
       kind: error.kind,
       message: error.words,

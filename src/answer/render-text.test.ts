@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ApiError } from '../api/errors.ts';
-import { type Gaps, NO_GAPS, type Problem } from '../api/reading.ts';
+import { type Gaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import { phrase, variable, type Words } from '../util/words/phrase.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { renderAnswer } from './render.ts';
@@ -250,7 +250,7 @@ describe('several sections', () => {
 
 describe('missing data', () => {
   const sections = { guests: paged([]) };
-  const problem = (node: string, message: Words, more: Partial<Problem> = {}): Problem => ({
+  const problem = (node: string, message: Words, more: Partial<ReadProblem> = {}): ReadProblem => ({
     where: { node },
     kind: 'timeout',
     message,
@@ -346,7 +346,7 @@ describe('missing data', () => {
       { where: { cluster: 'lab', node: 'pve1' }, kind: 'timeout', message: 'm' },
       { where: { cluster: 'prod', node: 'pve1' }, kind: 'timeout', message: 'm' },
     ] as const;
-    const answer = (some: Problem[]) =>
+    const answer = (some: ReadProblem[]) =>
       render(guests, { headline: 'x', sections, gaps: { coverage: 'partial', problems: some, hidden: [] } });
     expect(answer([...problems])).toContain('Problem: pve1 (cluster lab), pve1 (cluster prod) (timeout): m');
     expect(answer([problems[0]])).toContain('Problem: pve1 (cluster lab) (timeout): m');

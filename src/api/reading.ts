@@ -17,7 +17,7 @@ export interface Where {
 }
 
 /** Something that could not be read, so it is missing from the data. */
-export interface Problem {
+export interface ReadProblem {
   readonly where: Where;
   readonly kind: ErrorKind;
   readonly message: Words;
@@ -49,7 +49,7 @@ type Completeness = 'complete' | 'partial' | 'unknown';
 
 /** Describes the data that is missing from a result. Included in every answer. */
 export interface Gaps {
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ReadProblem[];
   readonly coverage: Completeness;
   readonly hidden: readonly Hidden[];
   /** Why the coverage is not complete, one clause for each reason. */
@@ -98,7 +98,7 @@ const RANK: Readonly<Record<Completeness, number>> = { complete: 0, unknown: 1, 
 export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   let coverage: Completeness = 'complete';
   const clauses = new Set<string>();
-  const problems = new Map<string, Problem>();
+  const problems = new Map<string, ReadProblem>();
   const hidden = new Map<string, Hidden>();
   for (const gap of gaps) {
     if (RANK[gap.coverage] > RANK[coverage]) coverage = gap.coverage;
@@ -119,7 +119,7 @@ function aboutWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt' | 'isByDesign'> {
   };
 }
 
-export function problemFrom(thrown: unknown, where: Where): Problem {
+export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
   const { kind, words, reason, needs, hides, broken } = error;
   // The call has other data from the cluster, so a request that took too long doesn't show that its node is out of reach.
@@ -190,7 +190,7 @@ export async function attemptPart<T>(
 }
 
 /** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */
-export function isNotApplicable({ kind }: Pick<Problem, 'kind'>): boolean {
+export function isNotApplicable({ kind }: Pick<ReadProblem, 'kind'>): boolean {
   return kind === 'not-configured' || kind === 'unsupported-by-this-release';
 }
 
@@ -215,7 +215,7 @@ export function unreadGaps(isUnread: boolean, why: string): Gaps {
  *
  * @param what the data that could not be read, such as `HA status`
  */
-export function errorOf({ kind, message, needs }: Problem, what?: string): ApiError {
+export function errorOf({ kind, message, needs }: ReadProblem, what?: string): ApiError {
   // The missing privilege is shown on a separate line of the error, so the "not permitted" message would be redundant.
   const why = needs === undefined ? phrase`: ${message}` : ' with this token.';
   return new ApiError(kind, what === undefined ? message : phrase`${what} can't be read${why}`, { needs });
@@ -226,7 +226,7 @@ export function errorOf({ kind, message, needs }: Problem, what?: string): ApiEr
  * but callers can do it earlier to give the hidden data a specific label, such as `datacenter options`.
  */
 export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
-  const problems: Problem[] = [];
+  const problems: ReadProblem[] = [];
   const hidden: Hidden[] = [...gaps.hidden];
   for (const problem of gaps.problems) {
     if (problem.kind !== 'forbidden' || problem.needs === undefined) problems.push(problem);

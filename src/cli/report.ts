@@ -189,7 +189,7 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
     return 'error' in data ? data : makeReport(data, options);
   }
   function isUnsettled(seen: Report | Failure): boolean {
-    // Without an earlier report nothing is news, and the demo's troubles stay as they are.
+    // Without an earlier report nothing is news, and the demo's problems stay as they are.
     if (options.previous === undefined || demo) return false;
     if ('error' in seen) return options.failedSince === undefined && SILENCES.has(seen.kind);
     return seen.news.comparison !== undefined && mayPass(seen.news.comparison);

@@ -5,7 +5,7 @@ import type { HealthVerdict } from '../health/run/judge.ts';
 import { dataRows, rowContext, textRows } from '../tools/health/finding-rows.ts';
 import { causesAmong } from './causes.ts';
 import { onGuest, onObject, related, sameFault } from './finding.ts';
-import { groupsOf, troubleGroups } from './groups.ts';
+import { groupsOf, problemGroups } from './groups.ts';
 import type { Severity } from './severity.ts';
 
 const on = (vmid: number, cause?: string) => ({
@@ -18,7 +18,7 @@ const JOB = finds('B14', 'backups', 'critical', { ...on(100, 'G01'), on: onObjec
 const OLD = finds('B09', 'backups', 'warning', on(100, 'B14'), on(101, 'B14'));
 
 const text = ({ findings }: HealthVerdict, minimum: Severity = 'info') =>
-  textRows(troubleGroups(findings, minimum), rowContext([]), 200).map((row) => [
+  textRows(problemGroups(findings, minimum), rowContext([]), 200).map((row) => [
     row.severity,
     row.id,
     row.names.join(),
@@ -38,7 +38,7 @@ test('text has one row for a chain, headed by its worst link; other objects keep
 
 test('a finding has one severity, so a milder cause is named beside the row that it explains', () => {
   const { findings } = verdictOn([LOCK, JOB]);
-  const [row] = textRows(troubleGroups(findings), rowContext([]), 200);
+  const [row] = textRows(problemGroups(findings), rowContext([]), 200);
   expect(row).toMatchObject({ id: 'PVE-B14', severity: 'critical', caused_by: ['G01 Trouble G01: 100 (e)'] });
   expect(text(verdictOn([LOCK]))).toEqual([['warning', 'PVE-G01', '100,102', undefined]]);
 });
@@ -73,7 +73,7 @@ test('findings that blame each other both stay', () => {
 test('a consequence names its object if that is not the object of the cause', () => {
   const storage = finds('S01', 'storage', 'critical', { on: onObject('nas'), evidence: 'e' });
   const disk = finds('G24', 'guests', 'critical', { ...on(100), causedBy: [{ check: 'PVE-S01', name: 'nas' }] });
-  expect(textRows(troubleGroups(verdictOn([storage, disk]).findings), rowContext([]), 200)).toMatchObject([
+  expect(textRows(problemGroups(verdictOn([storage, disk]).findings), rowContext([]), 200)).toMatchObject([
     { leads_to: ['G24 Trouble G24: 100 (e)'] },
   ]);
 });
@@ -87,7 +87,7 @@ test('findings that are only related share a row, and neither is shown as the ca
       finds('G13', 'guests', severity, beside),
       finds('B09', 'backups', 'info', on(100, 'G13')),
     ]);
-    return textRows(troubleGroups(findings), rowContext([]), 200).map((row) =>
+    return textRows(problemGroups(findings), rowContext([]), 200).map((row) =>
       [[row.id], row.caused_by, row.leads_to, row.related].map((cell) => cell?.map((text) => text.split(' ')[0]).join()),
     );
   };
@@ -99,7 +99,7 @@ test('findings that are only related share a row, and neither is shown as the ca
 
 test("text has an object's title, and data its id", () => {
   const { findings } = verdictOn([finds('B03', 'backups', 'info', { on: { name: 'id', title: 'title' }, evidence: 'e' })]);
-  const rows = [textRows(troubleGroups(findings), rowContext([]), 200), dataRows(groupsOf(findings), rowContext([]))];
+  const rows = [textRows(problemGroups(findings), rowContext([]), 200), dataRows(groupsOf(findings), rowContext([]))];
   expect(rows.flat()).toMatchObject([{ on: ['title'] }, { on: ['id'] }]);
 });
 

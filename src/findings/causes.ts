@@ -61,18 +61,18 @@ export function pointersTo({ check, finding }: Found, from: Found): readonly Cau
 }
 
 /** One cause and all that follows from it. The most severe of these findings stands for them, so that each keeps its own severity. */
-export interface Trouble extends Judged {
-  /** The finding that holds the trouble together, if that is less severe than this one. */
+export interface Problem extends Judged {
+  /** The finding that holds the problem together, if that is less severe than this one. */
   readonly cause: Judged | undefined;
-  /** The other findings of the trouble. */
+  /** The other findings of the problem. */
   readonly consequences: readonly Judged[];
 }
 
-export function findingsOf(trouble: Trouble): readonly Judged[] {
-  return [trouble, ...(trouble.cause === undefined ? [] : [trouble.cause]), ...trouble.consequences];
+export function findingsOf(problem: Problem): readonly Judged[] {
+  return [problem, ...(problem.cause === undefined ? [] : [problem.cause]), ...problem.consequences];
 }
 
-/** How a trouble's other findings stand to the one that heads it. */
+/** How a problem's other findings stand to the one that heads it. */
 export interface Relations {
   /** The first cause of the head, if it has one. */
   readonly causes: readonly Judged[];
@@ -81,12 +81,12 @@ export interface Relations {
   readonly related: readonly Judged[];
 }
 
-export function relationsOf(trouble: Trouble): Relations {
-  const { cause, consequences } = trouble;
-  const all = findingsOf(trouble);
+export function relationsOf(problem: Problem): Relations {
+  const { cause, consequences } = problem;
+  const all = findingsOf(problem);
   const fromCause = cause === undefined ? [] : effectsOf(cause, all);
-  if (cause !== undefined && fromCause.includes(trouble)) return sorted([cause], consequences, fromCause);
-  return sorted([], all.slice(1), effectsOf(trouble, all));
+  if (cause !== undefined && fromCause.includes(problem)) return sorted([cause], consequences, fromCause);
+  return sorted([], all.slice(1), effectsOf(problem, all));
 }
 
 function sorted(causes: readonly Judged[], others: readonly Judged[], following: readonly Judged[]): Relations {
@@ -114,7 +114,7 @@ function effectsOf(origin: Judged, all: readonly Judged[]): readonly Judged[] {
  * Gathers the findings that have the same first cause. A cause that
  * isn't among `findings`, because it is accepted or out of focus, takes nothing with it.
  */
-export function troublesIn(findings: readonly Judged[]): readonly Trouble[] {
+export function problemsIn(findings: readonly Judged[]): readonly Problem[] {
   const shown = new Map(findings.map((found) => [found.finding, found]));
   const rootOf = (start: Judged): Judged => {
     const passed = new Set([start]);

@@ -26,7 +26,7 @@ import { rankOf, type Severity } from './severity.ts';
  *   the same facts differently
  * - `no_longer_listed`: its disk, pool, storage or node has gone, whether it was removed or has died
  * - `unchecked`: it can't be checked now, and may still apply
- * - `held_back`: it is new or worse, but follows from a known trouble or is being fixed
+ * - `held_back`: it is new or worse, but follows from a known problem or is being fixed
  */
 export const CHANGE_KINDS = [
   'new',
@@ -209,7 +209,9 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
     changes: changes.sort((a, b) => rankOf(a.finding.severity) - rankOf(b.finding.severity)),
     idleEntries: newEntries.filter(({ key }) => !usedKeys.has(key)),
     ...compareVisibility(before, now, isSameRelease, [...closed]),
-    unannounced: new Map(stillCritical.map(([{ untoldFor = 0, seenAt }, finding]) => [finding, untoldFor + now.asOf - seenAt])),
+    unannounced: new Map(
+      stillCritical.map(([{ unannouncedFor = 0, seenAt }, finding]) => [finding, unannouncedFor + now.asOf - seenAt]),
+    ),
     heldBack: new Map(heldBack.map(({ finding, was }) => [finding, was ?? 'nothing'])),
     olds,
     lostBackups: lost,

@@ -6,10 +6,10 @@ import { MINUTE } from '../util/time/durations.ts';
 import { entryText, skippedText } from './accept-text.ts';
 import { type EntryStates, entryKey } from './accepted-entries.ts';
 import { adviceFor, withNames } from './advice.ts';
-import { explains, findingsOf, pointersTo, type Trouble } from './causes.ts';
+import { explains, findingsOf, type Problem, pointersTo } from './causes.ts';
 import type { Found } from './check.ts';
 import type { FindingTarget } from './finding.ts';
-import { troubleGroups } from './groups.ts';
+import { problemGroups } from './groups.ts';
 import type { CurrentFinding, Notice, Pointer, SavedEntry } from './health-run.ts';
 import type { Judgement } from './judge.ts';
 import { mentions } from './pair-findings.ts';
@@ -28,7 +28,7 @@ export function currentFindingsOf(
   { findings, accepted }: Pick<Judgement<unknown>, 'findings' | 'accepted'>,
   labelOf: Labeller = ({ name }) => name,
 ): readonly CurrentFinding[] {
-  const open = troubleGroups(findings).flatMap(({ members }) => members.flatMap((trouble) => findingsIn(trouble, labelOf)));
+  const open = problemGroups(findings).flatMap(({ members }) => members.flatMap((problem) => findingsIn(problem, labelOf)));
   const closed = accepted.map((found) => ({
     ...currentFinding(found, labelOf),
     accepted: true,
@@ -38,18 +38,18 @@ export function currentFindingsOf(
   return [...open, ...closed];
 }
 
-function findingsIn(trouble: Trouble, labelOf: Labeller): readonly CurrentFinding[] {
-  const all = findingsOf(trouble);
-  const root = trouble.cause ?? trouble;
+function findingsIn(problem: Problem, labelOf: Labeller): readonly CurrentFinding[] {
+  const all = findingsOf(problem);
+  const root = problem.cause ?? problem;
   const hasLasted = all.some(({ finding: { lasted = 0 } }) => lasted > LASTING);
   return all.map((found) => {
     const explaining = found.causes.filter((other) => pointersTo(other, found).some(explains));
     const above =
-      explaining.length === 0 ? [] : [...explaining, root, trouble].filter(({ finding }) => finding !== found.finding);
+      explaining.length === 0 ? [] : [...explaining, root, problem].filter(({ finding }) => finding !== found.finding);
     return {
       ...currentFinding(found, labelOf),
-      under: found.check.id === trouble.check.id ? undefined : trouble.check.id,
-      troubleSeverity: trouble.severity,
+      under: found.check.id === problem.check.id ? undefined : problem.check.id,
+      problemSeverity: problem.severity,
       causes: [...above.map(pointerTo), ...(found.finding.causedBy ?? []).filter(explains)],
       mayPass: found.check.mayPass === true && !hasLasted,
       isBeingFixed: found.finding.isBeingFixed === true || (above.length > 0 && root.finding.isBeingFixed === true),

@@ -85,13 +85,13 @@ export interface Cause extends Partial<Pick<FindingTarget, 'name' | 'object' | '
   readonly fault?: string | undefined;
   /** Only an event at or after this time. */
   readonly since?: number | undefined;
-  /** True if the two are sides of one trouble, and neither is known to follow from the other. They still share a row. */
+  /** True if the two are sides of one problem, and neither is known to follow from the other. They still share a row. */
   readonly isOnlyRelated?: true;
   /** True if two checks report one and the same fault, so that accepting the other's finding accepts this one. */
   readonly isSameFault?: true;
 }
 
-/** For `causedBy`: findings that belong to the same trouble without being its cause. */
+/** For `causedBy`: findings that belong to the same problem without being its cause. */
 export function related<C extends Pick<Cause, 'check'>>(...others: readonly C[]): readonly (C & Pick<Cause, 'isOnlyRelated'>)[] {
   return others.map((other) => ({ ...other, isOnlyRelated: true }));
 }

@@ -1,6 +1,6 @@
 import { byText } from '../api/lenient.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Trouble, troublesIn } from './causes.ts';
+import { type Problem, problemsIn } from './causes.ts';
 import type { CheckInfo, Judged } from './check.ts';
 import { rankOf, type Severity } from './severity.ts';
 
@@ -26,9 +26,9 @@ export function groupsOf<F extends Judged>(findings: readonly F[], minimum: Seve
     .sort((a, b) => rankOf(a.severity) - rankOf(b.severity) || a.priority - b.priority || byText(a.check.id, b.check.id));
 }
 
-/** One group for each row of a text: the troubles that share a check and a severity. */
-export function troubleGroups(findings: readonly Judged[], minimum: Severity = 'info'): readonly FindingGroup<Trouble>[] {
-  return groupsOf(troublesIn(findings), minimum);
+/** One group for each row of a text: the problems that share a check and a severity. */
+export function problemGroups(findings: readonly Judged[], minimum: Severity = 'info'): readonly FindingGroup<Problem>[] {
+  return groupsOf(problemsIn(findings), minimum);
 }
 
 /** Compares two names numerically if both are numbers, otherwise as plain strings. */

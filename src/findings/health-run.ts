@@ -25,11 +25,11 @@ export interface SavedFinding {
   readonly device?: string | undefined;
   /** The place on a backup server that its object would vanish with. */
   readonly within?: string | undefined;
-  /** The check that heads its trouble, if that is another. */
+  /** The check that heads its problem, if that is another. */
   readonly under?: string | undefined;
   readonly accepted?: boolean | undefined;
   /** For an open critical finding: how long before its run it was last announced, in seconds. */
-  readonly untoldFor?: number | undefined;
+  readonly unannouncedFor?: number | undefined;
   /** Set if its news was held back: the severity that the reader last heard of. */
   readonly toldAs?: Severity | 'nothing' | undefined;
   /** Set for a state that only a later line of the journal ends: when it was last known to hold, in seconds since the epoch. */
@@ -65,17 +65,17 @@ export interface CurrentFinding extends SavedFinding {
   readonly headline?: string | undefined;
   /** What to do. */
   readonly remark?: string | undefined;
-  /** The severity of the finding that heads its trouble. */
-  readonly troubleSeverity?: Severity | undefined;
+  /** The severity of the finding that heads its problem. */
+  readonly problemSeverity?: Severity | undefined;
   /** A shell command that only looks. */
   readonly command?: string | undefined;
-  /** What it may follow from, and the head of the trouble that it is an effect in. */
+  /** What it may follow from, and the head of the problem that it is an effect in. */
   readonly causes?: readonly Pointer[] | undefined;
   /** When it last happened, in seconds since the epoch. */
   readonly at?: number | undefined;
-  /** True if it often ends within minutes, and nothing in its trouble has lasted longer. */
+  /** True if it often ends within minutes, and nothing in its problem has lasted longer. */
   readonly mayPass?: boolean | undefined;
-  /** True if it, or the first cause of its trouble, is being fixed. */
+  /** True if it, or the first cause of its problem, is being fixed. */
   readonly isBeingFixed?: boolean | undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Decides which bad news waits: what rests on data that wasn't read, follows from a known trouble, or is being fixed. */
+/** Decides which bad news waits: what rests on data that wasn't read, follows from a known problem, or is being fixed. */
 
 import { groupBy } from '../util/collections/group-by.ts';
 import { type CarriedFinding, type CurrentFinding, objectKey, type Pointer, type SavedFinding } from './health-run.ts';

@@ -12,7 +12,7 @@ export interface SavedRun extends NamedRun {
   /** The keys of the notices that have been announced. */
   readonly told?: readonly string[] | undefined;
   /** How long before this run `unanswered` was last announced, in seconds. */
-  readonly unansweredUntoldFor?: number | undefined;
+  readonly outageUnannouncedFor?: number | undefined;
 }
 
 export interface NewsOptions {
@@ -51,7 +51,8 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const comparison = before && compareFindings(before, run, context);
   const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();
   const stillUnanswered = (run.unanswered ?? []).filter((outage) => before?.unanswered?.includes(outage));
-  const outageAge = before && stillUnanswered.length > 0 ? (before.unansweredUntoldFor ?? 0) + run.asOf - before.asOf : undefined;
+  const outageAge =
+    before && stillUnanswered.length > 0 ? (before.outageUnannouncedFor ?? 0) + run.asOf - before.asOf : undefined;
   const ages = [...unannounced.values(), outageAge].filter((age) => age !== undefined);
   const isDue = remindAfter !== undefined && ages.some((age) => hasPassed(remindAfter, age));
   const entries = entriesToKeep(run, before);
@@ -70,12 +71,12 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
       ...run,
       findings: run.findings.map((finding) => ({
         ...finding,
-        untoldFor: isDue ? undefined : unannounced.get(finding),
+        unannouncedFor: isDue ? undefined : unannounced.get(finding),
         newestBackup: newestToKeep(newestBackupOf(finding), comparison?.olds.get(finding)),
         toldAs: comparison?.heldBack.get(finding),
       })),
       carried: comparison?.carried ?? [],
-      unansweredUntoldFor: isDue ? undefined : outageAge,
+      outageUnannouncedFor: isDue ? undefined : outageAge,
       backups: backupsToKeep(run, before),
       entries,
       told: [...new Set([...stillAnnounced, ...notices.map(({ key }) => key)])],

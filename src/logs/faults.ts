@@ -302,7 +302,7 @@ const TROUBLE_OF_PROGRAM: readonly (readonly [program: RegExp, name: string])[] 
 ];
 
 /** What lines report, in words that quote nothing of them. Worded to follow "the node logged". */
-export function troubleName(lines: {
+export function problemName(lines: {
   readonly fault: FaultKind | undefined;
   readonly family: ProgramFamily | undefined;
   readonly program: string;

@@ -3,9 +3,9 @@ import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Row, text, texts } from './answers.ts';
 import { capital } from './format.ts';
+import { labelsOf } from './problems.ts';
 import { andMore } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { labelsOf } from './troubles.ts';
 
 /** How many variants of one kind of advice are shown. */
 const MAX_VARIANTS = 12;

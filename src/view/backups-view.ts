@@ -19,9 +19,9 @@ import { age, capital, count, thousands } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { timeElement } from './local-time.ts';
 import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
+import { HEALTH } from './problems.ts';
 import { table } from './table.ts';
 import { type Child, type Element, HIDDEN, h } from './tree.ts';
-import { HEALTH } from './troubles.ts';
 
 /** Maximum number of nodes shown; the others are only counted. */
 const MAX_NODES = 12;

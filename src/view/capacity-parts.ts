@@ -3,10 +3,10 @@ import { answerOf, emptyMessage, number, type Question, type Replies, type Row, 
 import { byName, count } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { bar, link, part, partOf, route, type ViewContext } from './parts.ts';
+import { HEALTH } from './problems.ts';
 import { storagePart } from './storage-part.ts';
 import { table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { HEALTH } from './troubles.ts';
 
 const MAX_ROWS = 8;
 

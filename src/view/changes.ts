@@ -34,7 +34,7 @@ export interface ChangeLine {
   readonly severity: Severity;
   readonly was: Severity | undefined;
   readonly findings: readonly CurrentFinding[];
-  /** The findings that changed with them, as part of the same trouble. */
+  /** The findings that changed with them, as part of the same problem. */
   readonly alongWith: readonly CurrentFinding[];
   /** Set for states that can't be checked. */
   readonly lastSeen: string | undefined;
@@ -60,18 +60,18 @@ function linesOf(changes: readonly FindingChange[]): readonly ChangeLine[] {
   const checks = new Set(changes.flatMap(({ finding }) => (finding.under === undefined ? [finding.check] : [])));
   // A consequence stands alone if its cause hasn't changed.
   const isFolded = ({ finding }: FindingChange): boolean => checks.has(finding.under ?? '');
-  const troubles = groupBy(changes, (change) => (isFolded(change) ? change.finding.under : change.finding.check));
-  const lines = [...troubles.values()].flatMap((trouble) => {
-    const consequences = trouble.filter(isFolded).map(({ finding }) => finding);
+  const problems = groupBy(changes, (change) => (isFolded(change) ? change.finding.under : change.finding.check));
+  const lines = [...problems.values()].flatMap((problem) => {
+    const consequences = problem.filter(isFolded).map(({ finding }) => finding);
     const own = groupBy(
-      trouble.filter((change) => !isFolded(change)),
+      problem.filter((change) => !isFolded(change)),
       ({ finding, was }) => `${finding.severity} ${was}`,
     );
     return [...own.values()].map((same, index): ChangeLine => {
       const [{ finding, was, kind }] = same;
       const findings = same.map((change) => change.finding);
       return {
-        severity: index === 0 ? trouble[0].finding.severity : finding.severity,
+        severity: index === 0 ? problem[0].finding.severity : finding.severity,
         was,
         findings,
         lastSeen: kind === 'unchecked' ? lastSeenText(findings) : undefined,
@@ -112,7 +112,7 @@ function countedAs(kind: ChangeKind, number: number): string {
   return `${number} ${WORDS[kind].counted}`;
 }
 
-/** `2 new, 0 resolved, 1 worse`. It counts troubles, as the mail does. */
+/** `2 new, 0 resolved, 1 worse`. It counts problems, as the mail does. */
 export function changeCounts(comparison: Comparison): string {
   const sections = sectionsOf(comparison);
   const countOf = (kind: ChangeKind): number => sections.find((section) => section.kind === kind)?.lines.length ?? 0;

@@ -9,7 +9,7 @@ import { type Answer, answerOf, type Replies, type Row, record, rows } from './a
 import { count } from './format.ts';
 import { titleWithObjects } from './mail-alarms.ts';
 import { verdict } from './overview.ts';
-import { severityOf } from './troubles.ts';
+import { severityOf } from './problems.ts';
 
 export function withEarlierAlarms(replies: Replies, { comparison, saved }: News): Replies {
   const today = answerOf(replies['Health']);
@@ -29,17 +29,17 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
   ];
   const judged = record(today['verdict']);
   const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };
-  const answer = { ...withTroubles(today, remembered), verdict: judged['all_clear'] === true ? corrected : judged };
+  const answer = { ...withProblems(today, remembered), verdict: judged['all_clear'] === true ? corrected : judged };
   return { ...replies, Health: { answer } };
 }
 
-/** Each of the findings is listed and counted as a trouble of its own. */
-function withTroubles(health: Answer, findings: readonly CurrentFinding[]): Answer {
+/** Each of the findings is listed and counted as a problem of its own. */
+function withProblems(health: Answer, findings: readonly CurrentFinding[]): Answer {
   const added = findings.map(({ check, severity, what, title = what, on, label, figures }) => {
     return { trouble: `${check} ${on}`, id: check, check, severity, what: title, on, label, evidence: figures };
   });
-  const troubles = [...rows(health, 'troubles'), ...added].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
-  return { ...health, troubles: inColumns(troubles), details: inColumns([...rows(health, 'details'), ...added]) };
+  const problems = [...rows(health, 'troubles'), ...added].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
+  return { ...health, troubles: inColumns(problems), details: inColumns([...rows(health, 'details'), ...added]) };
 }
 
 /** The reverse of `rows`. */

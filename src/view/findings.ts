@@ -1,4 +1,4 @@
-/** Draws the troubles of a health check: one card for each, with one line for each object. */
+/** Draws the problems of a health check: one card for each, with one line for each object. */
 import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -6,9 +6,9 @@ import { adviceOn, copyable } from './advice.ts';
 import { type Answer, number, type Replies, type Row, record, rows, text } from './answers.ts';
 import { capital, count } from './format.ts';
 import { link, part, route, type ViewContext } from './parts.ts';
+import { acceptedCount, labelOf, labelsOf, type Problem, problemsOf, severityOf } from './problems.ts';
 import { andMore, table } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { acceptedCount, labelOf, labelsOf, severityOf, type Trouble, troublesOf } from './troubles.ts';
 import { unseenSummary } from './unseen.ts';
 
 /** How many warnings the page shows before the rest is folded. */
@@ -35,15 +35,15 @@ export function healthyTitle(health: Answer | undefined, replies: Replies): stri
   return `Everything looks healthy${acceptedCount(health) === 0 ? '' : ', apart from what you accepted'}.`;
 }
 
-/** Counts the troubles. Below the least severity that was looked for there is no count, not a count of zero. */
+/** Counts the problems. Below the least severity that was looked for there is no count, not a count of zero. */
 export function counts(health: Answer | undefined): Element {
-  const troubles = troublesOf(health);
+  const problems = problemsOf(health);
   const least = severityOf({ severity: record(health?.['verdict'])['min_severity'] });
   const accepted = acceptedCount(health);
   return h(
     'p.sum',
     SEVERITIES.slice(0, rankOf(least) + 1).map((severity) => {
-      const { length } = troubles.filter((trouble) => trouble.severity === severity);
+      const { length } = problems.filter((problem) => problem.severity === severity);
       const [one, many] = NOUNS[severity];
       return h(length === 0 ? 'span.no' : 'span', severityMark(severity), h('b', length), ` ${length === 1 ? one : many} `);
     }),
@@ -51,33 +51,33 @@ export function counts(health: Answer | undefined): Element {
   );
 }
 
-/** Lists the most urgent troubles, and folds the others by severity. It folds no critical one, and the report no warning either. */
+/** Lists the most urgent problems, and folds the others by severity. It folds no critical one, and the report no warning either. */
 export function doFirst(place: ViewContext, health: Answer): Element {
-  const troubles = troublesOf(health);
-  const worst = troubles[0]?.severity;
+  const problems = problemsOf(health);
+  const worst = problems[0]?.severity;
   const isReport = !place.live && !place.card;
-  const urgent = troubles.filter(({ severity }) => severity === worst && (severity !== 'info' || place.card));
+  const urgent = problems.filter(({ severity }) => severity === worst && (severity !== 'info' || place.card));
   const shown = isReport || worst === 'critical' ? urgent : urgent.slice(0, place.card ? 1 : MAX_CARDS);
   const folded = SEVERITIES.map((severity) => {
-    const rest = troubles.filter((trouble) => trouble.severity === severity && !shown.includes(trouble));
+    const rest = problems.filter((problem) => problem.severity === severity && !shown.includes(problem));
     const [one, many] = NOUNS[severity].map((noun) => (severity === shown[0]?.severity ? `more ${noun}` : noun));
     const summary = h('summary', severityMark(severity), count(rest.length, one ?? '', many));
-    return rest.length > 0 && h('details.mo', { open: isReport && severity !== 'info' }, summary, troubleList(place, rest));
+    return rest.length > 0 && h('details.mo', { open: isReport && severity !== 'info' }, summary, problemList(place, rest));
   });
-  const body = [shown.length > 0 && troubleList(place, shown, true), h('div.fo', folded, acceptedList(health))];
+  const body = [shown.length > 0 && problemList(place, shown, true), h('div.fo', folded, acceptedList(health))];
   return place.card ? h('div', body) : findingsPart(place, health, body);
 }
 
-/** Lists all troubles of one guest. */
+/** Lists all problems of one guest. */
 export function guestFindings(place: ViewContext, health: Answer, vmid: number): Child {
-  const troubles = troublesOf(health);
-  return findingsPart(place, health, troubleList(place, troubles, troubles[0]?.severity !== 'info', vmid));
+  const problems = problemsOf(health);
+  return findingsPart(place, health, problemList(place, problems, problems[0]?.severity !== 'info', vmid));
 }
 
 function findingsPart(place: ViewContext, health: Answer, body: Child): Element {
-  const troubles = troublesOf(health);
-  const worst = troubles[0]?.severity;
-  const { length } = troubles.filter(({ severity }) => severity === worst);
+  const problems = problemsOf(health);
+  const worst = problems[0]?.severity;
+  const { length } = problems.filter(({ severity }) => severity === worst);
   const seen = unseenSummary({ Health: { answer: health } }) === undefined ? '' : ' in what could be checked';
   if (worst === 'critical') return part(place, 'Do first', count(length, 'critical finding'), body);
   if (worst === 'warning') return part(place, 'This week', `${count(length, 'warning')}, nothing critical${seen}`, body);
@@ -88,17 +88,17 @@ function findingsPart(place: ViewContext, health: Answer, body: Child): Element 
 
 /**
  * @param leads whether the first card says why it matters and shows its command without being opened
- * @param vmid set if all troubles are about one guest, so that its name isn't repeated in each
+ * @param vmid set if all problems are about one guest, so that its name isn't repeated in each
  */
-function troubleList(place: ViewContext, troubles: readonly Trouble[], leads = false, vmid?: number): Element {
+function problemList(place: ViewContext, problems: readonly Problem[], leads = false, vmid?: number): Element {
   const line = (finding: Row): Element => objectLine(place, finding, vmid);
   return h(
     'ol.f',
-    troubles.map((trouble, index) => card(trouble, leads && index === 0, line)),
+    problems.map((problem, index) => card(problem, leads && index === 0, line)),
   );
 }
 
-function card({ id, severity, what, own, others }: Trouble, leads: boolean, line: (finding: Row) => Element): Element {
+function card({ id, severity, what, own, others }: Problem, leads: boolean, line: (finding: Row) => Element): Element {
   const objects = [...groupBy(own, (finding) => text(finding, 'on')).values()];
   const listed = objects.length > MAX_LINES ? objects.slice(0, MAX_LINES - 1) : objects;
   const unlisted = objects.slice(listed.length).flat();
@@ -140,13 +140,13 @@ function together([first]: readonly [Row, ...Row[]]): Row {
 
 const RELATIONS = ['Caused by', 'Leads to', 'Related'] as const;
 
-/** @param findings those of one check, among a trouble's others */
+/** @param findings those of one check, among a problem's others */
 function relationOf(findings: readonly Row[]): (typeof RELATIONS)[number] {
   if (findings.some((finding) => finding['is_cause'] === true)) return 'Caused by';
   return findings.every((finding) => finding['is_related'] === true) ? 'Related' : 'Leads to';
 }
 
-/** Names a trouble's other findings, check by check, with their objects where those aren't the trouble's own. */
+/** Names a problem's other findings, check by check, with their objects where those aren't the problem's own. */
 function related(how: string, checks: readonly (readonly Row[])[], own: readonly Row[]): Child {
   const named = checks.map((same) => {
     const objects = labelsOf(same);

@@ -22,9 +22,9 @@ import { severityMark } from './findings.ts';
 import { age, byName, thousands } from './format.ts';
 import { headerOf } from './header.ts';
 import { bar, guestLink, link, links, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
+import { HEALTH, severityOf } from './problems.ts';
 import { type Column, table, used } from './table.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { HEALTH, severityOf } from './troubles.ts';
 
 /** The rest can be found by searching or by filtering by node. */
 const MAX_ROWS = 300;

@@ -57,7 +57,7 @@ export function markOf(row: Row): Element {
   return h('svg.im', { role: 'img', 'aria-label': text(row, 'severity'), viewBox: '-7 -13 18 26' }, shape(row));
 }
 
-/** A reboot's mark stands at the boot, not where the trouble before it began. */
+/** A reboot's mark stands at the boot, not where the problem before it began. */
 export function timesOf(incident: Row): readonly number[] {
   if (isReboot(incident)) return [time(incident, 'until') ?? 0];
   return texts(incident, 'occurrences').map((each) => Date.parse(each) / 1000);

@@ -1,4 +1,4 @@
-/** The mail's alarms: what happened, its figures, and what to do. Each is one trouble, which is also what the totals count. */
+/** The mail's alarms: what happened, its figures, and what to do. Each is one problem, which is also what the totals count. */
 import { shortList } from '../answer/units.ts';
 import { BAD_NEWS, type FindingChange } from '../findings/compare-findings.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
@@ -32,7 +32,7 @@ export function alarmsToTell({ comparison, reminders, stillUnanswered }: News): 
   const changes = comparison?.changes.filter(({ kind }) => BAD_NEWS.includes(kind)) ?? [];
   const { lostBackups = [], newlyUnanswered = [] } = comparison ?? {};
   const alarms = [
-    ...troublesIn([...changes, ...reminders.map((finding) => ({ finding }))]),
+    ...problemsIn([...changes, ...reminders.map((finding) => ({ finding }))]),
     ...newlyUnanswered.map((outage) => unanswered(outage, WORDS.new.heading)),
     ...stillUnanswered.map((outage) => unanswered(outage, STILL_OPEN)),
     ...(lostBackups.length === 0 ? [] : [vanished(lostBackups)]),
@@ -45,7 +45,7 @@ export function alarmsToTell({ comparison, reminders, stillUnanswered }: News): 
 export function openAlarms({ saved }: News): readonly Alarm[] {
   const open = saved.findings.filter(({ severity, accepted }) => severity !== 'info' && accepted !== true);
   const outages = (saved.unanswered ?? []).map((outage) => unanswered(outage, STILL_OPEN));
-  return [...outages, ...troublesIn(open.map((finding) => ({ finding })))].sort(bySeverity);
+  return [...outages, ...problemsIn(open.map((finding) => ({ finding })))].sort(bySeverity);
 }
 
 function bySeverity(a: { readonly severity: Severity }, b: { readonly severity: Severity }): number {
@@ -64,27 +64,27 @@ function vanished(backups: readonly string[]): Alarm {
   return { heading: WORDS.new.heading, severity: 'critical', headline, lines, mayBeLeftOut: false };
 }
 
-function troublesIn(listed: readonly Listed[]): readonly Alarm[] {
-  const troubleOf = ({ finding: { check, under = check, severity, troubleSeverity = severity } }: Listed): string =>
-    `${under} ${troubleSeverity}`;
-  return [...groupBy(listed, troubleOf).values()].map((trouble) => alarmOf(trouble.sort(byLead)));
+function problemsIn(listed: readonly Listed[]): readonly Alarm[] {
+  const problemOf = ({ finding: { check, under = check, severity, problemSeverity = severity } }: Listed): string =>
+    `${under} ${problemSeverity}`;
+  return [...groupBy(listed, problemOf).values()].map((problem) => alarmOf(problem.sort(byLead)));
 }
 
-/** What has changed leads a trouble, unless it is only an info. Among equals, a consequence comes last. */
+/** What has changed leads a problem, unless it is only an info. Among equals, a consequence comes last. */
 function byLead(a: Listed, b: Listed): number {
   const isNoNews = ({ kind, finding }: Listed): number => Number(kind === undefined || finding.severity === 'info');
   const isConsequence = ({ finding }: Listed): number => Number(finding.under !== undefined);
   return isNoNews(a) - isNoNews(b) || bySeverity(a.finding, b.finding) || isConsequence(a) - isConsequence(b);
 }
 
-function alarmOf(trouble: readonly [Listed, ...Listed[]]): Alarm {
-  const [{ finding: first, kind, was }] = trouble;
-  const { severity, troubleSeverity = severity } = first;
+function alarmOf(problem: readonly [Listed, ...Listed[]]): Alarm {
+  const [{ finding: first, kind, was }] = problem;
+  const { severity, problemSeverity = severity } = first;
   const isOwn = ({ finding, kind: its }: Listed): boolean =>
     finding.check === first.check && finding.severity === severity && (its === undefined) === (kind === undefined);
-  const own = trouble.filter(isOwn).map(({ finding }) => finding);
-  const others = trouble.filter((each) => !isOwn(each)).map(({ finding }) => finding);
-  const grade = [severity, was && `was ${was}`, troubleSeverity !== severity && `part of a known ${troubleSeverity} problem`];
+  const own = problem.filter(isOwn).map(({ finding }) => finding);
+  const others = problem.filter((each) => !isOwn(each)).map(({ finding }) => finding);
+  const grade = [severity, was && `was ${was}`, problemSeverity !== severity && `part of a known ${problemSeverity} problem`];
   // The figures say which faults they are.
   const hasFigures = severity !== 'info' && own.every(({ figures }) => figures);
   const objects = hasFigures ? shortList(labelsOf(own), MAX_NAMED) : objectsText(own, MAX_NAMED);

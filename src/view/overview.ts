@@ -8,11 +8,11 @@ import { guestFigures, guestsPart } from './guests-view.ts';
 import { headerOf } from './header.ts';
 import { weekLink } from './incidents-view.ts';
 import { missing, titleWithout, type ViewContext } from './parts.ts';
+import { HEALTH } from './problems.ts';
 import { groupsPart, hostsPart, serverJobsPart } from './server-parts.ts';
 import { storagePart } from './storage-part.ts';
 import { tasksPart } from './tasks-part.ts';
 import { type Element, h } from './tree.ts';
-import { HEALTH } from './troubles.ts';
 import { unansweredIn } from './unseen.ts';
 
 /** What a page is about: a cluster with its backup servers, or backup servers alone. */
@@ -32,7 +32,7 @@ export function overviewQuestions(about: About): Questions {
   return about === 'server' ? HEALTH : { ...HEALTH, ...CLUSTER };
 }
 
-/** Draws the verdict, the troubles, and summaries of backups, storages, nodes, guests and failed tasks. */
+/** Draws the verdict, the problems, and summaries of backups, storages, nodes, guests and failed tasks. */
 export function drawOverview(place: ViewContext, replies: Replies): readonly Element[] {
   // If everything failed for the same reason, the reason is shown only once.
   const errors = Object.values(replies).map((reply) => (reply !== undefined && 'error' in reply ? reply.error : undefined));

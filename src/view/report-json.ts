@@ -6,14 +6,14 @@ import { hasNews, type News } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { answerOf, type Replies, record, text } from './answers.ts';
 import { verdict } from './overview.ts';
-import { acceptedCount, labelsOf, troublesOf } from './troubles.ts';
+import { acceptedCount, labelsOf, problemsOf } from './problems.ts';
 import { deniedPrivileges } from './unseen.ts';
 
 export function jsonOf(cluster: string, replies: Replies, news: News): object {
   const { comparison, saved: run } = news;
   const health = answerOf(replies['Health']);
-  const troubles = troublesOf(health);
-  const counts = SEVERITIES.map((severity) => [severity, troubles.filter((trouble) => trouble.severity === severity).length]);
+  const problems = problemsOf(health);
+  const counts = SEVERITIES.map((severity) => [severity, problems.filter((problem) => problem.severity === severity).length]);
   const noticed = (wanted: Notice['kind']) => (run.notices ?? []).flatMap(({ kind, text }) => (kind === wanted ? text : []));
   return {
     cluster,
@@ -24,7 +24,7 @@ export function jsonOf(cluster: string, replies: Replies, news: News): object {
     not_seen: run.unseen,
     unanswered: run.unanswered,
     missing_privileges: deniedPrivileges(replies),
-    troubles: troubles.map(({ id, severity, what, own, others }) => ({
+    troubles: problems.map(({ id, severity, what, own, others }) => ({
       id,
       severity,
       what,

@@ -166,8 +166,8 @@ test('the page keeps what the next report must know of ages, gaps and entries', 
   const today = { ...data, checked: { ...data.checked, ...lasting, notices } };
   const yesterday = reportOf(today).news.saved;
   const { saved } = reportOf(today, { ...yesterday, asOf: yesterday.asOf - 60, entries: [{ key: 'k', text: '' }] });
-  expect(saved).toMatchObject({ ...lasting, unansweredUntoldFor: 60, entries: [{ isSuspended: true }], told: ['file'] });
-  expect(saved?.findings.find(({ severity }) => severity === 'critical')?.untoldFor).toBe(60);
+  expect(saved).toMatchObject({ ...lasting, outageUnannouncedFor: 60, entries: [{ isSuspended: true }], told: ['file'] });
+  expect(saved?.findings.find(({ severity }) => severity === 'critical')?.unannouncedFor).toBe(60);
 });
 
 describe('the next morning', () => {

@@ -32,10 +32,10 @@ import { mailOf } from './mail.ts';
 import { type About, drawOverview, hasCluster, overviewQuestions, verdict } from './overview.ts';
 import { page } from './page.ts';
 import { part, type ViewContext } from './parts.ts';
+import { labelOf } from './problems.ts';
 import { jsonOf } from './report-json.ts';
 import { releaseOf, savedFindingsTag } from './saved-findings.ts';
 import { type Child, type Element, h } from './tree.ts';
-import { labelOf } from './troubles.ts';
 import { unseenNames } from './unseen.ts';
 
 /** The same tool calls as the overview, plus each guest's backups day by day. */

@@ -19,8 +19,8 @@ import { SEVERITIES } from '../findings/severity.ts';
 import { healthChecks } from '../health/all-checks.ts';
 import { items, number, type Row, record, text, texts } from './answers.ts';
 import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
+import { severityOf } from './problems.ts';
 import { type Element, h, unescapeHtml } from './tree.ts';
-import { severityOf } from './troubles.ts';
 
 const META_NAME = 'mcp-proxmox-findings';
 
@@ -46,11 +46,14 @@ export function savedFindingsTag({
   watches,
   logged,
   refused,
+  outageUnannouncedFor,
   ...run
 }: SavedRun): Element {
   const saved = {
     format: FORMAT,
     ...run,
+    // This key and `untoldFor` are part of the saved format.
+    unansweredUntoldFor: outageUnannouncedFor,
     findings: findings.map(
       ({
         formerNames,
@@ -64,13 +67,14 @@ export function savedFindingsTag({
         command,
         headline,
         remark,
-        troubleSeverity,
+        problemSeverity,
         causes,
         at,
         mayPass,
         isBeingFixed,
+        unannouncedFor,
         ...known
-      }) => known,
+      }) => ({ ...known, untoldFor: unannouncedFor }),
     ),
     permissions: permissions && Object.fromEntries([...permissions].map(([path, held]) => [path, Object.fromEntries(held)])),
   };
@@ -101,7 +105,7 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     permitted: texts(saved, 'permitted'),
     unseen: ifSaved('unseen', texts(saved, 'unseen')),
     unanswered: ifSaved('unanswered', texts(saved, 'unanswered')),
-    unansweredUntoldFor: number(saved, 'unansweredUntoldFor'),
+    outageUnannouncedFor: number(saved, 'unansweredUntoldFor'),
     denied: ifSaved('denied', items(saved['denied']).map(requirementIn)),
     permissions: ifSaved('permissions', permissionsIn(record(saved['permissions']))),
     backups: list('backups', countIn),
@@ -153,7 +157,7 @@ function findingIn(row: Row): SavedFinding {
     // Formats 1 and 2 have `caused_by`.
     under: text(row, 'under') ?? texts(row, 'caused_by')[0],
     accepted: row['accepted'] === true || undefined,
-    untoldFor: number(row, 'untoldFor'),
+    unannouncedFor: number(row, 'untoldFor'),
     knownUntil: 'knownUntil' in row ? timeIn(row, 'knownUntil') : undefined,
     newestBackup: number(row, 'newestBackup'),
     toldAs: TOLD_AS.find((each) => each === row['toldAs']),

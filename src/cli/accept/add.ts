@@ -100,7 +100,7 @@ function declined(context: AcceptContext): ExitCode {
   return EXIT.failed;
 }
 
-/** Only what is found can be accepted: an entry written in advance would hide a trouble that nobody has seen. */
+/** Only what is found can be accepted: an entry written in advance would hide a problem that nobody has seen. */
 function requireFindings(verdict: HealthVerdict, wanted: Wanted): readonly Found[] {
   const present = findingsOfCheck(verdict, wanted.id);
   const unknown = wanted.names.find((name) => findingsNamed(name, present, verdict.around).length === 0);

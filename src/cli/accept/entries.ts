@@ -3,7 +3,7 @@
 import type { Acceptance, AcceptedCause } from '../../config/settings.ts';
 import { entryKey } from '../../findings/accepted-entries.ts';
 import { type ClusterObjects, faultOf, faultOfAnyGuest, guestAtFault } from '../../findings/accepting.ts';
-import { causesAmong, findingsOf, troublesIn } from '../../findings/causes.ts';
+import { causesAmong, findingsOf, problemsIn } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { vmidsOf } from '../../findings/finding.ts';
 import { rankOf } from '../../findings/severity.ts';
@@ -65,9 +65,9 @@ export interface Chain {
 
 export function chainsIn(findings: readonly Found[]): readonly Chain[] {
   const causesOf = causesAmong(findings);
-  return troublesIn(findings.map((found) => ({ ...found, causes: causesOf(found), priority: 0 }))).map((trouble) => {
-    const cause = trouble.cause ?? trouble;
-    return { cause, consequences: findingsOf(trouble).filter((found) => found !== cause) };
+  return problemsIn(findings.map((found) => ({ ...found, causes: causesOf(found), priority: 0 }))).map((problem) => {
+    const cause = problem.cause ?? problem;
+    return { cause, consequences: findingsOf(problem).filter((found) => found !== cause) };
   });
 }
 

@@ -1,6 +1,6 @@
 import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
-import type { Problem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import type { ClusterSettings } from '../../config/settings.ts';
 import { noticeRestarts } from '../../health/nodes/hangs-facts.ts';
 import { readTokenAccess } from '../../models/access/read-token.ts';
@@ -93,7 +93,7 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
   }
 }
 
-async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly Problem[]> {
+async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly ReadProblem[]> {
   const { ledger } = call.session;
   await noticeRestarts(call, inventory);
   const nodes = onlineNodes(inventory).filter((node) => lostOn(ledger, node).length > 0 || ledger.needsBoot(node));

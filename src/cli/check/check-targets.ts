@@ -3,7 +3,7 @@ import { createCallContext } from '../../api/call.ts';
 import { createConnection } from '../../api/connection.ts';
 import { type ApiError, toApiError } from '../../api/errors.ts';
 import type { Product } from '../../api/product.ts';
-import type { Problem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { createSession, type Session } from '../../api/session.ts';
 import type { ConnectionSettings } from '../../config/settings.ts';
@@ -44,7 +44,7 @@ export interface ConnectionReport {
   /** The host's clock minus this machine's, in milliseconds. The host reports whole seconds. */
   readonly clockOffset?: number | undefined;
   readonly timings: readonly Timing[];
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ReadProblem[];
 }
 
 /** Tries each URL on its own. `working` holds those that accepted the token. */

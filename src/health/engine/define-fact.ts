@@ -4,7 +4,7 @@
  */
 
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, type Gaps, isNotApplicable, type Problem, type Reading } from '../../api/reading.ts';
+import { attemptReading, type Gaps, isNotApplicable, type Reading, type ReadProblem } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -288,7 +288,7 @@ export function omissionsOf(gaps: Gaps): readonly Omission[] {
     : [...omissions, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign: gaps.isByDesign }];
 }
 
-function omissionOf(problem: Problem): Omission {
+function omissionOf(problem: ReadProblem): Omission {
   const nodes = problem.where.node === undefined ? undefined : [problem.where.node];
   const { storage } = problem.where;
   if (problem.needs !== undefined) return denied(problem.needs, nodes);

@@ -9,7 +9,7 @@
 
 import { type ErrorKind, isFailure } from '../../api/errors.ts';
 import type { Outage } from '../../api/outage.ts';
-import type { Problem, Where } from '../../api/reading.ts';
+import type { ReadProblem, Where } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import type { CheckInfo } from '../../findings/check.ts';
 import type { Words } from '../../util/words/phrase.ts';
@@ -25,7 +25,7 @@ export interface Omission {
   /** The storages, guests, servers or datastores that it concerns. Runs are compared by these, since `why` is only words. */
   readonly places?: readonly Where[] | undefined;
   /** The failed read of a storage, which the answer reports as the storage's and not as its node's. */
-  readonly problem?: Problem | undefined;
+  readonly problem?: ReadProblem | undefined;
   /** The missing privilege, if any. */
   readonly needs?: Requirement | undefined;
   /** The kind of error, if the read failed for a reason other than a missing privilege. */

@@ -2,7 +2,7 @@
 
 import { shortList } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { gapFrom, isNotApplicable, type Problem } from '../../api/reading.ts';
+import { gapFrom, isNotApplicable, type ReadProblem } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
@@ -99,7 +99,7 @@ export interface GuestScan {
   readonly denied: ReadonlyMap<GuestFact, Omission>;
   resultOf(fact: GuestFact): {
     readonly details: Details;
-    readonly problems: readonly Problem[];
+    readonly problems: readonly ReadProblem[];
     /** Set if the budget or the time didn't reach every guest. The later pages of a deep check don't count. */
     readonly unread: readonly Omission[];
   };
@@ -173,7 +173,7 @@ type GuestReader = ReturnType<typeof createGuestReader>;
 function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
   const details = new Map<number, GuestDetail>();
   const done = new Map(facts.map((fact) => [fact, new Set<number>()]));
-  const problems = new Map<FactEntry<unknown>, Problem[]>(facts.map((fact) => [fact, []]));
+  const problems = new Map<FactEntry<unknown>, ReadProblem[]>(facts.map((fact) => [fact, []]));
   const readers = new Map(
     facts.map((fact) => [fact, { call: context.callFor(fact), started: new Map<number, Promise<void>>() }]),
   );
@@ -218,7 +218,7 @@ async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestRe
 
 async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
   const entersGuests = (fact: GuestFact): boolean => withSources(fact).some(({ disturbs }) => disturbs === 'guests');
-  const lost: Problem[] = [];
+  const lost: ReadProblem[] = [];
   // Agents come last, so that the silent ones hold up nothing else.
   for (const facts of [reader.facts.filter((fact) => !entersGuests(fact)), reader.facts.filter(entersGuests)]) {
     const work = guests
@@ -317,8 +317,8 @@ function withoutStaleFigures(guest: Guest): Guest {
 }
 
 /** Groups guests that couldn't be read for the same reason into one entry. */
-function problemOmissions(problems: readonly Problem[]): readonly Omission[] {
-  const reasonOf = ({ kind, needs, message }: Problem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
+function problemOmissions(problems: readonly ReadProblem[]): readonly Omission[] {
+  const reasonOf = ({ kind, needs, message }: ReadProblem): string => `${kind} ${needs?.privilege ?? withBlanks(message)}`;
   return [...groupBy(problems, reasonOf).values()].map((same): Omission => {
     const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
     const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;

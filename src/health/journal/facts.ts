@@ -5,7 +5,7 @@ import { eachNode } from '../../api/fan-out.ts';
 import { attempt } from '../../api/reading.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
-import { FAULTS, troubleName } from '../../logs/faults.ts';
+import { FAULTS, problemName } from '../../logs/faults.ts';
 import { canEndNode } from '../../logs/incidents.ts';
 import type { LoggedStates } from '../../logs/states.ts';
 import type { StuckMail } from '../../logs/stuck-mail.ts';
@@ -114,7 +114,7 @@ async function readCrashCauses({ call, base, brief, once }: ReadContext): Promis
     if (logged === undefined) return [];
     const lines = troubleIn(logged.lastLines).filter(canEndNode);
     const faults = lines.filter(({ fault }) => fault !== undefined);
-    const trouble = unique((faults.length > 0 ? faults : lines).map(troubleName));
+    const trouble = unique((faults.length > 0 ? faults : lines).map(problemName));
     const end = logged.lastSeen ?? logged.time;
     const signs = data.flatMap(({ cluster }) => cluster.isolation).filter(({ time }) => time <= end && end - time < SAME_BOOT);
     // The reset often comes before the watchdog's line is on disk.

@@ -109,7 +109,7 @@ async function lacksPrivileges(call: Call, { seesCluster }: HealthBase): Promise
   return !seesCluster && !(await call.rights.holdsAny());
 }
 
-/** A cluster without quorum has one trouble that matters, and its nodes are better left alone. */
+/** A cluster without quorum has one problem that matters, and its nodes are better left alone. */
 async function lacksQuorum(call: Call, { inventory, seesCluster }: HealthBase): Promise<boolean> {
   if (!seesCluster || inventory.nodes.every(({ status }) => status === 'online')) return false;
   // If this fails, so does the check of the quorum, which reports it.

@@ -9,7 +9,7 @@ import type { GapReason, IncompleteCheck, RunResults } from '../../findings/heal
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import type { HealthVerdict } from './judge.ts';
-import { hidesTrouble } from './unchecked.ts';
+import { hidesProblem } from './unchecked.ts';
 
 interface Result {
   readonly verdict: HealthVerdict;
@@ -42,7 +42,7 @@ function silentNodesIn({ unchecked }: HealthVerdict): readonly string[] {
 
 export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked'>): readonly IncompleteCheck[] {
   // A guest without an agent is unchecked in every run, so it says nothing about the findings of the others.
-  const open = unchecked.filter((u) => u.whole || (hidesTrouble(u) && u.skipped !== 'unable'));
+  const open = unchecked.filter((u) => u.whole || (hidesProblem(u) && u.skipped !== 'unable'));
   return [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => {
     const isAnywhere = same.some(({ whole, nodes }) => whole || nodes === undefined);
     // A budget leaves out other guests tomorrow, for the same reason.

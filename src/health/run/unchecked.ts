@@ -1,6 +1,6 @@
 /** Collects what the checks couldn't look at, and why. */
 
-import { type Gaps, type Hidden, NO_GAPS, type Problem } from '../../api/reading.ts';
+import { type Gaps, type Hidden, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { privilegesText, requirementText } from '../../api/requirement.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { WithheldData } from '../../findings/health-run.ts';
@@ -90,7 +90,7 @@ function nameOf(name: FactName): string | undefined {
 }
 
 /** Whether trouble could hide behind this omission. Something that doesn't apply hides nothing. */
-export function hidesTrouble({ skipped, whole }: Unchecked): boolean {
+export function hidesProblem({ skipped, whole }: Unchecked): boolean {
   return skipped !== 'asked' || whole;
 }
 
@@ -103,7 +103,7 @@ type Label = (hidden: readonly Unchecked[]) => string;
  * @param told the missing privileges that the answer names already
  */
 export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
-  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, problem }): Problem[] => {
+  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
     return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why }));

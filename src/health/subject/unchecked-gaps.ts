@@ -18,16 +18,16 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
         (kind === 'timeout' && problem.kind === kind && nodes.length === 1 && nodes[0] === problem.where.node) ||
         places.some(({ storage }) => storage !== undefined && storage === problem.where.storage),
     );
-  const untold = unchecked.filter(
+  const unreported = unchecked.filter(
     (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
   );
-  const unexplained = untold.filter((one) => !isReportedElsewhere(one));
+  const unexplained = unreported.filter((one) => !isReportedElsewhere(one));
   const unread = missingData(unexplained);
   const reasons = unique(unexplained.map(({ why }) => String(why)));
   const rules = unique(unchecked.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
     unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
-    gapsOf(untold, hiddenData, told.hidden),
+    gapsOf(unreported, hiddenData, told.hidden),
     truncationGaps(
       unexplained.length > 0,
       unread.length > 0 ? `not checked: ${inSentence(unread)}` : `not all checks ran: ${inSentence(reasons)}`,

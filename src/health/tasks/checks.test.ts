@@ -3,7 +3,7 @@ import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { findingsOf, gradesOf } from '../../../test/support/findings-of.ts';
 import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '../../../test/support/health-facts.ts';
 import { lastRunWith } from '../../../test/support/last-runs.ts';
-import { troublesIn } from '../../findings/causes.ts';
+import { problemsIn } from '../../findings/causes.ts';
 import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
 
 const failed = (type: string, id = '100', status = 'timeout') =>
@@ -187,5 +187,5 @@ test.each([
     ...['T01', 'T04'].map((id) => finds(id, 'tasks', 'warning', ...findingsOf(id, facts))),
   ];
   const { findings } = verdictOn(checks);
-  expect([findings.length, troublesIn(findings).length]).toEqual([2, problems]);
+  expect([findings.length, problemsIn(findings).length]).toEqual([2, problems]);
 });

@@ -1,5 +1,5 @@
 import { byText } from '../../api/lenient.ts';
-import type { Problem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { type Inventory, onlineNodes, queryableStorages, type StorageRow } from '../../pve/inventory/read-inventory.ts';
 import { isRootOf, isSameFileSystem } from '../../pve/storage/file-systems.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -47,7 +47,7 @@ export function backupLocations(
   inventory: Inventory,
   home: string,
   everywhere: boolean,
-): { readonly places: readonly StorageLocation[]; readonly unreachable: readonly Problem[] } {
+): { readonly places: readonly StorageLocation[]; readonly unreachable: readonly ReadProblem[] } {
   const online = new Set(onlineNodes(inventory));
   const askable = new Set(queryableStorages(inventory));
   const forBackups = inventory.storages.filter((s) => s.content.includes('backup'));
@@ -56,7 +56,7 @@ export function backupLocations(
   const candidates = forBackups.filter((row) => isShared(row) || row.node === home || everywhere);
   const groups = groupBy(candidates, (row) => (isShared(row) ? row.storage : `${row.storage}\n${row.node}`));
   const places: StorageLocation[] = [];
-  const unreachable: Problem[] = [];
+  const unreachable: ReadProblem[] = [];
   for (const rows of groups.values()) {
     const usable = rows.filter((r) => askable.has(r));
     const row = usable.find((r) => r.node === home) ?? usable[0];
@@ -71,7 +71,7 @@ export function backupLocations(
   return { places, unreachable };
 }
 
-function unreachableStorage(rows: readonly StorageRow[], home: string, online: ReadonlySet<string>): readonly Problem[] {
+function unreachableStorage(rows: readonly StorageRow[], home: string, online: ReadonlySet<string>): readonly ReadProblem[] {
   const row = rows.find((r) => r.node === home) ?? rows[0];
   if (row === undefined) return [];
   const { node, storage, shared } = row;

@@ -1,6 +1,6 @@
 /** Keeps, of all that a search for backups couldn't read, what bears on the answer about one guest. */
 
-import { type Gaps, mergeGaps, NO_GAPS, type Problem } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import type { GuestCoverage } from './coverage.ts';
@@ -20,7 +20,7 @@ export async function gapsAbout(
   if (restorable !== 'fresh' || safety?.hasSecond === 'unseen') return mergeGaps(...others, ofServers, details);
 
   const own = new Set([...targets, ...copies].map(({ storage }) => storage));
-  const concerns = ({ where: { node = guest.node, storage }, kind }: Problem): boolean => {
+  const concerns = ({ where: { node = guest.node, storage }, kind }: ReadProblem): boolean => {
     if (storage === undefined) return node === guest.node;
     // A shared storage is read through any node that is online.
     return own.has(storage) && (node === guest.node || kind !== 'node-unreachable');

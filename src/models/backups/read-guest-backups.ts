@@ -6,8 +6,8 @@ import {
   type Gaps,
   mergeGaps,
   NO_GAPS,
-  type Problem,
   type Reading,
+  type ReadProblem,
   truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
@@ -171,7 +171,7 @@ export async function readGuestBackups(
   );
 }
 
-function searchGaps(problems: readonly Problem[], notAsked: readonly string[], isInconclusive: boolean): Gaps {
+function searchGaps(problems: readonly ReadProblem[], notAsked: readonly string[], isInconclusive: boolean): Gaps {
   const gaps: Gaps = { problems, coverage: problems.length > 0 ? 'partial' : 'complete', hidden: [] };
   if (notAsked.length > 0) return mergeGaps(gaps, truncationGaps(true, `backups on ${inSentence(notAsked)} were not checked`));
   if (!isInconclusive) return gaps;

@@ -1,6 +1,6 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { textOf } from '../../api/lenient.ts';
-import { attemptReading, type Problem, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
@@ -19,14 +19,14 @@ export interface SearchedStorages {
   /** The storages that the cluster was asked about; `reading` is undefined if it didn't answer. */
   readonly readings: readonly { readonly place: StorageLocation; readonly reading: ListedCopies | undefined }[];
   /** The storages that the cluster can't reach. */
-  readonly unreachable: readonly Problem[];
+  readonly unreachable: readonly ReadProblem[];
 }
 
 /** Lists the backups on some storages, of all guests or of one. A configured backup server is asked instead of the cluster. */
 export async function readLocations(
   call: Call,
   places: readonly StorageLocation[],
-  unreachable: readonly Problem[],
+  unreachable: readonly ReadProblem[],
   guest?: GuestId,
 ): Promise<Reading<SearchedStorages>> {
   const listed = readServerListing(call);

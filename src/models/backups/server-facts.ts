@@ -1,6 +1,6 @@
 /** Completes what the cluster lists of backups that lie on a backup server. */
 
-import type { Problem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -9,7 +9,7 @@ import type { BackupCopy } from './copy.ts';
 import { type ServerListing, siteAt } from './servers/listing.ts';
 
 /** What a server will never show this token is hidden, as it would be without the server. Any other failure is silence. */
-const LASTING: ReadonlySet<Problem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
+const LASTING: ReadonlySet<ReadProblem['kind']> = new Set(['forbidden', 'not-found', 'unsupported-by-this-release']);
 
 /** @param copies those of one guest */
 export function withServerFacts(
@@ -30,7 +30,7 @@ export function withServerFacts(
 }
 
 /** A server that doesn't answer can't show its certificate, so any storage that no server has listed may be on it. */
-function silences({ kind, where: { server, datastore } }: Problem, site: string): boolean {
+function silences({ kind, where: { server, datastore } }: ReadProblem, site: string): boolean {
   if (server === undefined || LASTING.has(kind)) return false;
   return datastore === undefined || site === siteAt({ server, datastore: datastore.replace(/\/.*/, '') });
 }

@@ -8,8 +8,8 @@ import {
   gapFrom,
   mergeGaps,
   NO_GAPS,
-  type Problem,
   type Reading,
+  type ReadProblem,
   truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
@@ -134,7 +134,7 @@ function closedGaps(datastores: readonly ListedDatastore[]): Gaps {
         return { ...truncationGaps(true, why), whyAt: [{ datastore }] };
       }
       if (state !== 'offline') return NO_GAPS;
-      const problem: Problem = {
+      const problem: ReadProblem = {
         where: { datastore },
         kind: 'upstream',
         message: "It is offline for maintenance, so its backups can't be listed.",

@@ -1,7 +1,7 @@
 import { counted } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, intOf, isRaw, numberOf, propertiesOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import type { Problem } from '../../api/reading.ts';
+import type { ReadProblem } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { onlyWith, phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -79,7 +79,7 @@ export const ENVIRONMENT_HINT = phrase`VM.Config.Options would let the token rea
  * Detects the Proxmox VE bug that makes a container's configuration unreadable without VM.Config.Options if it sets environment
  * variables.
  */
-export function isEnvironmentBug(error: Pick<Problem, 'kind' | 'needs'>, guest: Guest): boolean {
+export function isEnvironmentBug(error: Pick<ReadProblem, 'kind' | 'needs'>, guest: Guest): boolean {
   return guest.type === 'lxc' && error.kind === 'forbidden' && error.needs?.privilege === 'VM.Config.Options';
 }
 

@@ -1,7 +1,7 @@
 /** Finds out what the inventory can't know about nodes that are out of the cluster. For the rest of the call, `readInventory` has it. */
 
 import { within } from '../../api/call.ts';
-import { attempt, type Gaps, NO_GAPS, type Problem } from '../../api/reading.ts';
+import { attempt, type Gaps, NO_GAPS, type ReadProblem } from '../../api/reading.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -31,7 +31,7 @@ async function askIfOut(call: Call, node: string): Promise<void> {
   corrections.set(node, { ...corrections.get(node), responds: failure === undefined, silence: failure && silenceOf(failure) });
 }
 
-function silenceOf({ kind, reason = '', message }: Problem): Words {
+function silenceOf({ kind, reason = '', message }: ReadProblem): Words {
   if (kind === 'timeout') return `It didn't respond within ${LIMIT_MS.nodeOutOfCluster / 1000} s.`;
   // A node learns the addresses of the others only once they have joined it.
   if (!reason.startsWith('hostname lookup')) return message;

@@ -4,7 +4,7 @@ import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, rawOf, tagsOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import type { Outage } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, type Problem } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, type ReadProblem } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import type { Session } from '../../api/session.ts';
 import { cleanText } from '../../redact/plain-text.ts';
@@ -386,7 +386,7 @@ function notReporting(node: string, since?: string): Outage {
 
 /** Reports missing or stale inventory data, and the nodes responsible. */
 export function reportGaps(inventory: Inventory, only?: ReadonlySet<string>): Gaps {
-  const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): Problem[] => {
+  const problems = inventory.nodes.flatMap(({ node, status, reports, reportedAgo }): ReadProblem[] => {
     if (status !== 'online' || (reports && reportedAgo === undefined) || only?.has(node) === false) return [];
     const [message, broken] =
       reportedAgo === undefined

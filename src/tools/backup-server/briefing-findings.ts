@@ -2,7 +2,7 @@ import { list, long, table, text } from '../../answer/spec.ts';
 import { shortList } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { entriesFor } from '../../findings/accepting.ts';
-import { relationsOf, type Trouble } from '../../findings/causes.ts';
+import { type Problem, relationsOf } from '../../findings/causes.ts';
 import { type CheckInfo, type CheckOn, checkContext, type Judged } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
@@ -49,11 +49,11 @@ export async function judgeReports(
 const MAX_ALIKE = 6;
 const MAX_NAMES = 30;
 
-/** The troubles of one check and severity on one object. They make one row, and count once. */
-type OnObject = readonly [Trouble, ...Trouble[]];
+/** The problems of one check and severity on one object. They make one row, and count once. */
+type OnObject = readonly [Problem, ...Problem[]];
 
-export function byObject(troubles: readonly Trouble[]): readonly OnObject[] {
-  return [...groupBy(troubles, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
+export function byObject(problems: readonly Problem[]): readonly OnObject[] {
+  return [...groupBy(problems, ({ check, severity, finding }) => `${check.id} ${severity} ${finding.on.name}`).values()];
 }
 
 function reasonOf([{ finding, cause, consequences }]: OnObject): string {
@@ -82,8 +82,8 @@ export const IN_WORDS: Naming = {
   findings: ({ what }, objects) => [`${what}: ${objects.join(', ')}`],
 };
 
-export function findingRows(troubles: readonly Trouble[], several: boolean, naming: Naming) {
-  return groupsOf(troubles).flatMap(({ check, severity, members }) => {
+export function findingRows(problems: readonly Problem[], several: boolean, naming: Naming) {
+  return groupsOf(problems).flatMap(({ check, severity, members }) => {
     const common = { severity, id: check.id, what: check.what };
     const alike = byObject(members);
     const shown = withOwnRow(alike);
@@ -93,9 +93,9 @@ export function findingRows(troubles: readonly Trouble[], several: boolean, nami
   });
 }
 
-function cellsOf(troubles: OnObject, several: boolean, naming: Naming) {
-  const { on } = troubles[0].finding;
-  const relations = troubles.map(relationsOf);
+function cellsOf(problems: OnObject, several: boolean, naming: Naming) {
+  const { on } = problems[0].finding;
+  const relations = problems.map(relationsOf);
   const [cause] = relations.flatMap(({ causes }) => causes);
   const listed = (others: readonly Judged[]): readonly string[] | undefined =>
     nonEmpty(
@@ -106,7 +106,7 @@ function cellsOf(troubles: OnObject, several: boolean, naming: Naming) {
   return {
     server: several ? on.server : undefined,
     on: naming.object(on) || 'host',
-    evidence: evidenceByObject(troubles.map(({ finding }) => finding))[0]?.evidence,
+    evidence: evidenceByObject(problems.map(({ finding }) => finding))[0]?.evidence,
     caused_by: cause && `${cause.check.what}: ${naming.object(cause.finding.on)} (${cause.finding.evidence})`,
     leads_to: listed(relations.flatMap(({ effects }) => effects)),
     related: listed(relations.flatMap(({ related }) => related)),

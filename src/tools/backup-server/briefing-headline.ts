@@ -1,6 +1,6 @@
 import { counted, inSentence } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
-import type { Trouble } from '../../findings/causes.ts';
+import type { Problem } from '../../findings/causes.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
 import type { ReportPart, Reports, ServerReport } from '../../models/backup-server/read-reports.ts';
 import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
@@ -15,7 +15,7 @@ const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
   ['host', 'host data'],
 ];
 
-export function headlineOf(read: Reports, found: readonly Trouble[]): string {
+export function headlineOf(read: Reports, found: readonly Problem[]): string {
   const { survey, reports, unread, gaps } = read;
   // A server that stops partway has shown some datastores.
   const isPartlyRead = (name: string): boolean =>
@@ -72,10 +72,10 @@ function missingClauses({ survey, reports, unread, gaps }: Reports): readonly st
   ];
 }
 
-function countsOf(found: readonly Trouble[]): string {
+function countsOf(found: readonly Problem[]): string {
   const objects = byObject(found);
   const counts = SEVERITIES.flatMap((severity) => {
-    const count = objects.filter(([trouble]) => trouble.severity === severity).length;
+    const count = objects.filter(([problem]) => problem.severity === severity).length;
     if (count === 0) return [];
     return [severity === 'warning' ? counted(count, severity) : `${count} ${severity}`];
   });

@@ -1,6 +1,6 @@
 import { counted, inSentence } from '../../answer/units.ts';
 import { gapFrom, mergeGaps, withGaps } from '../../api/reading.ts';
-import { troublesIn } from '../../findings/causes.ts';
+import { problemsIn } from '../../findings/causes.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
 import { withLosses } from '../../models/backup-server/lost-backups.ts';
@@ -64,7 +64,7 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
     const hasStopped = reports.some(({ groups }) => groups.some(({ state }) => state === 'stale' || state === 'dormant'));
     const claims = hasStopped ? await readClaims(context, survey.identities) : withGaps<ClaimsOn>(() => []);
     const judgement = await judgeReports(read, chosen[0].session.health, now, claims.data);
-    const found = troublesIn(judgement.findings);
+    const found = problemsIn(judgement.findings);
     const accepted = judgement.accepted.length;
     const failures = judgement.failed.map(({ error }) => gapFrom(error, {}));
     const gaps = mergeGaps(...Object.values(read.gaps), claims, ...failures);

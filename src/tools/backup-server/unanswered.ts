@@ -1,7 +1,7 @@
 /** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
 
 import { inSentence } from '../../answer/units.ts';
-import { type Gaps, isNotApplicable, type Problem } from '../../api/reading.ts';
+import { type Gaps, isNotApplicable, type ReadProblem } from '../../api/reading.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 
 const MAX_NAMED = 3;
@@ -13,7 +13,7 @@ const MAX_NAMED = 3;
  */
 export function unansweredClauses({ problems }: Pick<Gaps, 'problems'>, several: boolean): readonly string[] {
   const failed = problems.filter((problem) => problem.kind !== 'forbidden' && !isNotApplicable(problem));
-  const datastoreOf = ({ where: { server, datastore } }: Problem): readonly string[] =>
+  const datastoreOf = ({ where: { server, datastore } }: ReadProblem): readonly string[] =>
     datastore === undefined ? [] : [`${datastore.split('/')[0]}${several ? ` on ${server}` : ''}`];
   const servers = new Set(failed.flatMap(({ where }) => (where.datastore === undefined ? (where.server ?? []) : [])));
   const silent = new Set(failed.filter(({ kind }) => kind === 'timeout').flatMap(datastoreOf));

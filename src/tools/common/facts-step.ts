@@ -1,7 +1,7 @@
 /** Leads from a finding to the facts behind it. */
 
 import { adviceFor } from '../../findings/advice.ts';
-import { relationsOf, type Trouble } from '../../findings/causes.ts';
+import { type Problem, relationsOf } from '../../findings/causes.ts';
 import type { Area, Judged } from '../../findings/check.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
@@ -9,10 +9,10 @@ import { TO_SDN } from '../../pve/inventory/steps.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 
-/** The finding that the most severe trouble starts from. */
-export function worstCause([worst]: readonly FindingGroup<Trouble>[]): Judged | undefined {
-  const [trouble] = worst?.members ?? [];
-  return trouble && (relationsOf(trouble).causes[0] ?? trouble);
+/** The finding that the most severe problem starts from. */
+export function worstCause([worst]: readonly FindingGroup<Problem>[]): Judged | undefined {
+  const [problem] = worst?.members ?? [];
+  return problem && (relationsOf(problem).causes[0] ?? problem);
 }
 
 /** The finding's own step, or else the tool that shows its object. */

@@ -12,8 +12,8 @@ import { type Search, searchArguments, searchStep } from './search-steps.ts';
  * @param groups most telling first
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
-  const trouble = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
-  const group = trouble.find(({ example }) => example === undefined) ?? trouble.find(({ cut }) => cut !== undefined);
+  const problem = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
+  const group = problem.find(({ example }) => example === undefined) ?? problem.find(({ cut }) => cut !== undefined);
   if (group === undefined) return [];
   const search = { node, service: group.program, from: group.first };
   if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];

@@ -10,7 +10,7 @@ import {
   gather,
   mergeGaps,
   NOT_ASKED,
-  type Problem,
+  type ReadProblem,
 } from '../../api/reading.ts';
 import { macroPatterns } from '../../models/firewall/macros.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -174,7 +174,7 @@ function ruleCount(rules: readonly FirewallRule[] | undefined): string {
 const UNKNOWN_VNET = /invalid vnet/i;
 
 /** Builds the error for a VNet whose options and rules are both unreadable. */
-function noVnet(vnet: string, [problem]: readonly Problem[]): ApiError {
+function noVnet(vnet: string, [problem]: readonly ReadProblem[]): ApiError {
   if (problem !== undefined && !UNKNOWN_VNET.test(problem.reason ?? '')) return errorOf(problem);
   return new ApiError('not-found', `VNet ${JSON.stringify(vnet)} does not exist, or has not been applied yet.`, {
     hint: VNETS_HINT,

@@ -1,7 +1,7 @@
 /** The numbers of the first line, for programs. */
 
 import { detail, int, type RowOf } from '../../answer/spec.ts';
-import { type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
+import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 
@@ -17,13 +17,13 @@ export const countsColumns = { ...alarmCountsColumns, info_troubles: detail(int(
 
 /** Severities below the `minimum` have no count, rather than 0. */
 export function countsRecord({ findings, accepted }: HealthVerdict, minimum: Severity): RowOf<typeof countsColumns> {
-  const [troubles, rows] = [troubleGroups(findings), groupsOf(findings)];
+  const [problems, rows] = [problemGroups(findings), groupsOf(findings)];
   const count = (groups: readonly FindingGroup[], level: Severity): number | undefined =>
     rankOf(level) > rankOf(minimum) ? undefined : groups.filter(({ severity }) => severity === level).length;
   return {
-    critical_troubles: count(troubles, 'critical'),
-    warning_troubles: count(troubles, 'warning'),
-    info_troubles: count(troubles, 'info'),
+    critical_troubles: count(problems, 'critical'),
+    warning_troubles: count(problems, 'warning'),
+    info_troubles: count(problems, 'info'),
     critical_findings: count(rows, 'critical'),
     warning_findings: count(rows, 'warning'),
     info_findings: count(rows, 'info'),

@@ -1,11 +1,11 @@
-/** Turns findings into table rows. Data has a row for every check that found something; text has one for every trouble. */
+/** Turns findings into table rows. Data has a row for every check that found something; text has one for every problem. */
 
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { deprecated, extra, int, list, long, text, whole } from '../../answer/spec.ts';
 import { shortList } from '../../answer/units.ts';
 import { acceptLine } from '../../findings/accept-text.ts';
 import { adviceFor, changeText } from '../../findings/advice.ts';
-import { linkedChecks, relationsOf, type Trouble } from '../../findings/causes.ts';
+import { linkedChecks, type Problem, relationsOf } from '../../findings/causes.ts';
 import { type Judged, shortId } from '../../findings/check.ts';
 import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
 import { type Advice, type FindingTarget, titleOf } from '../../findings/finding.ts';
@@ -78,11 +78,11 @@ function dataRow(group: FindingGroup, context: RowContext, nameOf: NameOf): Find
 }
 
 export function textRows(
-  troubles: readonly FindingGroup<Trouble>[],
+  problems: readonly FindingGroup<Problem>[],
   context: RowContext,
   cellChars: number,
 ): readonly FindingRow[] {
-  return troubles.map((group) => {
+  return problems.map((group) => {
     const relations = group.members.map(relationsOf);
     const causes = relations.flatMap(({ causes }) => causes);
     const effects = relations.flatMap(({ effects }) => effects);

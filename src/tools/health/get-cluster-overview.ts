@@ -5,8 +5,8 @@ import { extra, int, list, number, percent, record, table, text } from '../../an
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { acceptedNotes } from '../../findings/accept-text.ts';
-import type { Trouble } from '../../findings/causes.ts';
-import { type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
+import type { Problem } from '../../findings/causes.ts';
+import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import type { Unchecked } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
@@ -102,7 +102,7 @@ export const getClusterOverview = defineTool({
       readCorosyncAddresses(call, base.inventory),
     ]);
     const { inventory, verdict, outages, remembered } = examination;
-    const troubles = troubleGroups(verdict.findings, 'warning');
+    const problems = problemGroups(verdict.findings, 'warning');
     const { length: nodes } = inventory.nodes;
     const guests = guestSummary(examination, call.now() / 1000);
     const totals = guestTotals(examination);
@@ -110,13 +110,13 @@ export const getClusterOverview = defineTool({
     const context = rowContext(inventory.guests, call.missing, call.session.name);
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
     const journal = journalNotes(examination, {});
-    const cause = worstCause(troubles);
+    const cause = worstCause(problems);
     const facts = cause && factsStep(cause);
     const frame: Overview = {
       broken: outages,
-      headline: unansweredFirst(examination, headline(examination, troubles)),
+      headline: unansweredFirst(examination, headline(examination, problems)),
       sections: {
-        verdict: verdictRecord(examination, troubles, { severity: 'warning', context }),
+        verdict: verdictRecord(examination, problems, { severity: 'warning', context }),
         counts: countsRecord(verdict, 'warning'),
         findings: nonEmpty(findings),
         nodes: nodeRows(examination),
@@ -127,7 +127,7 @@ export const getClusterOverview = defineTool({
       },
       inText: { guests },
       inView: {
-        ...viewSections(troubles, verdict.accepted, context),
+        ...viewSections(problems, verdict.accepted, context),
         unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
         incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))),
       },
@@ -148,22 +148,22 @@ export const getClusterOverview = defineTool({
         ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
       ],
     };
-    const forms = () => everShorter(frame, troubles, context);
+    const forms = () => everShorter(frame, problems, context);
     const [longest] = forms();
     return shortenedTo(MAX_CHARS, output, { ...frame, ...longest, shorter: forms }, call.now());
   },
 });
 
 /** Shortens the lists in the rows while the top rows don't fit, and then leaves rows out. The data has them all. */
-function* everShorter(frame: Overview, troubles: readonly FindingGroup<Trouble>[], context: RowContext) {
-  const top = Math.min(TOP_ROWS, troubles.length);
+function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[], context: RowContext) {
+  const top = Math.min(TOP_ROWS, problems.length);
   for (const cellChars of CELL_LIMITS) {
-    const rows = textRows(troubles.slice(0, MAX_ROWS), context, cellChars);
+    const rows = textRows(problems.slice(0, MAX_ROWS), context, cellChars);
     // Long cells are worth their room only if they push no row out.
     const fewest = cellChars > MAX_CELL_CHARS ? rows.length : top;
     const isLast = cellChars === CELL_LIMITS.at(-1);
     for (let count = rows.length; count >= (isLast ? Math.min(FEWEST_ROWS, top) : fewest); count -= 1) {
-      const omitted = troubles.length - count;
+      const omitted = problems.length - count;
       const note = omitted > 0 ? [`check_health lists ${counted(omitted, 'more finding')}.`] : [];
       yield {
         sections: frame.sections,

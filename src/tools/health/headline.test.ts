@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { onObject } from '../../findings/finding.ts';
-import { troubleGroups } from '../../findings/groups.ts';
+import { problemGroups } from '../../findings/groups.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { Unchecked } from '../../health/engine/missing-data.ts';
 import { guestVerdictOf, isComplete, notLookedAt, verdictOf } from './headline.ts';
 
 function found(id: string, names: readonly string[], severity: Severity = 'critical') {
   const check = finds(id, 'disks', severity, ...names.map((name) => ({ on: onObject(name), evidence: 'for a reason' })));
-  return troubleGroups(verdictOn([check]).findings);
+  return problemGroups(verdictOn([check]).findings);
 }
 const DISK = found('D01', ['pve1 $& /dev/sdb']);
 const LAST_VOTE = found('Q03', ['cluster'], 'warning');

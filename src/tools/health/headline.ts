@@ -1,7 +1,7 @@
 /** The sentences that sum up a health check. check_health and the overview share them, so that their counts agree. */
 
 import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
-import { findingsOf, type Trouble } from '../../findings/causes.ts';
+import { findingsOf, type Problem } from '../../findings/causes.ts';
 import type { Area } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
@@ -14,7 +14,7 @@ import type { Unchecked } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
 import { missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
-import { hidesTrouble } from '../../health/run/unchecked.ts';
+import { hidesProblem } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
@@ -30,7 +30,7 @@ export function countsOf(groups: readonly FindingGroup[], minimum: Severity): st
 
 /** Whether every check ran on every object. Only then can an answer say that nothing was found. */
 export function isComplete({ unchecked }: HealthVerdict): boolean {
-  return !unchecked.some(hidesTrouble);
+  return !unchecked.some(hidesProblem);
 }
 
 function isOfDownNode({ isDown, kind }: Unchecked): boolean {
@@ -43,7 +43,7 @@ const MAX_AREAS = 5;
 
 /** Names what wasn't looked at, most severe first: `not checked: pve3, guest agents and 2 more`. */
 export function notLookedAt(verdict: HealthVerdict, most: number): string | undefined {
-  const silent = verdict.unchecked.filter((u) => hidesTrouble(u) && isOfDownNode(u));
+  const silent = verdict.unchecked.filter((u) => hidesProblem(u) && isOfDownNode(u));
   const nodes = [...new Set(silent.flatMap(({ nodes = [] }) => nodes))].sort();
   const names = [...(nodes.length > 2 ? [counted(nodes.length, 'node')] : nodes), ...dataNotLookedAt(verdict)];
   return names.length === 0 ? undefined : `not checked: ${inSentence(names, 'and', most)}`;
@@ -54,7 +54,7 @@ export function dataNotLookedAt({ unchecked, run }: HealthVerdict): readonly str
   // What is never looked at comes last, because the reader may know that already.
   const isLasting = ({ needs, skipped }: Unchecked): number =>
     Number(needs !== undefined || skipped === 'unable' || skipped === 'spared');
-  const open = unchecked.filter(hidesTrouble).sort((a, b) => isLasting(a) - isLasting(b) || bySeverity(a.check, b.check));
+  const open = unchecked.filter(hidesProblem).sort((a, b) => isLasting(a) - isLasting(b) || bySeverity(a.check, b.check));
   const guests = open.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
   const others = open.filter(
     (u) => !(isOfDownNode(u) && u.nodes !== undefined) && u.guests === undefined && u.skipped !== 'asked',
@@ -101,7 +101,7 @@ const NO_PROBLEMS = 'No problems found in the available data.';
  *
  * @param broken the outages, one clause each
  */
-export function verdictOf(groups: readonly FindingGroup<Trouble>[], broken: readonly string[] = [], nameOf = titleOf): string {
+export function verdictOf(groups: readonly FindingGroup<Problem>[], broken: readonly string[] = [], nameOf = titleOf): string {
   const [first] = groups;
   const findings = groups.flatMap(({ members }) => members.flatMap(findingsOf));
   const lastVote = findings.some(({ check }) => check.id === LAST_VOTE)

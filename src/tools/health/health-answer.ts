@@ -7,17 +7,17 @@ import { extra, list, type Paged, prose, record, type SortKey, table, text, whol
 import { type Gaps, mergeGaps } from '../../api/reading.ts';
 import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
 import { adviceFor } from '../../findings/advice.ts';
-import { linkedChecks, type Trouble } from '../../findings/causes.ts';
+import { linkedChecks, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
-import { compareNames, type FindingGroup, groupsOf, troubleGroups } from '../../findings/groups.ts';
+import { compareNames, type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
 import { hiddenData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { incompleteChecksOf, runResultsOf } from '../../health/run/run-results.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
-import { explainedBy, gapsOf, hidesTrouble, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
+import { explainedBy, gapsOf, hidesProblem, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { names as namesTool, see, stepFor, type Words } from '../../util/words/phrase.ts';
@@ -112,15 +112,15 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   // Someone who names checks or columns is after the findings themselves, so none is folded into its cause.
   const folds = !picksColumns && !isDetailed;
   const groups = groupsOf(verdict.findings, minimum);
-  const troubles = troubleGroups(verdict.findings, minimum);
+  const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
   const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
     broken: result.outages,
-    headline: unansweredFirst(result, headlineOf(result, folds ? troubles : groups, showing)),
+    headline: unansweredFirst(result, headlineOf(result, folds ? problems : groups, showing)),
     sections: {
-      verdict: verdictRecord(result, troubles, showing),
+      verdict: verdictRecord(result, problems, showing),
       counts: countsRecord(verdict, minimum),
       findings: paged(rows, showing),
       incomplete_checks: uncheckedRows(incomplete),
@@ -134,7 +134,7 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
       incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
     },
     inView: {
-      ...viewSections(troubles, verdict.accepted, context),
+      ...viewSections(problems, verdict.accepted, context),
       unseen: unseenRows(verdict),
       ...showing.inView,
       // Reports and mails are made from the view's data, and hold no line of a journal.
@@ -149,10 +149,10 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
       ...showing.notes,
       ...acceptedNotes(showing.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
     ],
-    next: [...stepsFor(troubles, showing), ...optionalSteps(verdict.findings), ...showing.next],
+    next: [...stepsFor(problems, showing), ...optionalSteps(verdict.findings), ...showing.next],
   };
   if (!folds) return answer;
-  const forms = () => everShorter(answer, troubles, showing);
+  const forms = () => everShorter(answer, problems, showing);
   const [longest] = forms();
   return shortenedTo(BRIEF_CHARS, healthOutput, { ...answer, ...longest, shorter: forms }, showing.now);
 }
@@ -162,10 +162,10 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Answ
   return { rows, key: (row) => [...keyPrefix, rankOf(row.severity), row.priority, row.id, firstOf(row)], unfinished };
 }
 
-function stepsFor(troubles: readonly FindingGroup<Trouble>[], asked: AnswerOptions): readonly Words[] {
-  const cause = worstCause(troubles);
+function stepsFor(problems: readonly FindingGroup<Problem>[], asked: AnswerOptions): readonly Words[] {
+  const cause = worstCause(problems);
   if (cause === undefined) return [];
-  const facts = troubles[0]?.severity === 'info' ? undefined : factsStep(cause);
+  const facts = problems[0]?.severity === 'info' ? undefined : factsStep(cause);
   // get_guest leads here with the vmid, and mustn't be led back to.
   const leadsBack = asked.vmid !== undefined && asked.area === undefined && namesTool(facts, 'get_guest');
   const toFacts = facts === undefined || leadsBack ? [] : [facts];
@@ -176,17 +176,17 @@ function stepsFor(troubles: readonly FindingGroup<Trouble>[], asked: AnswerOptio
 }
 
 /** A long answer to a plain call leaves out its info findings, and then shortens the lists in its warnings if that makes it brief. */
-function* everShorter(answer: HealthAnswer, troubles: readonly FindingGroup<Trouble>[], showing: AnswerOptions) {
+function* everShorter(answer: HealthAnswer, problems: readonly FindingGroup<Problem>[], showing: AnswerOptions) {
   const { context } = showing;
   const withRows = (rows: readonly FindingRow[]) => ({
     sections: answer.sections,
     inText: { ...answer.inText, findings: paged(rows, showing) },
-    notes: [...(rows.length < troubles.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
+    notes: [...(rows.length < problems.length ? ['severity=info also lists the info findings.'] : []), ...(answer.notes ?? [])],
   });
-  yield withRows(textRows(troubles, context, CELL_LIMITS[0]));
-  yield withRows(textRows(troubles, context, MAX_CELL_CHARS));
-  const critical = troubles.filter(({ severity }) => severity === 'critical');
-  const warnings = troubles.filter(({ severity }) => severity === 'warning');
+  yield withRows(textRows(problems, context, CELL_LIMITS[0]));
+  yield withRows(textRows(problems, context, MAX_CELL_CHARS));
+  const critical = problems.filter(({ severity }) => severity === 'critical');
+  const warnings = problems.filter(({ severity }) => severity === 'warning');
   const isPlain = showing.severity === undefined && showing.area === undefined;
   if (!isPlain || critical.length + warnings.length === 0) return;
   // If nothing makes it brief, evidence is worth more than a few characters, so the last form is a long one again.
@@ -235,7 +235,7 @@ function headlineOf(result: HealthResult, rows: readonly FindingGroup[], showing
   const grade = minimum === 'info' ? '' : ` ${minimum} or worse`;
   const nothing = ongoingErrors === undefined ? `Nothing${grade} found` : `No findings${grade}`;
   const none = isComplete(verdict) && !soFar ? nothing : `No findings${grade} in what could be checked`;
-  const partly = new Set(unchecked.filter((u) => !u.whole && hidesTrouble(u)).map(({ check }) => check)).size;
+  const partly = new Set(unchecked.filter((u) => !u.whole && hidesProblem(u)).map(({ check }) => check)).size;
   return [
     `${soFar ? 'On this page: ' : ''}${rows.length === 0 ? none : countsOf(rows, minimum)}`,
     `${run.length} of ${total} checks run${partly === 0 ? '' : `, ${partly} of them incomplete`}`,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { brokenIn } from '../../api/outage.ts';
 import { onNode } from '../../findings/finding.ts';
-import { troubleGroups } from '../../findings/groups.ts';
+import { problemGroups } from '../../findings/groups.ts';
 import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { verdictRecord } from './verdict-record.ts';
 
@@ -14,8 +14,8 @@ test.each([
   const inventory = { nodes: [{ node: 'n2', status: 'online', ...reporting }] } as unknown as Inventory;
   const outages = brokenIn(reportGaps(inventory).problems);
   const verdict = verdictOn([finds('D01', 'disks', 'critical', { on: onNode('n1'), evidence: 'x' })]);
-  const troubles = troubleGroups(verdict.findings, 'info');
-  const saysWith = (given: typeof outages) => verdictRecord({ verdict, outages: given, cluster: undefined }, troubles, {}).says;
+  const problems = problemGroups(verdict.findings, 'info');
+  const saysWith = (given: typeof outages) => verdictRecord({ verdict, outages: given, cluster: undefined }, problems, {}).says;
   expect([outages.length, saysWith(outages) === saysWith([])]).toEqual([1, isKept]);
 });
 
@@ -29,7 +29,7 @@ test.each([
   const saysWith = (unchecked: typeof verdict.unchecked) =>
     verdictRecord(
       { verdict: { ...verdict, unchecked }, outages: [], cluster: undefined },
-      troubleGroups(verdict.findings, 'info'),
+      problemGroups(verdict.findings, 'info'),
       {},
     ).says;
   expect(saysWith([failed]) === saysWith([])).toBe(isKept);

@@ -2,7 +2,7 @@
 
 import { bool, extra, int, list, type RowOf, text } from '../../answer/spec.ts';
 import type { Outage } from '../../api/outage.ts';
-import type { Trouble } from '../../findings/causes.ts';
+import type { Problem } from '../../findings/causes.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
@@ -37,16 +37,16 @@ interface Asked {
 
 export function verdictRecord(
   { verdict, cluster, ...outcome }: Outcome,
-  troubles: readonly FindingGroup<Trouble>[],
+  problems: readonly FindingGroup<Problem>[],
   { severity = 'info', vmid, context }: Asked,
 ): RowOf<typeof verdictColumns> {
   const outages = outcome.outages.filter(({ isLag }) => isLag !== true);
   const broken = [...outages.map(({ what }) => what), ...(verdict.run.length === 0 ? ['Nothing could be checked'] : [])];
   const says =
     vmid === undefined
-      ? verdictOf(troubles, broken, context && ((on) => labelOf(on, context)))
-      : guestVerdictOf(troubles, broken);
-  const isQuiet = troubles.every(({ severity }) => severity === 'info');
+      ? verdictOf(problems, broken, context && ((on) => labelOf(on, context)))
+      : guestVerdictOf(problems, broken);
+  const isQuiet = problems.every(({ severity }) => severity === 'info');
   // What couldn't be read stands right below the verdict, so it comes first only where that would be an all-clear.
   const headline = isQuiet ? unansweredFirst({ verdict, outages }, says) : says;
   return {

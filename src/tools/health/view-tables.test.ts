@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { NO_GAPS, truncationGaps } from '../../api/reading.ts';
 import { onNode } from '../../findings/finding.ts';
-import { troubleGroups } from '../../findings/groups.ts';
+import { problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
 import { serverOmissions } from '../../health/backups/server-facts.ts';
 import type { Omission, Unchecked } from '../../health/engine/missing-data.ts';
@@ -52,5 +52,5 @@ test.each([
   ['N03', 'cpu'],
 ])("%s colours this one of a node's bars: %s", (id, gauge) => {
   const { findings } = verdictOn([finds(id, 'nodes', 'warning', { on: onNode('n1'), evidence: 'e' })]);
-  expect(viewSections(troubleGroups(findings), [], rowContext([])).details.map((row) => row.gauge)).toEqual([gauge]);
+  expect(viewSections(problemGroups(findings), [], rowContext([])).details.map((row) => row.gauge)).toEqual([gauge]);
 });

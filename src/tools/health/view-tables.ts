@@ -5,7 +5,7 @@ import { privilegesText, type Requirement } from '../../api/requirement.ts';
 import { acceptLine } from '../../findings/accept-text.ts';
 import type { Accepted } from '../../findings/accepting.ts';
 import { adviceFor } from '../../findings/advice.ts';
-import { findingsOf, relationsOf, type Trouble } from '../../findings/causes.ts';
+import { findingsOf, type Problem, relationsOf } from '../../findings/causes.ts';
 import type { Found } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../findings/finding.ts';
@@ -13,7 +13,7 @@ import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import type { Unchecked } from '../../health/engine/missing-data.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
-import { hidesTrouble } from '../../health/run/unchecked.ts';
+import { hidesProblem } from '../../health/run/unchecked.ts';
 import { isAudit } from '../../pve/api/privileges.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -70,7 +70,7 @@ export const viewTables = {
   }),
 };
 
-export function viewSections(groups: readonly FindingGroup<Trouble>[], accepted: readonly Accepted[], context: RowContext) {
+export function viewSections(groups: readonly FindingGroup<Problem>[], accepted: readonly Accepted[], context: RowContext) {
   const keyOf = ({ check, severity }: FindingGroup): string => `${check.id} ${severity}`;
   return {
     troubles: groups.map((group) => ({
@@ -82,12 +82,12 @@ export function viewSections(groups: readonly FindingGroup<Trouble>[], accepted:
     details: groups.flatMap((group) => {
       const own = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
       const together = evidenceTogether(own.map(({ finding }) => finding));
-      return group.members.flatMap((trouble) => {
-        const { causes, related } = relationsOf(trouble);
+      return group.members.flatMap((problem) => {
+        const { causes, related } = relationsOf(problem);
         const isRelated = new Set(related);
-        return findingsOf(trouble).map((found) => ({
+        return findingsOf(problem).map((found) => ({
           trouble: keyOf(group),
-          is_cause: found === (causes[0] ?? trouble),
+          is_cause: found === (causes[0] ?? problem),
           is_related: isRelated.has(found),
           object_evidence: together.get(found.finding),
           ...detailOf(found, context),
@@ -133,7 +133,7 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
 export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
   const isNodeProblem = ({ isDown, kind, needs, nodes, skipped }: Unchecked): boolean =>
     isDown === true || (kind !== undefined && nodes !== undefined && needs === undefined && skipped === undefined);
-  const gaps = unchecked.filter((gap) => hidesTrouble(gap) && !isNodeProblem(gap));
+  const gaps = unchecked.filter((gap) => hidesProblem(gap) && !isNodeProblem(gap));
   // What wasn't read at all is named before what lacks a part.
   gaps.sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   const causeOf = ({ needs, why }: Unchecked): string => (needs === undefined ? String(why) : privilegesText(needs));

@@ -6,7 +6,7 @@ import type { Unchecked } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { hiddenData, missingData } from '../../health/run/data-names.ts';
 import { examine } from '../../health/run/examine.ts';
-import { gapsOf, hidesTrouble, isReportedElsewhere } from '../../health/run/unchecked.ts';
+import { gapsOf, hidesProblem, isReportedElsewhere } from '../../health/run/unchecked.ts';
 import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -22,7 +22,7 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
   // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
   if ([...(own.facts.details.data?.values() ?? [])].some(startsAnew))
     verdicts.push((await examine(call, base, { checks: comparing, node, isAboutAll: false })).verdict);
-  const unchecked = verdicts.flatMap((verdict) => verdict.unchecked).filter(hidesTrouble);
+  const unchecked = verdicts.flatMap((verdict) => verdict.unchecked).filter(hidesProblem);
   const gaps = gapsOf(unchecked, hiddenData);
   const skipped = unchecked.filter((one) => !isReportedElsewhere(one));
   const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);

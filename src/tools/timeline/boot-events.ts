@@ -4,7 +4,7 @@ import { shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import type { Boot } from '../../logs/digest.ts';
 import { bootText } from '../../logs/digest-lines.ts';
-import { troubleName } from '../../logs/faults.ts';
+import { problemName } from '../../logs/faults.ts';
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
@@ -32,7 +32,7 @@ export function nodeBootEvents({ node, status, uptime }: Node, known: KnownBoots
   const add = (time: number, after: Boot['after'], words: string, logged?: Boot): void => {
     const { wasQuiet, lastSeen, askedBy } = logged ?? {};
     const isForced = askedBy !== undefined && (askedBy.fault !== undefined || askedBy.family === 'power');
-    const name = isForced ? troubleName(askedBy) : undefined;
+    const name = isForced ? problemName(askedBy) : undefined;
     const what = `node ${node} ${words}`;
     events.push({
       time,

@@ -2,7 +2,7 @@
 
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { faultTypeOf, troubleName } from '../../logs/faults.ts';
+import { faultTypeOf, problemName } from '../../logs/faults.ts';
 import { UNIT } from '../../logs/fold-lines.ts';
 import type { Incident } from '../../models/incidents/incidents.ts';
 import type { EventSource, TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -28,7 +28,7 @@ export function incidentName(incident: Incident): string {
 /** Like {@link incidentName}, without regard to a boot. */
 export function causeName({ lead, events }: Incident): string {
   const lines = events.find((event) => event.lines?.fault !== undefined)?.lines ?? lead.lines;
-  if (lines !== undefined) return troubleName(lines);
+  if (lines !== undefined) return problemName(lines);
   return lead.name ?? SOURCE_NAMES[lead.source] ?? 'an incident';
 }
 

@@ -1,7 +1,7 @@
 /** Turns the cluster log into events. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { troubleName } from '../../logs/faults.ts';
+import { problemName } from '../../logs/faults.ts';
 import { quotablePartOf } from '../../logs/quoted-programs.ts';
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import { type ClusterLogEntry, cleanLine } from '../../pve/logs/read-node-log.ts';
@@ -58,7 +58,7 @@ export function logEvents(entries: readonly ClusterLogEntry[], tasks: readonly T
 
 function nameOf({ message, tag = '', priority }: ClusterLogEntry): string | undefined {
   if (message.startsWith('authentication failure')) return 'failed logins';
-  return gradeOf(priority) === 'info' ? undefined : troubleName({ fault: undefined, family: 'proxmox', program: tag });
+  return gradeOf(priority) === 'info' ? undefined : problemName({ fault: undefined, family: 'proxmox', program: tag });
 }
 
 /** The severity of a syslog priority: 3 (error) and lower are errors, 4 is a warning. */

@@ -1,6 +1,6 @@
 /** Each ordinary or deliberate set-up stands beside the accident that looks like it, and each trouble takes one row. */
 import { describe, expect, test } from 'vitest';
-import { linksAmong, troublesIn } from '../../../src/findings/causes.ts';
+import { linksAmong, problemsIn } from '../../../src/findings/causes.ts';
 import { checkContext, type Found } from '../../../src/findings/check.ts';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import type { FactData } from '../../../src/health/all-facts.ts';
@@ -274,7 +274,7 @@ describe('one trouble', () => {
   ])('%s explains %s', (cause, effect, given) => {
     const all = findingsOf(`${cause} ${effect}`, given);
     const causesOf = linksAmong(all);
-    const troubles = troublesIn(all.map((found) => ({ ...found, priority: 0, causes: causesOf(found) })));
+    const troubles = problemsIn(all.map((found) => ({ ...found, priority: 0, causes: causesOf(found) })));
     expect(troubles).toMatchObject([{ check: { id: `PVE-${cause}` } }]);
     expect(troubles[0]?.consequences.map(({ check }) => check.id)).toContain(`PVE-${effect}`);
   });

@@ -1,4 +1,4 @@
-/** Reads the troubles of a health check: one for each row of its text, with the findings that are folded into it. */
+/** Reads the problems of a health check: one for each row of its text, with the findings that are folded into it. */
 
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -7,7 +7,7 @@ import { type Answer, type Question, type Row, rows, text } from './answers.ts';
 /** The views that draw findings ask alike, so that one answer serves them all. */
 export const HEALTH: Readonly<Record<string, Question>> = { Health: { tool: 'check_health', args: {} } };
 
-export interface Trouble {
+export interface Problem {
   /** The id of the check that found the most severe of its findings. */
   readonly id: string;
   readonly severity: Severity;
@@ -19,7 +19,7 @@ export interface Trouble {
 }
 
 /** Worst first. */
-export function troublesOf(health: Answer | undefined): readonly Trouble[] {
+export function problemsOf(health: Answer | undefined): readonly Problem[] {
   const details = groupBy(rows(health, 'details'), (row) => row['trouble']);
   return rows(health, 'troubles').map((row) => {
     const id = text(row, 'id') ?? '';
