@@ -11,17 +11,17 @@ const MAX_JOBS = 8;
 const MAX_GROUPS = 15;
 
 /** The states of jobs and groups that are listed first, worst first. */
-const PROBLEMD: readonly unknown[] = [
+const TROUBLED: readonly unknown[] = [
   ...['failed', 'cannot-start', 'unfinished', 'damaged', 'emptied'],
   ...['doubtful', 'stuck', 'stale', 'older-failed', 'misleading-ok', 'warning'],
 ];
 
 function isTroubled(row: Row): boolean {
-  return PROBLEMD.includes(row['state']);
+  return TROUBLED.includes(row['state']);
 }
 
 function worstFirst(all: readonly Row[]): readonly Row[] {
-  const rank = (row: Row): number => (isTroubled(row) ? PROBLEMD.indexOf(row['state']) : PROBLEMD.length);
+  const rank = (row: Row): number => (isTroubled(row) ? TROUBLED.indexOf(row['state']) : TROUBLED.length);
   return [...all].sort((a, b) => rank(a) - rank(b));
 }
 

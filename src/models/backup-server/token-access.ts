@@ -1,4 +1,4 @@
-/** Compares a token with the recommended one: what it lacks, what it shouldn't hold, and the commands that mend both. */
+/** Compares a token with the recommended one: what it lacks, what it shouldn't hold, and the commands that fix both. */
 
 import { byText } from '../../api/lenient.ts';
 import type { Requirement } from '../../api/requirement.ts';

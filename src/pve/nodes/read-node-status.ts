@@ -84,8 +84,7 @@ export function parseSubscription(data: unknown) {
     product: cleaned(row['productname']),
     key: cleaned(row['key']),
     sockets: intOf(row['sockets']),
-    // Keep only the date, because the time has no time zone.
-    /** The subscription's registration date and next due date, such as `2026-06-01`. */
+    /** Only the date, such as `2026-06-01`, because the time has no time zone. */
     registered: cleaned(row['regdate'])?.split(' ')[0],
     due: cleaned(row['nextduedate']),
     /** When the subscription was last verified with the Proxmox shop, in epoch seconds. */

@@ -88,7 +88,7 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     const losses = await Promise.all([...survey.servers.values()].map(readLossGaps));
     const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
     const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
-    const excerpt = await readProblem(survey, isOneGuest(args) && after === undefined ? verdicts : []);
+    const excerpt = await readFailureExcerpt(survey, isOneGuest(args) && after === undefined ? verdicts : []);
     return {
       output: tablesFor(args, hasOwnNotes),
       headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, headlineOf(found, args, backupGaps)),
@@ -160,7 +160,7 @@ function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowCon
 }
 
 /** Quotes the log of the newest backup task that failed or may be stuck. */
-async function readProblem({ servers }: Survey, verdicts: readonly GroupVerdict[]): Promise<Reading<string | undefined>> {
+async function readFailureExcerpt({ servers }: Survey, verdicts: readonly GroupVerdict[]): Promise<Reading<string | undefined>> {
   const [newest] = verdicts
     .flatMap(({ group, longTask, failedTask }) => {
       const task = longTask ?? failedTask;

@@ -7,13 +7,13 @@ import { shellWord } from '../../util/words/shell-word.ts';
 import { type Search, searchArguments, searchStep } from './search-steps.ts';
 
 /**
- * For the first trouble that isn't quoted, or else the first that is cut.
+ * For the first complaint that isn't quoted, or else the first that is cut.
  *
  * @param groups most telling first
  */
 export function unquotedStep(node: string, groups: readonly LineGroup[]): readonly Phrase[] {
-  const problem = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
-  const group = problem.find(({ example }) => example === undefined) ?? problem.find(({ cut }) => cut !== undefined);
+  const complaints = groups.filter((group) => group.level !== 'info' && hasOwnName(group));
+  const group = complaints.find(({ example }) => example === undefined) ?? complaints.find(({ cut }) => cut !== undefined);
   if (group === undefined) return [];
   const search = { node, service: group.program, from: group.first };
   if (group.cut === 'shortened') return [searchStep({ ...search, to: group.first + 1 }, 'shows the whole of its shortened line')];
