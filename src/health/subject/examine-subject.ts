@@ -152,12 +152,13 @@ interface Look {
 }
 
 async function readFacts(call: Call, names: readonly FactName[], { base, subject, given, isFirstLook = false }: Look) {
-  const { guest, needs } = subject;
+  const { guest, needs, judgeReplicas } = subject;
   const scope = {
     base,
     node: needs.node,
     vmid: guest?.vmid,
     deep: false,
+    judgeReplicas,
     budget: guest === undefined ? NO_BUDGET : undefined,
     advice: compareAdvice([], undefined),
     subject: { storages: needs.storages, isFirstLook },

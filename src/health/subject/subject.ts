@@ -3,6 +3,7 @@
 import type { Area, CheckInfo, Found } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
+import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import type { Needs } from '../../pve/needs/needs.ts';
@@ -22,6 +23,8 @@ export interface Subject {
   readonly symptoms?: readonly Symptom[] | undefined;
   /** The facts that the answer has read in its own way. It reports their gaps itself. */
   readonly known?: Partial<HealthFacts> | undefined;
+  /** For a guest's failover. It is passed in, because it examines storages as subjects. */
+  readonly judgeReplicas?: ReplicaJudge;
 }
 
 /** The areas of what guests, tasks and storages rest on. */

@@ -4,6 +4,7 @@ import { within } from '../../api/call.ts';
 import { attemptPart, gather, mergeGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import { examineSubject, NOT_READ, type SubjectExamination } from '../../health/subject/examine-subject.ts';
+import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
 import type { Digest } from '../../logs/digest.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
@@ -124,7 +125,7 @@ function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | un
   if (isUnexplained) symptoms.push('unexplained');
   // A journal that didn't come in time isn't waited for again.
   const known = { ...factsOfGuest(guest, inventory, details, start), ...(journal === undefined && { journal: NOT_READ }) };
-  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), symptoms, known });
+  return examineSubject(call, inventory, { guest, needs: needsOfGuest(guest, details.config), symptoms, known, judgeReplicas });
 }
 
 async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence, since: number): Promise<Reading<GuestJournal>> {

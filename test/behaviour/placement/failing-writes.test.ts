@@ -87,6 +87,7 @@ describe.each([
   test.each([
     ['search_inventory', { depends_on: 'node:n1' }],
     ['get_ha_status', {}],
+    ['get_guest', { vmid: 100 }],
     ['check_health', { check: 'H13' }],
     ['get_cluster_overview', {}],
   ])(`hinders HA in %s: ${isObstacle}`, async (tool, args) => {
