@@ -82,7 +82,11 @@ export function examplesFor(world: DemoWorld): Examples {
       { query: named[0] ?? '1' },
       { fields: ['vmid', 'storages'] },
       { fields: 'ip mac bridge vlan gateway nic_model firewall os kernel hostname agent cpu_type vcpus'.split(' ') },
-      { fields: 'disks disk_size iso clone_of created stopped_since notes snapshots last_backup backup_state'.split(' ') },
+      {
+        fields: 'disks disk_size iso clone_of created stopped_since notes snapshots last_backup backup_state backup_source'.split(
+          ' ',
+        ),
+      },
       { fields: 'args cipassword cicustom env hookscript lxc smbios1 sshkeys'.split(' ') },
       { list: 'disks' },
       { list: 'nics' },
