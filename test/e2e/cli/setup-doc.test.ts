@@ -24,7 +24,7 @@ describe('SETUP.md and docs/privileges.md', () => {
     expect(FORMS.some((form) => form.test(command))).toBe(true);
   });
 
-  it('grant the optional roles with the same commands as check', () => {
+  it('grant the journal with the same commands as check, and no role that can delete backups', () => {
     const audit = parsePermissions({ '/': { 'Sys.Audit': 1, 'VM.Audit': 1, 'Datastore.Audit': 1 } });
     const release: Release = { major: 9, minor: 2, text: '9.2' };
     const acl: AclRow[] = ['user', 'token'].map((type) => ({
@@ -47,7 +47,7 @@ describe('SETUP.md and docs/privileges.md', () => {
     for (const area of ['logs', 'backups']) {
       const lines = grants.find((g) => g.areas.includes(area) && g.kind === 'optional')?.lines ?? [];
       expect(lines.length).toBeGreaterThan(2);
-      for (const line of lines) expect(commands).toContain(line);
+      expect(lines.filter((line) => commands.includes(line))).toEqual(area === 'logs' ? lines : []);
     }
   });
 
