@@ -73,7 +73,7 @@ export interface CheckInfo extends Advice {
   readonly resolves?: 'silently' | 'with its last fault';
   /** The check that takes over when the forecast comes true. A report treats the two findings as one. */
   readonly forecasts?: CheckId;
-  /** The milder check that takes over when the problem has lasted long enough. A report doesn't take that for a repair. */
+  /** The check that takes over when the problem has lasted, or more data is visible. A report doesn't take that for a repair. */
   readonly agesInto?: CheckId;
   /**
    * What a finding means for its node's next boot:

@@ -137,6 +137,12 @@ test('an upgrade makes nothing new, even if the version is the same', async () =
   expect([comparison?.isSameRelease, comparison?.lostChecks, isBadNews]).toEqual([false, [], false]);
 });
 
+test('the update from 9.2.11 to 9.3 makes nothing new, better or resolved', async () => {
+  const { changes, changed } = reportOf(usual, reportOf(await demoData({ release: '9.2.11' })).saved);
+  expect(changed).toBe(true);
+  expect(changes?.filter((change) => /^(?:new|better|resolved) /.test(change))).toEqual([]);
+});
+
 async function readServer(power: 'on' | 'off') {
   const harness = await openHarness({ backupServer: {} });
   harness.backupServer().setPower(power);

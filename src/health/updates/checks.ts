@@ -59,6 +59,7 @@ export const updateChecks: readonly Check[] = [
     what: 'Proxmox package updates available',
     why: "this token can't see the full list of updates, so there may be more",
     command: 'ssh <node> apt list --upgradable',
+    agesInto: 'PVE-U02',
     needs: ['versions'],
     uses: ['updates'],
     judge: ({ versions, updates }) =>
