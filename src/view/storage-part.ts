@@ -25,7 +25,7 @@ export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms
   const own = (row: Row) => alarms('space', findingName(row)) ?? alarms('space', text(row, 'storage'));
   // Storages on one file system have the same figures, and one finding between them.
   const level = (row: Row) =>
-    failsWrites(row) ? 'bad' : worstOf(all.filter((other) => other === row || isTwin(other, row)).map(own));
+    row['state'] === 'unwritable' ? 'bad' : worstOf(all.filter((other) => other === row || isTwin(other, row)).map(own));
   const places = items(answer['problems']).flatMap((problem) => items(record(problem)['where']).map(record));
   const away = [
     ...new Set(places.flatMap((each) => text(each, 'storage') ?? [])),
@@ -34,7 +34,7 @@ export function storagePart(place: ViewContext, replies: Replies, alarms: Alarms
   const body = [
     table(
       [
-        ['Storage', (row) => [label(place, row), failsWrites(row) && [' ', h('b.bad', text(row, 'state'))]]],
+        ['Storage', (row) => [label(place, row), failsWrites(row) && [' ', h('b', { class: level(row) }, text(row, 'state'))]]],
         ...used('Used', 'used_pct', { level }),
         ['Free', freeText, 'n.h'],
         [
