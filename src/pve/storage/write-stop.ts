@@ -1,5 +1,6 @@
 /** The checks' verdict that a storage's writes fail, as models and tools get it. */
 
+import { shareOf } from '../../answer/units.ts';
 import type { Finding } from '../../findings/finding.ts';
 import type { Storage } from './read-storage.ts';
 
@@ -25,14 +26,24 @@ export function stopOf(
   return own.sort((a, b) => EXTENTS.indexOf(a.extent) - EXTENTS.indexOf(b.extent))[0];
 }
 
+const ON_FILE_SYSTEM: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];
+/** By default, ext4 reserves the last 5%. */
+const RESERVE_FROM = 0.95;
+
+/** Only its free space tells whether such a storage still takes writes. */
+function mayHaveOnlyReserve({ state, plugin, used, total }: Storage): boolean {
+  return state === 'available' && ON_FILE_SYSTEM.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM;
+}
+
 /** The state and the free bytes that a table shows for a storage. */
 export function stateAndRoom(
   storage: Storage,
   stops: readonly WriteStop[],
-  free?: number,
+  free: number | undefined,
 ): { state: string; free: number | undefined } {
   const stop = stopOf(storage, stops);
   const stopped = stop && STOPPED_STATES[stop.extent];
+  if (stopped === undefined && free === undefined && mayHaveOnlyReserve(storage)) return { state: 'unknown', free };
   return { state: stopped ?? storage.state, free: stopped === 'unwritable' ? 0 : free };
 }
 

@@ -112,8 +112,8 @@ export function earlierSections(examination: Examination) {
   const fullest = all
     .flatMap((s) => {
       if (s.state !== 'available' || s.total === undefined || s.used === undefined) return [];
-      const free = outlookOf(s, fillings.data)?.free ?? Math.max(0, s.total - s.used);
-      return [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), ...stateAndRoom(s, stops, free) }];
+      const { state, free = Math.max(0, s.total - s.used) } = stateAndRoom(s, stops, outlookOf(s, fillings.data)?.free);
+      return [{ ...s, nodes: nodesOf(s), used: shareOf(s.used, s.total), state, free }];
     })
     .sort((a, b) => (b.used ?? 0) - (a.used ?? 0));
   const failed = ended.data?.filter(({ state }) => state === 'failed') ?? [];

@@ -103,7 +103,7 @@ export const listStorage = defineTool({
     const candidates = matching.filter((s) => wanted === undefined || hasState(s, wanted));
     const listed = { ...live.data, storages: candidates, node };
     const { data: examined, ...unexamined } = await examineStorages(call, inventory, listed, 'causes');
-    const stateOf = (storage: Storage): string => stateAndRoom(storage, examined.stops).state;
+    const stateOf = (storage: Storage): string => stateAndRoom(storage, examined.stops, live.data.free.get(storage)).state;
     const found = candidates.filter((s) => wanted !== 'available' || stateOf(s) === args.state);
     const free = new Map(found.map((s) => [s, stateAndRoom(s, examined.stops, live.data.free.get(s)).free]));
     const unsure =

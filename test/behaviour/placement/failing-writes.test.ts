@@ -125,6 +125,7 @@ test.each([
   ['a pool that is reserved for VM disks', 'available', oneNodeWith(ZFS, 100, 0, { alloc: 20 * GIB })],
   ['a pool that is full of data', 'unwritable', oneNodeWith(ZFS, 100, 0, { alloc: 97 * GIB })],
   ['a file system with only its reserve left', 'impaired', oneNodeWith(DIRECTORY, 95, 0)],
+  ['a file system whose reserve may be all that is left', 'unknown', oneNodeWith(DIRECTORY, 95, Number.NaN)],
   ['a file system with a little room', 'available', oneNodeWith(DIRECTORY, 95, 1)],
 ])('%s is %s', async (_, state, cluster) => {
   for (const tool of ['list_storage', 'check_capacity', 'get_cluster_overview']) {
