@@ -87,7 +87,9 @@ function unrecorded(): string[] {
     'pve1/journal',
     'pve2/journal',
     ...ofWholeCluster.flatMap((request) => [`${request} as admin`, `${request} as audit`]),
-    ...[...historiesOf('pve1/lxc/401'), 'pve1/qemu/301/agent/get-time', 'pve1/version', 'pve2/version'].map((request) => `${request} as saver`),
+    ...[...historiesOf('pve1/lxc/401'), 'pve1/qemu/301/agent/get-time', 'pve1/version', 'pve2/version'].map(
+      (request) => `${request} as saver`,
+    ),
   ].map((request) => `GET /nodes/${request}`);
 }
 

@@ -3,7 +3,7 @@
 import { type RowOf, text, time } from '../../answer/spec.ts';
 import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
-import { type Safety } from '../../models/backups/safety.ts';
+import type { Safety } from '../../models/backups/safety.ts';
 
 /** These are filled only if a backup server is configured. */
 export const safetyColumns = {
