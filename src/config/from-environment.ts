@@ -19,9 +19,6 @@ import { readSecretFile, takeSecret } from './token-secret.ts';
 import { parseTools } from './toolsets.ts';
 import { FOREIGN_NAMES, type VariableName } from './variables.ts';
 
-/** Settings read from BEHAVIOUR_VARIABLES and the equivalent flags, before defaults are applied. */
-export type Behaviour = Readonly<ReturnType<typeof behaviourFromEnvironment>>;
-
 /** Reads BEHAVIOUR_VARIABLES and the equivalent flags, which take precedence. Adds errors to `problems`. */
 export function behaviourFromEnvironment(sources: Sources, flags: ConfigFlags, problems: Problems) {
   return {
