@@ -147,10 +147,9 @@ describe('check_token_access', () => {
   });
 });
 
-it('before 9.2.31, an auditor sees no updates, and the privilege for them is discouraged', async () => {
+it('before 9.2.31, an auditor sees no updates', async () => {
   const harness = await openHarness({ role: 'auditor', demo });
   open.push(harness);
   const { structured } = await harness.call('check_token_access', { risky: true }, { form: 'structured' });
   expect(structured?.['areas']).toContainEqual(expect.objectContaining({ area: 'updates', sees: 'none' }));
-  expect(structured?.['grants']).toContainEqual(expect.objectContaining({ gives_access_to: 'updates', kind: 'discouraged' }));
 });

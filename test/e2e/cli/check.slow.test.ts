@@ -144,8 +144,11 @@ describe("check, with each of the embedded cluster's tokens", () => {
     const older = await startDemoCluster({ release: '9.2.11' });
     const olderCa = join(folder, 'older-ca.pem');
     await writeFile(olderCa, older.ca);
-    const { stdout } = await check({ ...envOf('auditor'), PROXMOX_URL: older.url, PROXMOX_CA_FILE: olderCa }, '--optional');
+    const env = { ...envOf('auditor'), PROXMOX_URL: older.url, PROXMOX_CA_FILE: olderCa };
+    const { stdout } = await check(env, '--optional');
+    const [{ grants }] = JSON.parse((await check(env, '--json')).stdout).clusters;
     await older.close();
+    expect(grants).toContainEqual(expect.objectContaining({ areas: ['updates'], kind: 'discouraged' }));
     expect(area(stdout, 'backups')).toContain('all optional: VM.Backup on /vms and Datastore.AllocateSpace on /storage');
     // BackupReader already exists. An ACL entry on /vms overrides the inherited one, so it must include PVEAuditor too.
     expect(stdout).toContain("pveum acl modify /vms --tokens 'mcp@pve!auditor' --roles PVEAuditor,BackupReader");
