@@ -31,7 +31,9 @@ const ON_FILE_SYSTEM: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];
 const RESERVE_FROM = 0.95;
 
 /** Only its free space tells whether such a storage still takes writes. */
-function mayHaveOnlyReserve({ state, plugin, used, total }: Storage): boolean {
+function mayHaveOnlyReserve({ state, plugin, used, total, unreachableFrom }: Storage): boolean {
+  // Beside the nodes that can't reach it, the state has to say that the others can.
+  if (unreachableFrom.length > 0) return false;
   return state === 'available' && ON_FILE_SYSTEM.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM;
 }
 
