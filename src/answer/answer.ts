@@ -16,8 +16,10 @@ export interface Subject {
 
 /** A tool's result, before it is rendered as text or structured data. */
 export interface Answer<O extends OutputSpec = OutputSpec> {
-  /** A one-line summary, without a full stop. The renderer appends "N of M shown" if it omits rows. */
+  /** The first line: a sentence of about 120 characters, with the verdict and the worst thing by name. */
   readonly headline: string;
+  /** The second line: counts, versions and periods. The renderer appends "N of M shown" if it omits rows. */
+  readonly subline?: string | undefined;
   /** The answer's sections, in the order that the tool declares them. Sections that weren't requested are absent. */
   readonly sections: SectionsOf<O>;
   /** Replaces some of the sections in the text form only, to make it shorter. The data forms stay complete. */

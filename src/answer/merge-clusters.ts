@@ -8,6 +8,7 @@ import { inOrder, pageOf } from './page.ts';
 import { isPaged, isRow, type Row } from './sections.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
 import { type Cell, detail, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
+import { summaryOf } from './summary.ts';
 
 /** One cluster's answer or error. */
 export interface ClusterAnswer {
@@ -77,7 +78,7 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
       ...Object.fromEntries(merged((answer) => ({ ...answer.sections, ...answer[form] }))),
     };
   };
-  const headlines = answered.map(({ cluster, answer }) => `${cluster}: ${answer.headline}`);
+  const headlines = answered.map(({ cluster, answer }) => `${cluster}: ${summaryOf(answer)}`);
   const lead = `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} clusters`;
   const whole = [lead, headlines.join(' | ')].join(failed.length === 0 ? ': ' : ' answered: ');
   const fits = whole.length <= HEADLINE_CHARS;

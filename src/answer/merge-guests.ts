@@ -6,6 +6,7 @@ import type { Answer } from './answer.ts';
 import { rowsOf } from './merge-clusters.ts';
 import { isRow } from './sections.ts';
 import { extra, int, type OutputSpec, type SectionSpec, table, text } from './spec.ts';
+import { summaryOf } from './summary.ts';
 
 /** One guest's answer, or the reason it is missing. */
 export interface GuestAnswer extends Reading<Answer | undefined> {
@@ -43,7 +44,10 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
   return {
     output: multiGuestOutput(output),
     headline: `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} guests`,
-    sections: { guests: answered.map(({ vmid, answer }) => ({ vmid, guest: answer.headline })), ...Object.fromEntries(sections) },
+    sections: {
+      guests: answered.map(({ vmid, answer }) => ({ vmid, guest: summaryOf(answer) })),
+      ...Object.fromEntries(sections),
+    },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
@@ -56,7 +60,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
  * @param before how many of the requested guests precede `parts`; the cursor holds this number
  */
 export function pageOfGuests(output: OutputSpec, parts: readonly GuestAnswer[], before: number): Answer {
-  const rows = parts.flatMap(({ data }, i) => (data === undefined ? [] : [{ guest: data.headline, position: before + i + 1 }]));
+  const rows = parts.flatMap(({ data }, i) => (data === undefined ? [] : [{ guest: summaryOf(data), position: before + i + 1 }]));
   const firstGuests = (count: number): Pick<Answer, 'sections' | 'notes'> => {
     const shown = rows.slice(0, count);
     const { sections, notes } = mergeGuests(output, parts.slice(0, (shown.at(-1)?.position ?? before) - before));

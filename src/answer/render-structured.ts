@@ -11,6 +11,7 @@ import { describeProgress, type Progress, progressOf } from './page.ts';
 import { cellOf, type NamedColumn, pagedTable, type Row, type Section } from './sections.ts';
 import type { Kind } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
+import { summaryOf, withProgress } from './summary.ts';
 import { isAbsent, isoTime, textItems } from './units.ts';
 
 /** Length limits for the strings in a row, longest first. The first one that makes the row short enough is used. */
@@ -191,7 +192,7 @@ export function hiddenObject(group: HiddenGroup, max: number): Record<string, un
   };
 }
 
-type OutsideSections = Pick<Answer, 'headline' | 'gaps' | 'notes' | 'next'>;
+type OutsideSections = Pick<Answer, 'headline' | 'subline' | 'gaps' | 'notes' | 'next'>;
 type Frame = Record<string, unknown>;
 
 /** Builds the `shown` entry for a partially shown paged table. */
@@ -212,7 +213,7 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
   const { maxChars } = options;
   const rowMax = portion(maxChars, 0.2, 60, 4000);
   const footerMax = portion(maxChars, 0.12, 60, 400);
-  const headline = oneLine(answer.headline, portion(maxChars, 0.15, 60, 450));
+  const headline = oneLine(summaryOf(answer), portion(maxChars, 0.15, 60, 450));
   const paged = pagedTable(sections);
   const continued = sections.filter((section) => section.form === 'table').find(({ skipped }) => skipped !== undefined);
   const why = coverageReason(answer.gaps);
@@ -258,7 +259,7 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
     // The paged table can end before the continued one does.
     const after = progress?.after ?? (beside === undefined ? undefined : (paged?.page.rows.at(-1)?.key ?? options.after));
     const structured = {
-      summary: words === undefined ? headline : `${headline} (${words})`,
+      summary: withProgress(headline, words),
       ...(Object.keys(shown).length === 0 ? {} : { shown }),
       ...Object.fromEntries(bodies.map(({ key }) => [key, values.get(key)])),
       coverage: answer.gaps.coverage,

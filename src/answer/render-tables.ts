@@ -8,6 +8,7 @@ import { typedValue, type Value } from './render-structured.ts';
 import { cellOf, pagedTable, resolveSections } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
+import { summaryOf } from './summary.ts';
 import { LABELS } from './text-lines.ts';
 
 /** The most that a spreadsheet's cell can hold. */
@@ -43,7 +44,7 @@ export function renderTables(
   const progress = paged === undefined ? undefined : progressOf(paged.page, paged.page.rows.length);
   const why = coverageReason(gaps);
   return {
-    headline: oneLine(answer.headline, MAX_FOOTER),
+    headline: oneLine(summaryOf(answer), MAX_FOOTER),
     tables: sections.flatMap((section) => {
       if (section.form !== 'table' && section.form !== 'record') return [];
       const { name, columns } = section;

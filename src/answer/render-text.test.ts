@@ -459,3 +459,19 @@ describe("text from a cluster can't begin a line as if it were ours", () => {
     expect(shown.split('\n')).toEqual([name, 'name', name]);
   });
 });
+
+describe('the second line', () => {
+  const answer = { headline: 'All guests run.', subline: '3 guests.', sections: { guests: paged(many(3)) } };
+
+  it('takes the number of rows shown, so that the verdict stands alone', () => {
+    expect(render(guests, answer, { limit: 2 }).split('\n', 2)).toEqual(['All guests run.', '3 guests (2 of 3 shown).']);
+  });
+
+  it('is part of the summary in JSON', () => {
+    expect(JSON.parse(render(guests, answer, { form: 'structured' })).summary).toBe('All guests run. 3 guests.');
+  });
+
+  it("can't pass for a labelled line", () => {
+    expect(render(guests, { ...answer, subline: 'Next: one\nNext: two' })).not.toMatch(/^Next:/m);
+  });
+});

@@ -18,6 +18,7 @@ import {
   type Section,
   type TableSection,
 } from './sections.ts';
+import { withProgress } from './summary.ts';
 import { beginsLikeOurs, cursorLine, LABELS, setApart } from './text-lines.ts';
 import { formatCell, formatForecast, isAbsent } from './units.ts';
 
@@ -183,7 +184,7 @@ function sectionBlock(section: Section, title: readonly string[], limits: Limits
   }
 }
 
-type OutsideSections = Pick<Answer, 'headline' | 'gaps' | 'notes' | 'next'>;
+type OutsideSections = Pick<Answer, 'headline' | 'subline' | 'gaps' | 'notes' | 'next'>;
 
 function problemsBlock({ gaps }: OutsideSections, limits: Limits): Block {
   const groups = groupProblems(gaps.problems);
@@ -207,10 +208,11 @@ function labelledBlock(label: string, texts: readonly string[], limits: Limits):
   return block({ weight: 1, lines, more: (shown) => `${label}: ${lines.length - shown} more, not shown` });
 }
 
-function headlineText(headline: string, limits: Limits, progress: string | undefined, name: string | undefined): string {
-  const words = setApart(oneLine(headline, limits.headline));
-  if (progress === undefined) return words;
-  return `${words} (${name === undefined ? '' : `${name}: `}${progress})`;
+function openingLines(answer: OutsideSections, limits: Limits, progress: string | undefined, name: string | undefined): string[] {
+  const lineOf = (words: string): string => setApart(oneLine(words, limits.headline));
+  const shown = progress !== undefined && name !== undefined ? `${name}: ${progress}` : progress;
+  const first = lineOf(answer.headline);
+  return answer.subline ? [first, withProgress(lineOf(answer.subline), shown)] : [withProgress(first, shown)];
 }
 
 function continuation(
@@ -268,7 +270,7 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
       else if (count < each.units) cut = true;
     }
     const outputLines = [
-      headlineText(answer.headline, limits, progress && describeProgress(progress), several ? paged?.name : undefined),
+      ...openingLines(answer, limits, progress && describeProgress(progress), several ? paged?.name : undefined),
       ...bodies.flatMap(linesOf),
       ...unfinishedLine,
       ...linesOf(problems),

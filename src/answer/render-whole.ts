@@ -1,4 +1,5 @@
 /** Renders the full answer for the view: no rows are dropped, and tables are in columnar format. */
+
 import { cleanText, oneLine } from '../redact/plain-text.ts';
 import type { Answer, RenderOptions } from './answer.ts';
 import { coverageReason, groupHidden, groupProblems } from './gap-groups.ts';
@@ -7,6 +8,7 @@ import { hiddenObject, looseValue, problemObject, rowPairs, typedValue, type Val
 import { cellOf, type NamedColumn, pagedTable, type Row, resolveSections, type Section } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
+import { summaryOf } from './summary.ts';
 import { isoTime } from './units.ts';
 
 const MAX_TEXT = 1_000;
@@ -60,7 +62,9 @@ export function renderWhole<O extends OutputSpec>(
   const why = coverageReason(answer.gaps);
   return {
     as_of: isoTime(now / 1000),
-    summary: oneLine(answer.headline, MAX_TEXT),
+    summary: oneLine(summaryOf(answer), MAX_TEXT),
+    // The view makes a title of the first line alone.
+    ...(answer.subline ? { headline: oneLine(answer.headline, MAX_TEXT) } : {}),
     ...(answer.subject === undefined ? {} : { subject: objectOf(Object.entries(answer.subject)) }),
     ...Object.fromEntries(sections.map((section) => [sectionKey(section.name), dataOf(section)])),
     coverage: answer.gaps.coverage,

@@ -11,6 +11,7 @@ const MAX_ROWS = 50;
 
 /** The keys that describe an answer, or that the header draws. */
 const FRAME = [
+  'headline',
   ...['as_of', 'summary', 'subject', 'asked', 'coverage', 'coverage_why', 'problems', 'hidden', 'notes', 'cursor', 'redacted'],
   ...['verdict', 'counts', 'incomplete_checks', 'judged', 'not_judged', 'causes', 'troubles', 'details', 'accepted', 'unseen'],
   ...['datastores', 'server_jobs', 'server_hosts', 'server_groups', 'by_design'],

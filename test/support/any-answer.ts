@@ -126,6 +126,7 @@ export const anyAnswer: fc.Arbitrary<{ output: OutputSpec; answer: Answer }> = f
   .record({
     parts: fc.array(fc.oneof(anyTable, anyRecord, anyEntries, anyProse), { maxLength: 7 }),
     headline: words(20_000),
+    subline: words(20_000),
     gaps: anyGaps,
     notes: listOf(words(800), 80),
     next: listOf(words(800), 80),

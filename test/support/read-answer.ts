@@ -37,6 +37,10 @@ export function headlineOf(text: string): string {
   return text.split('\n', 1)[0] ?? '';
 }
 
+export function sublineOf(text: string): string {
+  return text.split('\n', 2)[1] ?? '';
+}
+
 /** The names of an answer's titled sections. */
 export function sectionsOf(text: string): string[] {
   return [...text.matchAll(/^## (\w+)/gm)].map(([, name = '']) => name);
