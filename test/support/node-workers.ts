@@ -32,12 +32,12 @@ export function jobOf(url: string): Job {
   return { node: /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? 'pve1', template, path, query: Object.fromEntries(searchParams) };
 }
 
-export async function openWorkers() {
+export async function openWorkers(options = {}) {
   const stateFolder = mkdtempSync(join(tmpdir(), 'workers-'));
   onTestFinished(() => {
     rmSync(stateFolder, { recursive: true, force: true });
   });
-  const demo = await createLocalCluster({ authDelayMs: 0, now: NOON, coarseHistory: true });
+  const demo = await createLocalCluster({ authDelayMs: 0, now: NOON, coarseHistory: true, ...options });
   const running = new Map<Job, () => void>();
   const { clock } = demo;
   const { run } = clock;

@@ -15,7 +15,7 @@ export interface GuestDetail {
   readonly changes?: readonly PendingChange[] | undefined;
   readonly snapshots?: SnapshotTree | undefined;
   readonly firewall?: LevelRules | undefined;
-  /** Undefined if the guest isn't running, or its agent is disabled or wasn't queried. */
-  readonly agent?: 'answers' | 'silent' | undefined;
+  /** Undefined if the guest isn't running, or its agent is disabled or wasn't queried. `spared`: see spare-agent.ts. */
+  readonly agent?: 'answers' | 'silent' | 'spared' | undefined;
   readonly fileSystems?: readonly FileSystem[] | undefined;
 }

@@ -12,7 +12,7 @@ import { noticeRestarts } from '../nodes/hangs-facts.ts';
 import { type FactEntry, type HealthBase, type HealthScope, RECENT_S, type ReadContext, withSources } from './define-fact.ts';
 import type { Omission } from './missing-data.ts';
 import { paced } from './pacing.ts';
-import { type GuestScan, scanGuests } from './read-guests.ts';
+import { entersGuests, type GuestScan, scanGuests } from './read-guests.ts';
 
 /**
  * Reads the inventory and checks whether anything is hidden from the token. Throws if the inventory is unavailable, because no
@@ -72,12 +72,16 @@ export async function readHealthFacts(
   const absent = await absencesAmong(call, needed);
   const whyUnread = (name: FactName) => absent.get(name) ?? whySkipped(call, scope, name);
   const wanted = [...needed].filter((name) => given[name] === undefined && whyUnread(name) === undefined);
-  const { once, memories } = createReader(call, wanted.map(entryOf), scope, given);
+  const { once, forget, memories } = createReader(call, wanted.map(entryOf), scope, given);
   const readAll = (names: readonly FactName[]) =>
     Promise.all(names.map(async (name) => [name, await once(entryOf(name).read)] as const));
   const last = wanted.filter((name) => entryOf(name).isLast);
-  const first = await readAll(wanted.filter((name) => !last.includes(name)));
-  const read = new Map([...first, ...(await readAll(last))]);
+  await readAll(wanted.filter((name) => !last.includes(name)));
+  await readAll(last);
+  const scan = wanted.some(isPerGuestFact) ? await once(scanGuests) : undefined;
+  // By the end of a report, a backup may have moved on.
+  if (call.session.isUnhurried && (await scan?.retrySpared())) forget(entersGuests);
+  const read = new Map(await readAll(wanted));
   const facts = FACT_NAMES.map((name) => [
     name,
     given[name] ?? read.get(name) ?? { data: undefined, omissions: whyUnread(name) ?? [] },
@@ -86,7 +90,7 @@ export async function readHealthFacts(
     base: await once(readCurrentBase),
     // The cast is safe: every fact name has an entry, and any data in it comes from that fact's reader.
     facts: Object.fromEntries(facts) as HealthFacts,
-    scan: wanted.some(isPerGuestFact) ? await once(scanGuests) : undefined,
+    scan,
     remembered: [...memories]
       .sort(([a], [b]) => Number('guest' in b) - Number('guest' in a))
       .flatMap(([{ what }, memory]) => {
@@ -153,5 +157,9 @@ function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: 
     // The cast is safe because results are keyed by the reader that produced them.
     return found as Promise<T>;
   }
-  return { once, memories };
+
+  function forget(isOutdated: (entry: FactEntry<unknown>) => boolean): void {
+    for (const entry of entries.values()) if (isOutdated(entry)) reads.delete(entry.read);
+  }
+  return { once, forget, memories };
 }

@@ -2,12 +2,13 @@
 
 import { shortList } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { gapFrom, isNotApplicable, type ReadProblem } from '../../api/reading.ts';
+import { gapFrom, isNotApplicable, type ReadProblem, type Where } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { withLiveStatus } from '../../pve/guests/live-guests.ts';
 import type { agentPrivilege } from '../../pve/guests/read-agent.ts';
+import { AGENT_SPARED } from '../../pve/guests/spare-agent.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -74,6 +75,7 @@ export function guestFact(
         data: [...details.keys()].every((vmid) => failed.has(vmid)) ? new Map() : details,
         omissions: [
           ...unread,
+          ...(entersGuests(fact) ? sparedOmissions(details) : []),
           ...problemOmissions(problems),
           ...offlineGuestOmissions(context),
           ...omissionsOf(context.base.guests),
@@ -88,6 +90,20 @@ function isGuestFact(fact: FactEntry<unknown>): fact is GuestFact {
   return 'readPart' in fact;
 }
 
+export function entersGuests(fact: FactEntry<unknown>): boolean {
+  return withSources(fact).some(({ disturbs }) => disturbs === 'guests');
+}
+
+function sparedAmong(details: Details): readonly Guest[] {
+  return [...details.values()].filter(({ agent }) => agent === 'spared').map(({ guest }) => guest);
+}
+
+function sparedOmissions(details: Details): readonly Omission[] {
+  const vmids = sparedAmong(details).map(({ vmid }) => vmid);
+  if (vmids.length === 0) return [];
+  return [{ why: `${AGENT_SPARED}: ${shortList(vmids)}`, places: vmids.map((vmid) => ({ vmid })), skipped: 'unable' }];
+}
+
 export interface GuestScan {
   /** Number of guests of which anything was read. */
   readonly read: number;
@@ -97,6 +113,8 @@ export interface GuestScan {
   readonly stoppedAfter: number | undefined;
   /** Data that the token lacks the privilege to read. */
   readonly denied: ReadonlyMap<GuestFact, Omission>;
+  /** Tries the agents again that were left alone. False if there were none. */
+  retrySpared(): Promise<boolean>;
   resultOf(fact: GuestFact): {
     readonly details: Details;
     readonly problems: readonly ReadProblem[];
@@ -131,6 +149,12 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
     details: new Map(reader.details),
     stoppedAfter,
     denied,
+    async retrySpared() {
+      const spared = sparedAmong(reader.details);
+      const { gaps } = await fanOut(call, spared, placeOf, (guest) => reader.readAgain(guest, allowed.filter(entersGuests)));
+      lost.push(...gaps.problems);
+      return spared.length > 0;
+    },
     resultOf(fact) {
       const isRead = ({ vmid }: Guest): boolean => reader.done.get(fact)?.has(vmid) === true;
       const failures = withSources(fact).flatMap((part) => reader.problems.get(part) ?? []);
@@ -202,7 +226,16 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
     });
     await Promise.all(reads);
   }
-  return { facts, details, done, problems, read };
+
+  function readAgain(guest: Guest, wanted: readonly GuestFact[]): Promise<void> {
+    for (const fact of wanted) readers.get(fact)?.started.delete(guest.vmid);
+    return read(guest, wanted);
+  }
+  return { facts, details, done, problems, read, readAgain };
+}
+
+function placeOf({ node, vmid }: Guest): Where {
+  return { node, vmid };
 }
 
 /** While a node isn't reporting, the inventory doesn't even say which guests are templates. */
@@ -213,11 +246,10 @@ function corrected(guest: Guest, { live, config }: Partial<GuestDetail>): Guest 
 
 async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestReader) {
   const { gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => reader.read(guest, reader.facts), { chunk: CHUNK });
-  return { lost: gaps.problems, stoppedAfter };
+  return { lost: [...gaps.problems], stoppedAfter };
 }
 
 async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
-  const entersGuests = (fact: GuestFact): boolean => withSources(fact).some(({ disturbs }) => disturbs === 'guests');
   const lost: ReadProblem[] = [];
   // Agents come last, so that the silent ones hold up nothing else.
   for (const facts of [reader.facts.filter((fact) => !entersGuests(fact)), reader.facts.filter(entersGuests)]) {

@@ -1,11 +1,13 @@
 /** VMs that Proxmox VE calls "running" because their process exists. One sign alone also fits a VM that is merely slow or odd. */
 
 import { formatDuration } from '../../answer/units.ts';
+import { type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { isFrozen, isRunningVm } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { see } from '../../util/words/phrase.ts';
+import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { each, type GuestFault } from './each-guest.ts';
@@ -28,6 +30,7 @@ export const deadVmChecks: readonly Check[] = [
     also: ['confirmedStates'],
     uses: ['guests', 'details', 'agents', 'running', 'latestTasks'],
     reads: [],
+    unknown: busyVms,
     judge: ({ liveStatus, guests = [], details, agents, running = [], latestTasks = [] }, { now }) =>
       each(liveStatus, (_, guest) => {
         if (guest.vitals?.isMonitorSilent !== true || !shouldRespond(guest, [...running, ...latestTasks], now)) return undefined;
@@ -52,6 +55,7 @@ export const deadVmChecks: readonly Check[] = [
     needs: ['liveStatus'],
     also: ['reportClocks'],
     uses: ['agents', 'running', 'latestTasks'],
+    unknown: busyVms,
     judge: ({ liveStatus, agents, reportClocks, running = [], latestTasks = [] }, { now }) =>
       each(liveStatus, (_, guest) => {
         if (guest.vitals?.reportedAt === undefined) return undefined;
@@ -60,6 +64,12 @@ export const deadVmChecks: readonly Check[] = [
       }),
   }),
 ];
+
+/** These aren't judged, so an earlier finding stays open. */
+function busyVms({ liveStatus }: Pick<FactData, 'liveStatus'>): readonly FindingTarget[] {
+  const busy = [...liveStatus.values()].filter(({ guest, agent }) => guest.lock !== undefined || agent === 'spared');
+  return busy.map(({ guest }) => onGuest(guest));
+}
 
 /** Backups, snapshots and migrations lock a VM, and can stall it. PVE-G01 reports a stale lock. */
 function shouldRespond({ vmid, status, lock, uptime = 0, vitals }: Guest, tasks: readonly Task[], now: number): boolean {
@@ -73,7 +83,7 @@ function silentMonitor({ guest, config, agent }: GuestDetail, guests: readonly G
   if (isFrozen(guest)) return `${evidence} and uses no CPU`;
   const missedPvestatd = guest.isGuessed === true && config !== undefined && !mayRunWithoutDisks(config);
   // QEMU passes the agent's answers on, so it works if one arrives. If it answered pvestatd, it did seconds ago.
-  if (agent === 'answers' || (guest.cpu !== undefined && !missedPvestatd)) return undefined;
+  if (agent === 'answers' || agent === 'spared' || (guest.cpu !== undefined && !missedPvestatd)) return undefined;
   const others = guests.filter((g) => g.node === guest.node && g.vmid !== guest.vmid && g.vitals !== undefined);
   const vms = others.filter((g) => isRunningVm(g) && !isFrozen(g));
   const silent = vms.filter((g) => g.vitals?.isMonitorSilent).length;
@@ -85,7 +95,7 @@ function silentMonitor({ guest, config, agent }: GuestDetail, guests: readonly G
 
 function silentSystem(guest: Guest, agent: GuestDetail['agent'], clockAhead: number | undefined): GuestFault | undefined {
   const silence = clockAhead === undefined ? undefined : silenceOf(guest, clockAhead);
-  if (silence === undefined || agent === 'answers') return undefined;
+  if (silence === undefined || agent === 'answers' || agent === 'spared') return undefined;
   const disksIdle = guest.vitals?.disksIdle;
   const signs: string[] = [];
   if (disksIdle !== undefined) {

@@ -56,7 +56,7 @@ export const agents = guestFact(
     keep: 300,
     quotesNothing: true,
     when: 'at once',
-    readings: perGuest(({ guest }) => ({ state: guest.status === 'running' })),
+    readings: perGuest(({ guest, agent }) => ({ state: guest.status === 'running' && agent !== 'spared' })),
   },
 );
 

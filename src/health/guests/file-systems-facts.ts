@@ -1,12 +1,13 @@
 /** Facts about the file systems inside VMs. */
 
 import { ApiError } from '../../api/errors.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, type FileSystem, fullness, readFileSystems } from '../../pve/guests/read-agent.ts';
+import { AGENT_SPARED, AgentSpared } from '../../pve/guests/spare-agent.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
 import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
-import { clusterFact, type Facts, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
+import { type Fact, type Facts, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/read-guests.ts';
 import { EXTRA, perGuest } from '../engine/readings.ts';
@@ -25,27 +26,40 @@ export const fileSystemFacts = {
     })),
   }),
   /** The same by vmid. Beyond what is known already, only a few VMs with a disk that backups leave out are asked. */
-  leftOutFileSystems: clusterFact('file systems of VMs with excluded disks', MAX_EXCLUDING_VMS, readLeftOutFileSystems, {
+  leftOutFileSystems: {
+    what: 'file systems of VMs with excluded disks',
+    cluster: MAX_EXCLUDING_VMS,
     from: [details],
     disturbs: 'guests',
     keep: RECENT_S,
     ...EXTRA,
-  }),
+    read: readLeftOutFileSystems,
+  },
 } as const satisfies Facts;
 
 /** Only the guest agent knows how full the file systems inside a running VM are. */
 async function readVmFileSystems(call: Call, { guest, agent }: GuestDetail): Promise<Partial<GuestDetail>> {
-  if (!isRunningVm(guest)) return {};
+  if (!isRunningVm(guest) || agent === 'spared') return {};
   if (agent !== 'answers') throw new ApiError('not-configured', 'Guest agent not enabled or not responding');
-  return { fileSystems: await readFileSystems(call, guest) };
+  try {
+    return { fileSystems: await readFileSystems(call, guest) };
+  } catch (thrown) {
+    if (thrown instanceof AgentSpared) return { agent: 'spared' };
+    throw thrown;
+  }
 }
 
-async function readLeftOutFileSystems(context: ReadContext): Promise<Reading<ReadonlyMap<number, readonly FileSystem[]>>> {
+async function readLeftOutFileSystems(context: ReadContext): Promise<Fact<ReadonlyMap<number, readonly FileSystem[]>>> {
   const guests = await configsOf(context);
   const known = guests.flatMap(({ guest, fileSystems }) =>
     fileSystems === undefined ? [] : [[guest.vmid, fileSystems] as const],
   );
   const unasked = guests.filter(({ agent, fileSystems }) => agent !== 'silent' && fileSystems === undefined);
-  const read = await readExcludedFileSystems(context.call, unasked);
-  return withGaps(new Map([...known, ...read.data]), read);
+  const { data: read = [], ...gaps } = await attemptReading(() => readExcludedFileSystems(context.call, unasked));
+  const data = new Map([...known, ...read]);
+  // What is mounted on an excluded disk grades its finding, which is therefore in doubt.
+  const postponed = guests
+    .filter(({ guest, agent }) => agent === 'spared' && gaps.problems.some(({ where }) => where.vmid === guest.vmid))
+    .map(({ guest }) => ({ why: AGENT_SPARED, nodes: [guest.node], isLate: true }));
+  return { data, omissions: [...omissionsOf(gaps), ...postponed] };
 }

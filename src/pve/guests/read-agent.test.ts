@@ -136,7 +136,7 @@ test('text reported by a guest is truncated', () => {
 });
 
 test('a host name reported by a guest is truncated', async () => {
-  const call = stubCall(() => ({ result: { 'host-name': 'x'.repeat(2_000) } }));
+  const call = stubCall((path) => (path.endsWith('/pending') ? [] : { result: { 'host-name': 'x'.repeat(2_000) } }));
   expect(await readAgentHostName(call, guestOf())).toHaveLength(100);
 });
 

@@ -4,14 +4,17 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf, timeOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
+import type { ApiResponse } from '../../api/response.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
+import type { endpoints } from '../api/endpoints.ts';
 import { isAgentSilent } from '../api/http-error.ts';
 import type { Privilege } from '../api/privileges.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
 import { isFrozen, isRunningVm } from '../inventory/guest-state.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { normalMac } from './guest-nics.ts';
+import { AgentSpared, unlessFreezing } from './spare-agent.ts';
 
 /** Maximum length of an interface name. Linux allows only 15 characters, but Windows uses names like "Ethernet adapter 2". */
 export const INTERFACE_CHARS = 32;
@@ -64,7 +67,7 @@ export async function agentPrivilege(call: Call): Promise<{ readonly privilege: 
  * Checks whether the agent responds. Returns `silent` only if the node reports an agent timeout, because a client-side timeout
  * could be the node's fault.
  */
-export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | undefined> {
+export async function readAgentState(call: Call, guest: Guest): Promise<'answers' | 'silent' | 'spared' | undefined> {
   try {
     await pingAgent(call, guest);
     return 'answers';
@@ -76,14 +79,15 @@ export async function readAgentState(call: Call, guest: Guest): Promise<'answers
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/info (VM.GuestAgent.Audit, or VM.Monitor up to 8.4). */
 export async function pingAgent(call: Call, guest: Guest): Promise<void> {
-  await call.get('/nodes/{node}/qemu/{vmid}/agent/info', placeOf(guest));
+  await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/info');
 }
 
 /**
  * Classifies a failed agent request. `none` means that the guest has stopped or its agent is disabled. Rethrows unrecognised
  * errors.
  */
-export function whyNoAnswer(thrown: unknown): 'silent' | 'none' {
+export function whyNoAnswer(thrown: unknown): 'silent' | 'spared' | 'none' {
+  if (thrown instanceof AgentSpared) return 'spared';
   const error = toApiError(thrown);
   if (isAgentSilent(error)) return 'silent';
   if (error.kind === 'not-configured') return 'none';
@@ -92,33 +96,33 @@ export function whyNoAnswer(thrown: unknown): 'silent' | 'none' {
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/network-get-interfaces (VM.GuestAgent.Audit, or VM.Monitor up to 8.4). */
 export async function readAgentInterfaces(call: Call, guest: Guest): Promise<readonly GuestInterface[]> {
-  return parseAgentInterfaces((await call.get('/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces', placeOf(guest))).data);
+  return parseAgentInterfaces((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/network-get-interfaces')).data);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-osinfo. */
 export async function readOsInfo(call: Call, guest: Guest): Promise<OsInfo> {
-  return parseOsInfo((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-osinfo', placeOf(guest))).data);
+  return parseOsInfo((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-osinfo')).data);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo. */
 export async function readFileSystems(call: Call, guest: Guest): Promise<readonly FileSystem[]> {
-  return parseFileSystems((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-fsinfo', placeOf(guest))).data);
+  return parseFileSystems((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-fsinfo')).data);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-host-name. */
 export async function readAgentHostName(call: Call, guest: Guest): Promise<string | undefined> {
-  const { data } = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-host-name', placeOf(guest));
+  const { data } = await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-host-name');
   return agentText(resultOf(data)['host-name']);
 }
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-users. */
 export async function readAgentUsers(call: Call, guest: Guest): Promise<readonly GuestUser[]> {
-  return parseAgentUsers((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-users', placeOf(guest))).data);
+  return parseAgentUsers((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-users')).data);
 }
 
 /** Reads the guest's time zone, such as `CET (UTC+1)`. Source: GET /nodes/{node}/qemu/{vmid}/agent/get-timezone. */
 export async function readAgentTimezone(call: Call, guest: Guest): Promise<string | undefined> {
-  return parseTimezone((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-timezone', placeOf(guest))).data);
+  return parseTimezone((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-timezone')).data);
 }
 
 /**
@@ -128,7 +132,7 @@ export async function readAgentTimezone(call: Call, guest: Guest): Promise<strin
  */
 export async function readAgentClock(call: Call, guest: Guest): Promise<number | undefined> {
   const asked = call.now();
-  const response = await call.get('/nodes/{node}/qemu/{vmid}/agent/get-time', placeOf(guest));
+  const response = await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-time');
   if (response.clockOffset === undefined) return undefined;
   // The response's Date header is truncated to whole seconds, so add half a second to compensate.
   const took = call.now() - asked;
@@ -137,11 +141,13 @@ export async function readAgentClock(call: Call, guest: Guest): Promise<number |
 
 /** Source: GET /nodes/{node}/qemu/{vmid}/agent/get-vcpus. */
 export async function readAgentCpus(call: Call, guest: Guest): Promise<GuestCpus | undefined> {
-  return parseAgentCpus((await call.get('/nodes/{node}/qemu/{vmid}/agent/get-vcpus', placeOf(guest))).data);
+  return parseAgentCpus((await askAgent(call, guest, '/nodes/{node}/qemu/{vmid}/agent/get-vcpus')).data);
 }
 
-function placeOf(guest: Guest): { readonly node: string; readonly vmid: number } {
-  return { node: guest.node, vmid: guest.vmid };
+type AgentPath = Extract<keyof typeof endpoints, `${string}/agent/${string}`>;
+
+function askAgent(call: Call, guest: Guest, path: AgentPath): Promise<ApiResponse> {
+  return unlessFreezing(call, guest, () => call.get(path, { node: guest.node, vmid: guest.vmid }));
 }
 
 /** Agent responses are wrapped in `result`. */

@@ -5,6 +5,7 @@ import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
 import { type Guest, type Inventory, isOnline } from '../inventory/read-inventory.ts';
 import { agentPrivilege, fullness, readFileSystems, whyNoAnswer } from './read-agent.ts';
+import { AGENT_SPARED } from './spare-agent.ts';
 
 export interface GuestFileSystem {
   readonly guest: Guest;
@@ -57,6 +58,7 @@ export async function readGuestFileSystems(
       scan.gaps,
       right?.held === false ? agentPrivilegeGaps(right.privilege, running.length) : NO_GAPS,
       unseenGaps('agent not responding', unseen('silent')),
+      unseenGaps(AGENT_SPARED, unseen('spared')),
       unseenGaps('no agent', unseen('none')),
       unseenGaps('paused or suspended', haltedVms),
       truncationGaps(containers.length > 0, 'for containers, only the root file system is measured, not their mount points'),

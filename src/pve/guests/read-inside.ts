@@ -11,6 +11,7 @@ import type { Guest } from '../inventory/read-inventory.ts';
 import { agentPrivilege, type OsInfo, pingAgent, readAgentHostName, readAgentInterfaces, readOsInfo } from './read-agent.ts';
 import { agentEnabled, type GuestConfig } from './read-guest-config.ts';
 import { type LiveInterfaces, readContainerAddresses } from './read-guest-network.ts';
+import { AGENT_SPARED, AgentSpared } from './spare-agent.ts';
 
 export interface Inside {
   /** Undefined if its agent wasn't asked, or the request failed for another reason. */
@@ -76,6 +77,7 @@ async function askAgent(call: Call, guest: Guest, commands: readonly InsidePart[
     try {
       inside = { ...inside, ...(await COMMANDS[command](call, guest)), responds: true };
     } catch (thrown) {
+      if (thrown instanceof AgentSpared) inside = { ...inside, why: AGENT_SPARED };
       if (isAgentSilent(thrown)) return withGaps({ ...inside, responds: false, why: 'agent not responding' }, ...gaps);
       gaps.push(gapFrom(thrown, { node: guest.node, vmid: guest.vmid }));
       // An agent that refuses one command may still accept the others.

@@ -21,7 +21,8 @@ describe('get_guest_network', () => {
     // net1 won't be removed until the next start, so it is still listed.
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0', 'net1']);
     expect(text).toContain('3 loopback and link-local addresses omitted');
-    expect(stats.requests).toBeLessThanOrEqual(3);
+    // Two of them show that no backup is using the agent.
+    expect(stats.requests).toBeLessThanOrEqual(5);
   });
 
   test('a running container needs no agent, and all its addresses are listed', async () => {

@@ -22,7 +22,7 @@ describe('privileges and releases', () => {
     const call = stubCall((path) => {
       paths.push(path);
       if (path === '/access/permissions') return held;
-      return path.endsWith('/interfaces') ? [] : { result: [] };
+      return /\/(interfaces|pending)$/.test(path) ? [] : { result: [] };
     }, release);
     const configs = new Map(guests.map((g) => [g.vmid, withAgent]));
     return scanLive(call, guests, configs, WISH).then((scan) => ({
@@ -56,6 +56,7 @@ test('an unresponsive agent does not affect others, disabled agents are skipped,
   const call = stubCall((path, params) => {
     paths.push(`${path} ${params['vmid']}`);
     if (path.endsWith('/config')) return { agent: 'enabled=1' };
+    if (path.endsWith('/pending')) return [];
     if (params['vmid'] === 100) return new ApiError('timeout', 'The guest agent is not responding');
     return { result: [{ name: 'eth0', 'ip-addresses': [{ 'ip-address': '10.0.0.1' }] }] };
   });

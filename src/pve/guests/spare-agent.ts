@@ -1,0 +1,79 @@
+/**
+ * A backup, snapshot or clone freezes a VM's file systems through its agent. The command that thaws them shares one channel with
+ * ours, and the VM hangs if it gets lost. So the agent is left alone meanwhile.
+ */
+
+import pLimit from 'p-limit';
+import { oncePerCall } from '../../api/ask-once.ts';
+import { ApiError } from '../../api/errors.ts';
+import { listOf } from '../../api/lenient.ts';
+import { attempt } from '../../api/reading.ts';
+import { SLOTS } from '../../api/workers/limiter.ts';
+import type { Call } from '../api/call.ts';
+import type { Guest } from '../inventory/read-inventory.ts';
+import { parseTasks, type Task, taskVmid } from '../tasks/read-tasks.ts';
+import { does, isBackupJob } from '../tasks/task-types.ts';
+import { parsePending } from './read-pending.ts';
+
+/** Each is the name of both a kind of task and its lock. */
+const FREEZING = ['backup', 'snapshot', 'clone'] as const;
+type Freezing = (typeof FREEZING)[number];
+
+/** A backup can begin during a call, so older tasks and locks are read again. */
+const FRESH_MS = 2_000;
+
+export const AGENT_SPARED = 'agent not asked during a backup, snapshot or clone';
+
+/** Nothing has failed, so it has the same kind as an agent that isn't enabled. */
+export class AgentSpared extends ApiError {
+  constructor(operation: Freezing) {
+    super('not-configured', `The guest agent is not asked during a ${operation}.`, { isUnsent: true });
+  }
+}
+
+/** A command queues before the decision, which would otherwise be old by the time it is sent. */
+const queueOf = oncePerCall(
+  (_call: Call, _node: string) => pLimit(SLOTS),
+  (node) => node,
+);
+
+/** Sends a command to the guest's agent, or throws `AgentSpared`. */
+export function unlessFreezing<T>(call: Call, guest: Guest, send: () => Promise<T>): Promise<T> {
+  const inTurn = queueOf(call, guest.node);
+  return inTurn(async () => {
+    const operation = await readFreezing(call, guest);
+    if (operation !== undefined) throw new AgentSpared(operation);
+    return send();
+  });
+}
+
+async function readFreezing(call: Call, guest: Guest): Promise<Freezing | undefined> {
+  const { data: running } = await attempt({}, () => readRunningTasks(call));
+  // Without the tasks, nothing shows that a lock is only left over.
+  if (running === undefined) return readLock(call, guest);
+  // A clone freezes its source, but locks only the new VM.
+  const own = FREEZING.find((kind) => running.some((task) => does(task, kind) && taskVmid(task) === guest.vmid));
+  if (own !== undefined) return own;
+  // Only the lock shows which guest a job has got to.
+  const isJobRunning = running.some((task) => isBackupJob(task) && task.node === guest.node);
+  return isJobRunning && (await readLock(call, guest)) === 'backup' ? 'backup' : undefined;
+}
+
+/** Undefined if the token can't see them. */
+async function readRunningTasks(call: Call): Promise<readonly Task[] | undefined> {
+  if (!(await call.rights.has('Sys.Audit', '/'))) return undefined;
+  const path = '/cluster/tasks';
+  const known = await call.get(path, {});
+  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readSign({ path }, FRESH_MS);
+  const unended = listOf(data, 'tasks').filter((row) => row['endtime'] === undefined);
+  return parseTasks(unended).filter(({ state }) => state === 'running');
+}
+
+async function readLock(call: Call, { node, vmid }: Guest): Promise<Freezing | undefined> {
+  const path = '/nodes/{node}/qemu/{vmid}/pending';
+  const params = { node, vmid };
+  const known = await call.get(path, params);
+  const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readSign({ path, params }, FRESH_MS);
+  const { lock } = parsePending(data).running;
+  return FREEZING.find((kind) => kind === lock);
+}
