@@ -32,6 +32,7 @@ const COMMANDS = [
   'tools',
   'completion',
   'http-token',
+  'unblock',
 ];
 export const program = (root: string): string => join(root, 'dist/mcp-proxmox.mjs');
 const distinct = (names: readonly string[] | null): string[] => [...new Set(names)].sort();

@@ -26,6 +26,8 @@ export type JournalAccess = 'allowed' | 'switched-off' | 'needs-logs';
 export interface CallContext {
   readonly stats: CallStats;
   readonly signal: AbortSignal;
+  /** Its requests that use a node's second slot. */
+  readonly inSecondSlot: Set<Promise<unknown>>;
   /** In epoch milliseconds. */
   now(): number;
   /** Milliseconds left for API requests. A fan-out stops when this reaches zero. */
@@ -68,7 +70,7 @@ export interface Call<E extends Endpoints> extends CallContext {
 }
 
 /** What derived calls add to a request. Each passes on those of the others, so they can be derived in any order. */
-export interface ReadOptions extends Pick<Requester, 'memory' | 'isImpatient'> {
+export interface ReadOptions extends Pick<Requester, 'memory' | 'isImpatient' | 'leavesQueue'> {
   /** The time that `within` has given, and when it ends. */
   readonly limit?: { readonly ms: number; readonly deadline: number };
 }
@@ -100,6 +102,7 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
   const context: CallContext = {
     stats: { requests: 0, redacted: 0 },
     signal,
+    inSecondSlot: new Set(),
     now: clock.now,
     ...endingAt(clock, deadline),
     progress: options.progress ?? (() => undefined),
@@ -142,13 +145,14 @@ export function isOutOfTime(call: CallContext): boolean {
 
 /** The result accepts any path; `callsOn` narrows that to the product's allow-list, which the session also enforces. */
 function callOn(session: Session, context: CallContext, deadline: number, { endpoints }: CallOptions) {
-  const { stats, signal } = context;
+  const { stats, signal, inSecondSlot } = context;
   const counted = new WeakSet<ApiResponse>();
   let answered = false;
   let firstFailure: ApiError | undefined;
   const requester: Requester = {
     signal,
     deadline,
+    inSecondSlot,
     failures: new Map(),
     sent: () => {
       stats.requests += 1;
@@ -156,8 +160,8 @@ function callOn(session: Session, context: CallContext, deadline: number, { endp
   };
 
   async function get(path: string, params: Params, query: Query = {}, options: ReadOptions = {}): Promise<ApiResponse> {
-    const { memory, isImpatient, limit } = options;
-    const read = session.get(path, params, query, { ...requester, deadline: limit?.deadline ?? deadline, memory, isImpatient });
+    const { limit, ...own } = options;
+    const read = session.get(path, params, query, { ...requester, ...own, deadline: limit?.deadline ?? deadline });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
       if (error.kind === 'forbidden') endpoints?.refused.add(path);

@@ -15,6 +15,7 @@ import type { Clearance, HostResponse, Product, Route } from './product.ts';
 import { TransportError, timeoutError } from './transport-error.ts';
 import { createUrlBackoff } from './url-backoff.ts';
 import { createBlockingRequests } from './workers/blocking-requests.ts';
+import type { SlotOptions } from './workers/limiter.ts';
 import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
 
 /**
@@ -32,12 +33,10 @@ const UNHURRIED = 3;
 /** A queue outlasts the timeout of the request ahead by this factor, so that a disk that spins up costs only its own data. */
 const QUEUE_PATIENCE = 1.4;
 
-interface SessionRequest extends Omit<ApiRequest, 'route'> {
+interface SessionRequest extends Omit<ApiRequest, 'route'>, SlotOptions {
   readonly params: Params;
   readonly query: Query;
   readonly clearance: Clearance | undefined;
-  /** See `Requester`. */
-  readonly isImpatient: boolean | undefined;
   /** The name of the caller, if they supplied their own token and the API hasn't accepted it yet. */
   readonly unverifiedCaller: string | undefined;
   /** Called when the request leaves the queue; throws if it should no longer be sent. */
@@ -99,14 +98,16 @@ export function createConnection(
     const route = product.routeOf(request.path, request.params, request.query);
     const { blocking } = route;
     if (blocking === undefined) return sendQueued(request, route, entryNodes.ask);
-    const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal } = request;
-    // A report waits for the outcome, because only that tells a hang from a slow disk.
-    const usualMs = isUnhurried ? LIMIT_MS.listen + timeoutMs : timeoutMs;
+    const { clearance = { node: route.node ?? '', despite: [] }, pathAndQuery: key, signal, leavesQueue } = request;
+    // A report waits for the outcome, because only that tells a hang from a slow disk. Other reads depend on a retry's.
+    const usualMs = isUnhurried || clearance.isRetry ? LIMIT_MS.listen + timeoutMs : timeoutMs;
     const overdueMs = request.isImpatient ? LIMIT_MS.impatient : usualMs * QUEUE_PATIENCE;
-    const claim = { blocking, clearance, key, signal, overdueMs };
-    return blockingRequests.withSlot(claim, Math.min(usualMs * (route.timeouts ?? 1), overdueMs), (ask) =>
-      sendQueued(request, route, ask),
-    );
+    const waitMs = Math.min(usualMs * (route.timeouts ?? 1), overdueMs);
+    const inSecondSlot = clearance.despite.length > 0 ? request.inSecondSlot : undefined;
+    const claim = { blocking, clearance, key, signal, overdueMs, leavesQueue, inSecondSlot };
+    const response = blockingRequests.withSlot(claim, waitMs, (ask) => sendQueued(request, route, ask));
+    inSecondSlot?.add(response);
+    return response;
   }
 
   function sendQueued(request: SessionRequest, route: Route, ask: EntryNodes['ask']): Promise<HostResponse> {

@@ -86,8 +86,12 @@ export interface Relay {
 
 /** Holds back requests that the product can't serve in its current state. */
 export interface Gate {
-  /** Rejects if the request must not be sent. A request that can block gets a clearance. */
-  check(request: GateRequest, read: GateReader): Promise<Clearance | undefined>;
+  /**
+   * Rejects if the request must not be sent. A request that can block gets a clearance.
+   *
+   * @param afterOthers waits for the token's other reads, for up to half of the caller's time
+   */
+  check(request: GateRequest, read: GateReader, afterOthers: () => Promise<unknown>): Promise<Clearance | undefined>;
   /** Is shown every successful response. */
   observe(path: string, body: string): void;
 }
@@ -114,6 +118,8 @@ export interface Clearance {
   readonly node: string;
   /** The names of the lost requests that the gate has taken into account. */
   readonly despite: readonly string[];
+  /** True if it repeats one of them. */
+  readonly isRetry?: boolean;
   /** Is recorded with the request. */
   readonly detail?: Raw;
   afterLoss?(): Promise<unknown>;

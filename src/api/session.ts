@@ -12,21 +12,20 @@ import { createReleaseGate, releaseRequirements } from './release-gate.ts';
 import type { ApiResponse } from './response.ts';
 import { createResponseCache } from './response-cache.ts';
 import { createSharedRequests, type Patience } from './shared-requests.ts';
-import { ClearanceExpired, SLOTS } from './workers/limiter.ts';
+import { ClearanceExpired, SLOTS, type SlotOptions } from './workers/limiter.ts';
+import { createTraffic } from './workers/traffic.ts';
 
 /** How long to wait before retrying a rejected token, in milliseconds. */
 const REFUSED_MS = 8_000;
 
 /** What a session needs from a tool call. */
-export interface Requester extends Patience {
+export interface Requester extends Patience, SlotOptions {
   /** Called for every request sent on the call's behalf, but not for cache hits. */
   sent(path: string): void;
   /** The call's failed reads of what the gate also reads, so that neither repeats the other's. */
   readonly failures?: Map<string, unknown>;
   /** Lengthens the endpoint's own cache lifetime. */
   readonly memory?: Memory | undefined;
-  /** Whether the answer can do without a request that can block, which then gets less time. */
-  readonly isImpatient?: boolean | undefined;
 }
 
 /** For a request that no call can cancel, and none counts. */
@@ -100,6 +99,7 @@ export function createSession(
   const scrubber = connection.secrets.including(secret);
   const cache = createResponseCache(clock);
   const share = createSharedRequests<ApiResponse>(clock);
+  const traffic = createTraffic(clock);
   const releases = createReleaseGate(product);
   const readAlone: GateReader = (...request) => gateReaderFor(withoutCall(now() + LIMIT_MS.gateAlone))(...request);
   const gate = product.createGate?.({ now, ledger, readAlone });
@@ -114,6 +114,7 @@ export function createSession(
     const request = { path, params, query };
     const findCached = (): ApiResponse | undefined =>
       cache.find(pathAndQuery, Math.max(endpoint.cacheMs ?? 0, requester.memory?.ms ?? 0));
+    const afterOthers = (): Promise<unknown> => traffic.untilQuiet((requester.deadline - now()) / 2);
     for (let losses = 0; ; losses += 1) {
       const cached = findCached();
       if (cached !== undefined) return cached;
@@ -121,9 +122,9 @@ export function createSession(
       if (now() >= requester.deadline) throw outOfTimeError();
       throwIfRefused();
       if (requester.failures?.has(pathAndQuery)) throw requester.failures.get(pathAndQuery);
-      const clearance = await gate?.check(request, gateReaderFor(requester));
+      const clearance = await gate?.check(request, gateReaderFor(requester), afterOthers);
       try {
-        return findCached() ?? (await send(request, requester, clearance));
+        return findCached() ?? (await traffic.track(send(request, requester, clearance)));
       } catch (thrown) {
         if (thrown instanceof ClearanceExpired && losses < SLOTS) continue;
         if (endpoint.keepMs !== undefined) requester.failures?.set(pathAndQuery, thrown);
@@ -139,11 +140,12 @@ export function createSession(
   ): Promise<ApiResponse> {
     const pathAndQuery = allowedPath(product, path, params, query);
     const { cacheMs = 0, keepMs = 0 } = endpointIn(product.endpoints, path);
-    const { isImpatient } = requester;
+    const { isImpatient, leavesQueue, inSecondSlot } = requester;
+    const slot = { clearance, isImpatient, leavesQueue, inSecondSlot };
     return share(pathAndQuery, requester, async (signal) => {
       requester.sent(path);
       const request = { path, params, query, pathAndQuery, authorization, signal };
-      const raw = await connection.send({ ...request, clearance, isImpatient, unverifiedCaller, throwIfRefused });
+      const raw = await connection.send({ ...request, ...slot, unverifiedCaller, throwIfRefused });
       // A caller's token that has been revoked is unverified again.
       unverifiedCaller = raw.status === 401 ? suppliedBy : undefined;
       if (raw.status !== 200) throw noteFailure(request, raw, requester.memory);
@@ -157,7 +159,7 @@ export function createSession(
 
   function gateReaderFor(requester: Requester): GateReader {
     return (request, ms = 0, clearance = undefined) => {
-      const own = { ...requester, memory: { ms, isLasting: () => false } };
+      const own = { ...requester, leavesQueue: undefined, memory: { ms, isLasting: () => false } };
       const { path, params = {}, query = {} } = request;
       return clearance === undefined ? get(path, params, query, own) : send(request, own, clearance);
     };

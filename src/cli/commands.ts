@@ -86,6 +86,18 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
       code = runHttpToken(name, flags);
     });
 
+  program
+    .command('unblock')
+    .summary('Read a node or backup server again after a hang.')
+    .description(
+      "Forget the requests that a server never answered, so that it is read again. Changes only local files. If something still hangs, the next requests can take the server's last worker, which stops logins or backups.",
+    )
+    .argument('[name]', "a node's name, or backup-server; without it, list what is blocked")
+    .action(async (name: string | undefined) => {
+      const { runUnblock } = await import('./unblock.ts');
+      code = runUnblock(name);
+    });
+
   const done = (given: ExitCode): void => {
     code = given;
   };

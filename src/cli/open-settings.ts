@@ -67,10 +67,14 @@ export async function openSettings(
   }
 }
 
-function withStateFolder(settings: Settings): Settings {
+export function ownStateFolder(): string {
   // systemd sets this for a unit with StateDirectory=, whose user may have no home.
   const [ofService] = process.env['STATE_DIRECTORY']?.split(delimiter) ?? [];
-  const stateFolder = ofService || resolvePath(STATE_FOLDER, process.cwd());
+  return ofService || resolvePath(STATE_FOLDER, process.cwd());
+}
+
+function withStateFolder(settings: Settings): Settings {
+  const stateFolder = ownStateFolder();
   return {
     ...settings,
     clusters: new Map([...settings.clusters].map(([name, one]) => [name, { ...one, stateFolder }])),

@@ -95,6 +95,8 @@ export async function runTool(
       },
     };
   });
+  // A client can kill the server once it has its answer, and a request in the second slot would then be lost too.
+  for (const request of context.inSecondSlot) await Promise.allSettled([request]);
   return { ...outcome, errorKind: outcome.errorKind ?? totalFailure()?.kind };
 }
 

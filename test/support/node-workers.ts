@@ -16,6 +16,7 @@ import { toolNamed } from './tool-named.ts';
 
 const NOON = Date.UTC(2026, 10, 30, 12);
 const TEMPLATES = Object.keys(endpoints).map((path) => [path, new RegExp(`^${path.replace(/\{.*?\}/g, '[^/]+')}$`)] as const);
+const NEVER = new Promise<never>(() => undefined);
 const GIVEN_UP = { status: 596, reason: 'Connection timed out', contentType: '', body: '', serverTime: undefined };
 
 export interface Job {
@@ -55,8 +56,9 @@ export async function openWorkers(options = {}) {
     change: (_job: Job, data) => data,
     /** What happens to the response on its way to us. */
     network: (_job: Job): 'up' | 'reset' | 'silent' => 'up',
-    /** What the proxy answers after 30 s. */
+    /** What the proxy answers when it gives up, and after how many milliseconds. */
     givenUp: GIVEN_UP,
+    givesUpMs: 30_000,
     /** When pve1's pvestatd last reported, if it has stopped. */
     stalledAt: undefined as number | undefined,
     bootedAt: NOON - 9 * 86_400_000,
@@ -76,6 +78,12 @@ export async function openWorkers(options = {}) {
     /** Moves the date on, while nothing is under way. */
     skip: (seconds: number) => clock.skip(1000 * seconds),
     start,
+    /** Loses a request in a command, which then exits. */
+    async lose(path: string, params = {}, query = {}) {
+      const { ask, runtime } = start();
+      await ask(path, params, query);
+      await run(runtime.close());
+    },
   };
 
   function withUptimes({ template, node }: Job, data) {
@@ -119,7 +127,7 @@ export async function openWorkers(options = {}) {
       if (network === 'reset') reject(new TransportError('lost', 'the connection was lost'));
       signal.addEventListener('abort', () => reject(cancelledError()));
       timers.push(
-        clock.after(30_000, () => deliver(lab.givenUp)),
+        clock.after(lab.givesUpMs, () => deliver(lab.givenUp)),
         clock.after(timeoutMs, () => reject(timeoutError('timeout', timeoutMs))),
       );
       work(job, pathname + search, authorization).then(deliver, reject);
@@ -136,7 +144,22 @@ export async function openWorkers(options = {}) {
       timeoutMs: 10_000,
       ...own,
     };
-    const runtime = createRuntime(settingsFor(cluster), clock, () => ({ get, close: async () => undefined }));
+    let isKilled = false;
+    const ifAlive = () => (isKilled ? NEVER : undefined);
+    const ownClock = {
+      ...clock,
+      after: (ms: number, action: () => void) => clock.after(ms, () => isKilled || action()),
+      sleep: (ms: number) => clock.sleep(ms).then(ifAlive),
+    };
+    const sender = {
+      get: (...request: Parameters<typeof get>) => ifAlive() ?? get(...request).finally(ifAlive),
+      close: async () => undefined,
+    };
+    const runtime = createRuntime(settingsFor(cluster), ownClock, () => sender);
+    /** As after SIGKILL, it sends and hears nothing more, and its files stay as they are. */
+    function kill(): void {
+      isKilled = true;
+    }
     const session = runtime.session();
     const call = (tool: string, args = {}) =>
       runTool(toolNamed(tool), args, [session], { form: 'structured', maxChars: 100_000 });
@@ -148,7 +171,7 @@ export async function openWorkers(options = {}) {
           () => 'read',
           (error) => error,
         );
-    return { runtime, session, call, send, ask: (...request: Parameters<typeof send>) => run(send(...request)) };
+    return { runtime, session, call, send, kill, ask: (...request: Parameters<typeof send>) => run(send(...request)) };
   }
 
   return lab;

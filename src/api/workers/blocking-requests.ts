@@ -14,7 +14,7 @@ import type { Outcome, OwnRequest } from './request-files.ts';
 /** A proxy that fails sooner than this hasn't passed the request on. */
 const REFUSED_MS = 1_000;
 /** A proxy that fails later than this has stopped waiting. Its words may not say so, because reverse proxies replace them. */
-const GIVEN_UP_MS = 25_000;
+const GIVEN_UP_MS = 4_500;
 /** An error that comes this late is a proxy's, even if a reverse proxy has turned its status into 500. */
 const PROXY_LIMIT_MS = 30_000;
 
@@ -46,6 +46,7 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
       if (isClosed) throw cancelledError();
       unsent.delete(slot);
       const listening = listen(request, claim, slot);
+      claim.inSecondSlot?.add(listening);
       if (!claim.blocking.isBounded && ledger.fileOf(slot.name) !== undefined) recorded.add(listening);
       void Promise.allSettled([listening]).then(() => recorded.delete(listening));
       const result = await waitAtMost(clock, waitMs, listening);

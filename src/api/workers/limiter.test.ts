@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { openWorkers } from '../../../test/support/node-workers.ts';
@@ -84,15 +84,6 @@ describe('a lost request', () => {
     lab.bootedAt -= 60_000;
     expect(await lab.start({ url: 'https://127.0.0.2:8006' }).ask('disks/lvm')).toBe('read');
     expect(lab.files()).toHaveLength(1);
-  });
-
-  test('ends when the owner deletes the file that the error names', async () => {
-    const { lab, ask } = await lost();
-    lab.recover();
-    const [file] = lab.files();
-    expect((await ask('disks/lvm')).message).toContain(file);
-    rmSync(file);
-    expect(await ask('disks/lvm')).toBe('read');
   });
 
   test.each([undefined, join(import.meta.filename, 'state')])(

@@ -5,6 +5,7 @@
  * - Only one unbounded request is pending at a time, so that one accident can't cost both slots.
  * - An unbounded request that gets no answer is lost. It keeps its slot until there is evidence that it has ended.
  * - The other slot then goes only to bounded requests, and to those that the product's gate has cleared in view of that loss.
+ * - With both slots lost, only bounded requests go, one at a time, and only if the gate has cleared them.
  */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../util/time/clock.ts';
@@ -21,7 +22,17 @@ const POLL_MS = 40;
 /** Once the requests of a rank have taken this many milliseconds, the other ranks get their turn. */
 const TURN_MS = 4_000;
 
-export interface Claim {
+/** What a caller can ask for if its request can block. */
+export interface SlotOptions {
+  /** Whether the answer can do without the request, which then gets less time. */
+  readonly isImpatient?: boolean | undefined;
+  /** Is asked while the request is queued. True has it refused, so that the caller can ask another node. */
+  readonly leavesQueue?: (() => boolean) | undefined;
+  /** Collects the caller's requests that use a node's second slot. */
+  readonly inSecondSlot?: Set<Promise<unknown>> | undefined;
+}
+
+export interface Claim extends SlotOptions {
   readonly blocking: Blocking;
   readonly clearance: Clearance;
   /** Equal for requests with the same endpoint and parameters. */
@@ -130,13 +141,16 @@ function judge(
   const { blocking, clearance } = claim;
   if (claim.signal.aborted) return cancelledError();
   const lost = held.filter(isLost);
-  if (lost.length >= SLOTS) return new ClearanceExpired();
-  if (!blocking.isBounded && lost.some(({ name }) => !clearance.despite.includes(name))) return new ClearanceExpired();
+  const hasSlot = lost.length < SLOTS;
+  const isCleared = lost.every(({ name }) => clearance.despite.includes(name));
+  const isAllowed = blocking.isBounded ? hasSlot || isCleared : hasSlot && isCleared;
+  if (!isAllowed) return new ClearanceExpired();
   const pending = held.filter((request) => !isLost(request));
   const rival = blocking.isBounded ? undefined : pending.find((request) => !isBounded(request));
   const ahead = rival ?? (held.length >= SLOTS ? pending.at(-1) : undefined);
   if (ahead === undefined) return 'go';
-  return ageOf(ahead) < claim.overdueMs ? 'wait' : stillWaitingError(clearance.node, ahead);
+  const givesUp = ageOf(ahead) >= claim.overdueMs || claim.leavesQueue?.() === true;
+  return givesUp ? stillWaitingError(clearance.node, ahead) : 'wait';
 }
 
 export const WAIT_HINT = 'It may only be slow. In a minute, the same call shows whether the node has answered.';

@@ -1,7 +1,7 @@
 /** The requests that may hold a node's workers, from all tokens and all of this user's processes. */
 import type { ConnectionSettings } from '../../config/settings.ts';
 import type { Clock } from '../../util/time/clock.ts';
-import { numberOf, type Raw } from '../lenient.ts';
+import { numberOf, type Raw, textOf } from '../lenient.ts';
 import {
   createRequestMemory,
   type OwnRequest,
@@ -18,6 +18,8 @@ const REOPEN_MS = 1_000;
 export interface NodeLedger extends Pick<RequestFiles, 'amend' | 'remove' | 'fileOf'> {
   /** Pending and lost requests, the oldest first. */
   list(node: string): readonly RecordedRequest[];
+  /** The names of the nodes that may have such a request, from one reading of the folder. */
+  nodesWith(isWanted: (request: RecordedRequest) => boolean): readonly string[];
   add(node: string, detail: Raw): OwnRequest;
   /** A node's name and boot time identify it for a process that reaches its cluster through another URL. */
   noteBoot(node: string, bootedAt: number): void;
@@ -70,6 +72,10 @@ export function createNodeLedger(
       // The node ends a bounded request by itself, even if its process was killed.
       own.filter(isBounded).filter(isLost).forEach(remove);
       return own.filter(({ name }) => !ended.has(name)).sort((a, b) => a.sentAt - b.sentAt);
+    },
+    nodesWith(isWanted) {
+      const wanted = files().list().filter(isWanted);
+      return wanted.flatMap(({ detail }) => textOf(detail['node']) ?? []);
     },
     add: (node, detail) => files().add({ ...detail, node, bootedAt: boots.get(node) }, clock.now()),
     needsBoot: (node) =>

@@ -26,7 +26,7 @@ export interface RecordedRequest {
   readonly certificates: readonly string[];
   /** `left`: nobody is listening for its answer any more. `failed`: the server didn't answer it. */
   readonly state: 'awaited' | 'left' | 'failed';
-  /** In epoch milliseconds. */
+  /** In epoch milliseconds; 0 if its file is damaged. */
   readonly sentAt: number;
   /** What its sender has recorded about it; empty if its file is damaged. */
   readonly detail: Raw;
@@ -51,7 +51,7 @@ export interface RequestFiles {
   amend(request: RecordedRequest, detail: Raw): void;
   /** Leaves the file of a request to another URL, because two servers can share a certificate. */
   remove(request: RecordedRequest): void;
-  /** The path for a message. Undefined if the file couldn't be written. */
+  /** Undefined if the file couldn't be written. */
   fileOf(name: string): string | undefined;
 }
 
@@ -84,38 +84,21 @@ export function openRequestFiles(
 ): RequestFiles {
   const folder = stateFolder !== undefined && ifPossible(() => isPrivateFolder(stateFolder)) ? stateFolder : undefined;
   const server = { urls: urls.map(hashOf), certificates: fingerprints.map(hashOf) };
-  const fileName = new RegExp(`^${prefix}-request-[0-9a-f]+\\.json$`);
   const pathOf = (name: string): string | undefined =>
     folder === undefined || unwritten.has(name) ? undefined : join(folder, name);
   const hasSameUrl = (request: RecordedRequest): boolean => request.urls.some((url) => server.urls.includes(url));
 
   function list(): readonly RecordedRequest[] {
     const names = folder === undefined ? [] : (ifPossible(() => readdirSync(folder)) ?? []);
-    const written = names.flatMap((name) => (fileName.test(name) ? (ifPossible(() => read(name)) ?? []) : []));
+    const written = names.flatMap((name) => (name.startsWith(`${prefix}-`) ? (ifPossible(() => read(name)) ?? []) : []));
     return [...unwritten.values(), ...written];
   }
 
   function read(name: string): RecordedRequest | undefined {
-    const file = pathOf(name);
-    if (file === undefined) return undefined;
-    if (awaited.has(name)) return awaited.get(name);
-    const stats = lstatSync(file);
-    if (!stats.isFile()) return undefined;
-    const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
-    const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
-    const sentAt = numberOf(raw['sentAt']);
-    // It is being written, or is damaged and may be about any server.
-    if (sentAt === undefined) return { ...server, name, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
-    const isAwaited = raw['state'] === 'awaited' && isRenewed;
-    const ended = raw['state'] === 'failed' ? 'failed' : 'left';
-    return {
-      name,
-      urls: commaList(raw['urls']),
-      certificates: commaList(raw['certificates']),
-      detail: raw,
-      state: isAwaited ? 'awaited' : ended,
-      sentAt,
-    };
+    if (folder === undefined || unwritten.has(name)) return undefined;
+    const request = awaited.get(name) ?? readRequestFile(folder, name, clock);
+    // A damaged file may be about any server.
+    return request?.sentAt === 0 ? { ...request, ...server } : request;
   }
 
   function add(detail: Raw, sentAt: number): OwnRequest {
@@ -175,8 +158,25 @@ export function openRequestFiles(
     add,
     amend: (request, detail) => update({ ...request, detail: { ...request.detail, ...detail } }),
     remove,
-    fileOf: (name) => shownPath(pathOf(name)),
+    fileOf: pathOf,
   };
+}
+
+/** Undefined if that is not a request's file. */
+export function readRequestFile(folder: string, name: string, clock: Clock): RecordedRequest | undefined {
+  if (!/^[a-z]+-request-[0-9a-f]+\.json$/.test(name)) return undefined;
+  const file = join(folder, name);
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  if (stats === undefined || !stats.isFile()) return undefined;
+  const isRenewed = Math.abs(clock.now() - stats.mtimeMs) < DEAD_AFTER_MS;
+  const raw = rawOf(ifPossible(() => JSON.parse(readFileSync(file, 'utf8'))));
+  const known = { name, urls: commaList(raw['urls']), certificates: commaList(raw['certificates']) };
+  const sentAt = numberOf(raw['sentAt']);
+  // It is being written, or is damaged.
+  if (sentAt === undefined) return { ...known, detail: {}, state: isRenewed ? 'awaited' : 'failed', sentAt: 0 };
+  const isAwaited = raw['state'] === 'awaited' && isRenewed;
+  const ended = raw['state'] === 'failed' ? 'failed' : 'left';
+  return { ...known, detail: raw, state: isAwaited ? 'awaited' : ended, sentAt };
 }
 
 /** A caller over HTTP needn't learn the user's name. */

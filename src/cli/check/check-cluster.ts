@@ -2,13 +2,11 @@ import { toApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import type { ReadProblem } from '../../api/reading.ts';
 import type { ClusterSettings } from '../../config/settings.ts';
-import { noticeRestarts } from '../../health/nodes/hangs-facts.ts';
+import { noticeRestarts, retryLost } from '../../health/nodes/hangs-facts.ts';
 import { readTokenAccess } from '../../models/access/read-token.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import { type Call, createCall } from '../../pve/api/call.ts';
 import { lostError } from '../../pve/api/hang-gate.ts';
-import { lostOn } from '../../pve/api/lost-requests.ts';
-import { isStatdStopped } from '../../pve/api/node-signs.ts';
 import { pve } from '../../pve/api/product.ts';
 import { type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { parseStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
@@ -96,11 +94,8 @@ async function readAccess(call: Call): Promise<Pick<ClusterReport, 'access' | 'p
 async function readLostRequests(call: Call, inventory: Inventory): Promise<readonly ReadProblem[]> {
   const { ledger } = call.session;
   await noticeRestarts(call, inventory);
-  const nodes = onlineNodes(inventory).filter((node) => lostOn(ledger, node).length > 0 || ledger.needsBoot(node));
-  // Like any request that can block, the one for the services first has the gate review the lost requests.
-  await Promise.all(nodes.map((node) => isStatdStopped(call.readSign, node)));
-  return nodes.flatMap((node) => {
-    const lost = lostOn(ledger, node);
+  const nodes = await Promise.all(onlineNodes(inventory).map(async (node) => ({ node, lost: await retryLost(call, node) })));
+  return nodes.flatMap(({ node, lost }) => {
     if (lost.length === 0) return [];
     const { kind, message } = lostError({ ledger, node }, lost);
     return [{ where: { node }, kind, message }];

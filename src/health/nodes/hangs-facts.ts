@@ -3,11 +3,12 @@
 import { within } from '../../api/call.ts';
 import { textOf } from '../../api/lenient.ts';
 import { attempt, gapFrom, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
-import { SLOTS, stillWaitingError } from '../../api/workers/limiter.ts';
+import { stillWaitingError } from '../../api/workers/limiter.ts';
+import { clearingStep } from '../../api/workers/unblocking.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Resource } from '../../pve/api/endpoints.ts';
-import { clearingStep, type HeldRequest, isListing, lostOn, overdueOn } from '../../pve/api/lost-requests.ts';
-import { isStatdStopped, readNodeSigns } from '../../pve/api/node-signs.ts';
+import { type HeldRequest, isShutOut, lostOn, overdueOn, type RequestStatus } from '../../pve/api/lost-requests.ts';
+import { ifReadable, isStatdStopped, readNodeSigns } from '../../pve/api/node-signs.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readJournal } from '../../pve/logs/read-journal.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
@@ -31,12 +32,7 @@ export interface UnansweredRequest {
   readonly what: string;
   /** In seconds since the epoch. */
   readonly since: number;
-  /**
-   * - `pending`: the answer can still come
-   * - `interrupted`: our process or its connection ended first
-   * - `too slow`: the node's proxy gave up on a listing, and nothing else points to a hang
-   */
-  readonly state: 'pending' | 'interrupted' | 'too slow' | 'hangs';
+  readonly state: RequestStatus;
 }
 
 export interface NodeHangs {
@@ -75,10 +71,8 @@ async function readHangs({ call, base }: ReadContext, node: string): Promise<Rea
   const { ledger } = call.session;
   const read = call.readSign;
   const { data: signs, ...gaps } = await attempt({ node }, () => readNodeSigns(read, node));
-  // Like any request that can block, the one for the services first has the gate review the lost requests.
-  const needsServices = signs?.isStalled === true || lostOn(ledger, node).length > 0;
-  const isStopped = needsServices ? await isStatdStopped(read, node) : undefined;
-  const lost = lostOn(ledger, node);
+  const isStopped = signs?.isStalled === true ? await isStatdStopped(read, node) : undefined;
+  const lost = await retryLost(call, node);
   const isOpen = signs?.isStalled === true && isStopped === undefined;
   const overdue = overdueOn(call.session, node);
   // Whether these hang isn't known yet. As gaps, they also reach the answers that show only alarms.
@@ -90,9 +84,9 @@ async function readHangs({ call, base }: ReadContext, node: string): Promise<Rea
       resources: one.resources,
       what: objectOf(one, base) ?? textOf(one.detail['what']) ?? 'another part',
       since: one.sentAt / 1000,
-      state: stateOf(one),
+      state: one.status,
     })),
-    isShutOut: lost.length >= SLOTS,
+    isShutOut: isShutOut(lost),
     clearingStep: clearingStep(ledger, lost),
     isStatdKnown: signs?.isStalled !== undefined && !isOpen,
     stuck: signs?.isStalled === true && isStopped === false ? { since: signs.reportedAt && signs.reportedAt / 1000 } : undefined,
@@ -111,10 +105,13 @@ function objectOf({ request }: HeldRequest, { inventory: { storages, guests }, s
   return disk && `the SMART data of ${disk}`;
 }
 
-function stateOf(held: HeldRequest): UnansweredRequest['state'] {
-  if (held.state === 'awaited') return 'pending';
-  if (held.state === 'left') return 'interrupted';
-  return isListing(held) && held.hasCompanion !== true ? 'too slow' : 'hangs';
+/** Has the gate review and retry a node's lost requests, also those that no other read depends on. Returns those that remain. */
+export async function retryLost({ session: { ledger }, readSign }: Call, node: string): Promise<readonly HeldRequest[]> {
+  // Any request that can block starts a review.
+  if (lostOn(ledger, node).length > 0 || ledger.needsBoot(node)) await isStatdStopped(readSign, node);
+  for (const { status, request } of lostOn(ledger, node))
+    if (status === 'timed out' && request !== undefined) await ifReadable(readSign(request));
+  return lostOn(ledger, node);
 }
 
 /** How much of a journal is searched for a restart. The owner usually asks soon after it. */

@@ -31,8 +31,11 @@ function remarkFor({ requests, stuck, clearingStep }: NodeHangs): string | undef
   const states = requests.map(({ state }) => state).filter((state) => state !== 'pending');
   if (states.length === 0) return undefined;
   if (stuck !== undefined || states.includes('hangs')) return `${REMARK}; if this finding stays after that, ${clearingStep}`;
+  if (states.includes('retry failed')) return `${REMARK}; then ${clearingStep}`;
+  if (states.length === 1 && states[0] === 'timed out')
+    return `the first call after ten minutes retries the request; if this finding stays although nothing hangs, ${clearingStep}`;
   if (states.includes('too slow'))
-    return `make the storage respond, or list in under 30 s, for example by pruning old backups; then ${clearingStep}`;
+    return `make the storage respond, or list in under 30 s, for example by pruning old backups; if this finding stays after that, ${clearingStep}`;
   return `if no worker of pvedaemon is waiting for a program or a mount, ${clearingStep}`;
 }
 
@@ -48,7 +51,9 @@ const OUTCOMES: Readonly<Record<UnansweredRequest['state'], string>> = {
   pending: '; it may only be slow',
   interrupted: '; the request was interrupted',
   'too slow': '; it hangs, or needs more than the 30 s that Proxmox VE allows',
+  'timed out': '; it may only have been slow',
   hangs: '',
+  'retry failed': '; a retry got no answer either',
 };
 
 function ofRequests(node: string, { requests, isShutOut }: NodeHangs, now: number): readonly Finding[] {

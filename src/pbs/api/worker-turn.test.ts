@@ -18,6 +18,7 @@ import { ask, GROUPS, NAMESPACES, readerOn, SECONDS, serverWithNas, silenceIn } 
 import { cancelledError } from '../../api/errors.ts';
 import type { Session } from '../../api/session.ts';
 import { TransportError } from '../../api/transport-error.ts';
+import { unblock } from '../../cli/unblock.ts';
 import { openPendingRequests } from './pending-requests.ts';
 import { createWatch } from './silence.ts';
 import { createTurns, HeldBack } from './worker-turn.ts';
@@ -64,14 +65,14 @@ function largeServer() {
 
 describe('when one file of a large datastore hangs', () => {
   test('a second call and a second process send nothing that can hold a worker, and say what to do', async () => {
-    const { world, files, newSession, loseRequest, sentToWorkers } = largeServer();
+    const { world, newSession, loseRequest, sentToWorkers } = largeServer();
     const session = newSession();
     await loseRequest(session);
     const answers = await Promise.all([ask(session), ask(newSession())]);
     expect([world.blockedWorkers, sentToWorkers()]).toEqual([1, []]);
     for (const answer of answers) {
       expect(silenceIn(answer)).toEqual(['PBS-D01 nas1']);
-      expect(JSON.stringify(answer.problems)).toContain(JSON.stringify(`delete ${files()[0]}`).slice(1, -1));
+      expect(JSON.stringify(answer.problems)).toContain('run mcp-proxmox unblock backup-server');
     }
   });
 
@@ -89,12 +90,12 @@ describe('when one file of a large datastore hangs', () => {
     expect(world.blockedWorkers).toBe(1);
   });
 
-  test("a token that can't see the readers is blocked until the owner deletes the file", async () => {
-    const { world, nas, files, list, newSession, loseRequest } = largeServer();
+  test("a token that can't see the readers is blocked until the owner unblocks the server", async () => {
+    const { world, nas, stateFolder, list, newSession, loseRequest } = largeServer();
     await loseRequest(newSession('namespace'));
     nas[0].trouble = undefined;
     await expect(list(newSession('namespace'))).rejects.toBeInstanceOf(HeldBack);
-    for (const file of files()) rmSync(file);
+    unblock(stateFolder, 'backup-server', newSession().clock);
     await list(newSession('namespace'));
     expect(world.blockedWorkers).toBe(0);
   });
@@ -197,12 +198,12 @@ describe('after a process was killed', () => {
 
   // Only a worker opens a group's notes, so no probe can show that the request has ended.
   test("a token that can't see the readers sends nothing to a worker, and still reads its snapshots", async () => {
-    const { files, requests, newSession, killProcess, sentToWorkers } = largeServer();
+    const { requests, newSession, killProcess, sentToWorkers } = largeServer();
     await killProcess();
     requests.length = 0;
     const { groups, problems } = await ask(newSession('namespace'), 'list_backup_snapshots', { datastore: 'nas1' });
     expect([sentToWorkers(), groups.length]).toEqual([[], 2]);
-    expect(JSON.stringify(problems)).toContain(JSON.stringify(`delete ${files()[0]}`).slice(1, -1));
+    expect(JSON.stringify(problems)).toContain('run mcp-proxmox unblock backup-server');
   });
 
   test.each([

@@ -8,6 +8,7 @@ import { oncePerCall } from '../../api/ask-once.ts';
 import { within } from '../../api/call.ts';
 import { ApiError, cancelledError, outOfTimeError, toApiError } from '../../api/errors.ts';
 import { type Outcome, type OwnRequest, shownPath } from '../../api/workers/request-files.ts';
+import { clearingStep } from '../../api/workers/unblocking.ts';
 import { readDatastoreNames } from './listed-datastores.ts';
 import { openPendingRequests, type PendingRequest } from './pending-requests.ts';
 import { readIdentity } from './read-identity.ts';
@@ -115,7 +116,7 @@ export function createTurns(call: ServerCall, watch: Watch): Turns {
       }
       const held = stores.filter((_, index) => readers[index] === 'unexplained');
       const named = stores.filter((store) => visible.includes(store));
-      const error = new HeldBack(blockText(named, pending.fileOf(request.name)), { busy: held });
+      const error = new HeldBack(blockText(named, clearingStep(pending, [request])), { busy: held });
       if (untilOverdue() <= 0) for (const store of held) watch.noteStuck(store, error);
       throw error;
     },
@@ -150,8 +151,7 @@ function outcomeOf(error: ApiError): Outcome {
   return mayStillRun(error) && !error.isUnsent ? 'failed' : 'answered';
 }
 
-function blockText(stores: readonly string[], file: string | undefined): string {
-  const clear = file === undefined ? 'restart mcp-proxmox' : `delete ${file}`;
+function blockText(stores: readonly string[], clear: string): string {
   return `a request for ${subjectOf(stores)} is still unanswered, and ${RISK}. If this lasts, check its disks; once they respond or the server has restarted, ${clear}`;
 }
 

@@ -102,19 +102,12 @@ test.each([
   expect(signOf(await lab.start().ask(CONTENT, { storage }))).toBe(outcome);
 });
 
-/** Loses a request in a command, which then exits. */
-async function lose(lab, path: string, params = {}): Promise<void> {
-  const { ask, runtime } = lab.start();
-  await ask(path, params);
-  await lab.run(runtime.close());
-}
-
 describe('after LVM has hung', () => {
   async function hung({ stalls }) {
     const lab = await openWorkers();
     lab.hang(/disks\/(?:list|lvm)|local-lvm\/content/);
     if (stalls) lab.stalledAt = lab.clock.now();
-    await lose(lab, 'disks/lvm');
+    await lab.lose('disks/lvm');
     return lab;
   }
 
@@ -124,16 +117,16 @@ describe('after LVM has hung', () => {
     const held = [await ask('disks/list'), await ask('disks/lvmthin'), await ask(CONTENT, { storage: 'local-lvm' })];
     expect(held.map(signOf)).toEqual(['lost request', 'lost request', 'lost request']);
     expect([await ask('disks/zfs'), await ask(CONTENT, NAS)]).toEqual(['read', 'read']);
-    expect(await hangsIn(lab)).toEqual(['PVE-N19 warning']);
+    expect(await hangsIn(lab)).toEqual(['PVE-N19 info']);
   });
 
-  test('a month of daily commands costs no second worker', async () => {
+  test('a month of daily commands costs one retry, which raises the alarm', async () => {
     const lab = await hung({ stalls: false });
     for (let day = 0; day < 30; day += 1) {
       lab.skip(86_400);
-      await lose(lab, 'disks/lvm');
+      await lab.lose('disks/lvm');
     }
-    expect(lab.held()).toBe(1);
+    expect([lab.held(), await hangsIn(lab)]).toEqual([2, ['PVE-N19 warning']]);
   });
 
   test('with pvestatd, the second slot is kept, and all is read once that reports again', async () => {
@@ -156,7 +149,7 @@ describe('after LVM has hung', () => {
     for (const ago of [undefined, 90, undefined, 90, undefined]) {
       lab.skip(3_600);
       lab.stalledAt = ago && lab.clock.now() - 1000 * ago;
-      await lose(lab, 'disks/lvm');
+      await lab.lose('disks/lvm');
     }
     expect([lab.peak, lab.files().length]).toEqual([2, 2]);
   });
@@ -185,7 +178,7 @@ describe('after LVM has hung', () => {
   ])('and %s, the outcome is as expected', async (_, happen, outcome) => {
     const lab = await hung({ stalls: false });
     lab.recover();
-    lab.skip(600);
+    lab.skip(300);
     happen(lab);
     expect(signOf(await lab.start().ask('disks/lvm'))).toBe(outcome);
   });
@@ -195,7 +188,7 @@ describe('a listing that always takes 40 s', () => {
   async function slow() {
     const lab = await openWorkers();
     lab.hang(/nas-backup\/(?:content|prunebackups)/, 40_000);
-    await lose(lab, CONTENT, NAS);
+    await lab.lose(CONTENT, NAS);
     return lab;
   }
 
@@ -225,7 +218,7 @@ describe('a listing that always takes 40 s', () => {
     for (const change of [lab.change, NAS_INACTIVE, lab.change]) {
       lab.skip(3_600);
       lab.change = change;
-      await lose(lab, CONTENT, NAS);
+      await lab.lose(CONTENT, NAS);
     }
     expect(lab.count(/content/)).toBe(1);
   });
@@ -246,7 +239,7 @@ test.each([
 ])('a mount that hung is read again when it is back, if %s', async (_, change) => {
   const lab = await openWorkers();
   lab.hang(/nas-backup\/content/);
-  await lose(lab, CONTENT, NAS);
+  await lab.lose(CONTENT, NAS);
   lab.recover();
   lab.skip(600);
   const usual = lab.change;
@@ -290,7 +283,7 @@ test('a request that only waited for a worker costs one slot, until pvedaemon an
   lab.hang(/disks|hosts|services/);
   const call = createCall(lab.start({ isUnhurried: true }).session, { budgetMs: 300_000 });
   await lab.run(Promise.allSettled(['zfs', 'lvm'].map((list) => call.get(`/nodes/{node}/disks/${list}`, { node: 'pve1' }))));
-  await lose(lab, 'services');
+  await lab.lose('services');
   expect([lab.files().length, lab.count(/disks/)]).toEqual([1, 1]);
   lab.recover();
   expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
@@ -303,11 +296,11 @@ test.each([
   const lab = await openWorkers();
   lab.hang(/disks/);
   lab.network = (job) => (job.path.includes('/disks/') && lab.count(/disks/) === 1 ? 'reset' : 'up');
-  await lose(lab, path);
+  await lab.lose(path);
   expect(lab.held()).toBe(2);
   lab.stalledAt = lab.clock.now();
   lab.skip(90);
-  await lose(lab, path);
+  await lab.lose(path);
   lab.recover();
   expect(signOf(await lab.start().ask(path))).toBe(outcome);
 });
@@ -315,12 +308,12 @@ test.each([
 test("a stall of pvestatd that begins a day after two losses doesn't give the last worker away", async () => {
   const lab = await openWorkers();
   lab.hang(/disks/);
-  await lose(lab, 'disks/lvm');
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/lvm');
+  await lab.lose('disks/zfs');
   lab.skip(86_400);
   for (const stalledAt of [lab.clock.now() - 90_000, undefined]) {
     lab.stalledAt = stalledAt;
-    await lose(lab, 'disks/lvm');
+    await lab.lose('disks/lvm');
   }
   expect(lab.peak).toBe(2);
 });
@@ -328,15 +321,15 @@ test("a stall of pvestatd that begins a day after two losses doesn't give the la
 test.each([
   ['pvedaemon[900]: restarting server', 60, []],
   ['pvedaemon[900]: starting server', 60, []],
-  ['pvedaemon[900]: restarting server', 3_600, ['PVE-N19 warning']],
-  ['pvedaemon[900]: starting 1 worker(s)', 60, ['PVE-N19 warning']],
-  ['pveproxy[900]: restarting server', 60, ['PVE-N19 warning']],
-])('if the journal had "%s" %i s ago, a loss of ten minutes ago gives %j', async (line, ago, findings) => {
+  ['pvedaemon[900]: restarting server', 3_600, ['PVE-N19 info']],
+  ['pvedaemon[900]: starting 1 worker(s)', 60, ['PVE-N19 info']],
+  ['pveproxy[900]: restarting server', 60, ['PVE-N19 info']],
+])('if the journal had "%s" %i s ago, a loss of five minutes ago gives %j', async (line, ago, findings) => {
   const lab = await openWorkers();
   lab.hang(/disks\/zfs/);
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/zfs');
   lab.recover();
-  lab.skip(600);
+  lab.skip(300);
   const at = new Date(lab.clock.now() - 1000 * ago);
   const cursor = `s=1;i=1;b=1;m=1;t=${(1000 * at.getTime()).toString(16)};x=1`;
   lab.change = changing('/journal', () => [cursor, `Nov 30 ${at.toISOString().slice(11, 19)} pve1 ${line}`, cursor]);
@@ -346,7 +339,7 @@ test.each([
 test("a journal that doesn't come leaves the health check its time", async () => {
   const lab = await openWorkers();
   lab.hang(/disks\/zfs|journal/);
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/zfs');
   const started = lab.clock.now();
   await lab.run(readHealthBase(createCall(lab.start().session)));
   expect(lab.clock.now() - started).toBeLessThan(5_000);
@@ -365,7 +358,7 @@ test.each([
 ])('an interrupted listing is not sent again while %s', async (_, change) => {
   const lab = await openWorkers();
   lab.network = () => (lab.count(/content/) > 0 ? 'reset' : 'up');
-  await lose(lab, CONTENT, NAS);
+  await lab.lose(CONTENT, NAS);
   lab.network = () => 'up';
   lab.change = change;
   expect([await lab.start().ask('disks/lvm'), lab.count(/content/)]).toEqual(['read', 1]);
@@ -381,8 +374,8 @@ test("a pvestatd that is only late because of an unreachable share isn't stuck",
 test('after two losses, a reboot is noticed by a request to Ceph too', async () => {
   const lab = await openWorkers();
   lab.hang(/disks/);
-  await lose(lab, 'disks/lvm');
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/lvm');
+  await lab.lose('disks/zfs');
   lab.recover();
   lab.skip(600);
   expect(signOf(await lab.start().ask('ceph/osd'))).toBe('lost request');
@@ -390,13 +383,14 @@ test('after two losses, a reboot is noticed by a request to Ceph too', async () 
   expect(await lab.start().ask('ceph/osd')).toBe('read');
 });
 
-test('two interruptions are not called a hang, and the finding names both files', async () => {
+test('two interruptions are not called a hang, and the finding names the command', async () => {
   const lab = await openWorkers();
   lab.network = ({ path }) => (path.includes('/disks/') ? 'reset' : 'up');
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/zfs');
   const { structured } = await lab.run(lab.start().call('check_health', { check: 'N19' }));
   const text = JSON.stringify(structured);
-  expect(lab.files().map((file) => text.includes(file))).toEqual([true, true]);
+  expect(structured.findings).toMatchObject([{ severity: 'info' }]);
+  expect(text).toContain('mcp-proxmox unblock pve1');
   expect(text).not.toContain('make it respond again');
 });
 
@@ -419,7 +413,7 @@ test("a lost request to an endpoint that this release doesn't know holds back al
 test('a reboot is noticed by the shorter uptime, although our clock has stood still', async () => {
   const lab = await openWorkers();
   lab.hang(/disks\/zfs/);
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/zfs');
   lab.recover();
   lab.bootedAt = lab.clock.now() - 3_600_000;
   expect(await lab.start().ask('disks/zfs')).toBe('read');
@@ -428,7 +422,7 @@ test('a reboot is noticed by the shorter uptime, although our clock has stood st
 test("a token that can't see pvestatd's age doesn't retry another's interrupted request", async () => {
   const lab = await openWorkers();
   lab.network = () => (lab.count(/smart/) > 0 ? 'reset' : 'up');
-  await lose(lab, 'disks/smart');
+  await lab.lose('disks/smart');
   lab.network = () => 'up';
   lab.change = changing('{node}/status', () => ({}));
   expect([await lab.start().ask('disks/lvm'), lab.count(/smart/)]).toEqual(['read', 1]);
@@ -438,7 +432,7 @@ test('a retry that proved nothing is not repeated for each request', async () =>
   const lab = await openWorkers();
   lab.network = ({ path }) => (path.endsWith('/content') && lab.count(/content/) === 1 ? 'reset' : 'up');
   lab.change = changing('/content', () => new Error("storage 'nas-backup' is not online"));
-  await lose(lab, CONTENT, NAS);
+  await lab.lose(CONTENT, NAS);
   const { ask } = lab.start();
   expect([await ask('disks/lvm'), await ask('disks/zfs'), lab.count(/content/)]).toEqual(['read', 'read', 3]);
 });
@@ -450,8 +444,8 @@ test.each([
 ])('while pvestatd goes on reporting, the loss of %s holds back %s', async (first, second) => {
   const lab = await openWorkers();
   lab.hang(/disks|pve1\/storage$/);
-  await lose(lab, first);
-  await lose(lab, second);
+  await lab.lose(first);
+  await lab.lose(second);
   expect(lab.held()).toBe(1);
 });
 
@@ -459,8 +453,8 @@ test("an entry node that has lost both slots doesn't hide Ceph's storages on the
   const lab = await openWorkers();
   const { storage } = lab.demo.world.storages.find((one) => Object.values(one).includes('rbd'));
   lab.hang(/disks/);
-  await lose(lab, 'disks/lvm');
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/lvm');
+  await lab.lose('disks/zfs');
   lab.change = ({ path }, data) => (path === '/storage' ? [{ storage, type: 'rbd', pool: 'vm-pool' }] : data);
   expect(await lab.start().ask(CONTENT, { storage, node: 'pve2' })).toBe('read');
 });
@@ -473,8 +467,8 @@ test.each([
 ])('if %s is %s on a node, a shared storage is listed through another %i times', async (path, state, times) => {
   const lab = await openWorkers();
   lab.hang(/disks|pve1\/storage$|content/);
-  if (state === 'pending') await lab.start().ask(path, NAS);
-  else for (const one of [path, 'disks/smart']) await lose(lab, one);
+  if (state === 'pending') await lab.start().ask(path, path === CONTENT ? NAS : {});
+  else for (const one of [path, 'disks/smart']) await lab.lose(one);
   await lab.run(lab.start().call('list_storage_content', { ...NAS, node: 'pve1', content: 'backup' }));
   expect(lab.count(/pve2.*content/)).toBe(times);
 });
@@ -490,7 +484,7 @@ test("a report of pvestatd that has given up on a ZFS pool isn't the pool's reco
   await losing;
   await lab.pass(40);
   lab.stalledAt = undefined;
-  await lose(lab, 'disks/zfs');
+  await lab.lose('disks/zfs');
   expect(lab.held()).toBe(1);
 
   lab.recover();

@@ -4,19 +4,11 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { textOf } from '../../api/lenient.ts';
 import type { Clearance, Gate, GateContext, GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
+import { clearingStep } from '../../api/workers/unblocking.ts';
 import { onlyWith, phrase, variable, type Words } from '../../util/words/phrase.ts';
 import { blockingOf, resourcesOf, runBy, storagesBehind } from './blocking.ts';
 import type { Resource } from './endpoints.ts';
-import {
-  clearingStep,
-  type HeldRequest,
-  hasStalledWith,
-  isSameRequest,
-  lostOn,
-  type Review,
-  removeEnded,
-  reviewLost,
-} from './lost-requests.ts';
+import { HAD_OUTAGE, type HeldRequest, isSameRequest, isShutOut, lostOn } from './lost-requests.ts';
 import {
   ifReadable,
   isStatdStopped,
@@ -27,6 +19,7 @@ import {
   SIGN_MS,
   whyCephBlocks,
 } from './node-signs.ts';
+import { hasStalledWith, isPbsListing, type Review, removeEnded, reviewLost } from './review-lost.ts';
 
 /** What pvestatd runs in each round. If it is stuck, nothing shows on which of them. */
 const RUN_BY_STATD: readonly Resource[] = ['storages', 'storage', 'lvm', 'zfs'];
@@ -38,7 +31,7 @@ export class WouldHang extends ApiError {
   readonly sign: 'pvestatd' | 'storage' | 'lost request';
 
   constructor(sign: WouldHang['sign'], why: Words) {
-    const hint = phrase`Repeating the call won't help until that is fixed.${onlyWith('check_health', ' check_health shows what is wrong.')}`;
+    const hint = phrase`Repeating the call won't help for now.${onlyWith('check_health', ' check_health shows what is wrong.')}`;
     super('timeout', phrase`Not read: ${why}.`, { hint, isUnsent: true });
     this.sign = sign;
   }
@@ -49,6 +42,8 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   const retriedAt = new Map<string, number>();
   /** The latest `noteWhatHangs` of each node. The second slot isn't given out before it has ended. */
   const noting = new Map<string, Promise<unknown>>();
+  /** When a large listing last got each node's second slot. */
+  const listedAt = new Map<string, number>();
 
   async function startReview(read: GateReader, node: string, maxAgeMs: number): Promise<Review> {
     const signs = await readNodeSigns(read, node, maxAgeMs);
@@ -60,22 +55,25 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   async function noteWhatHangs(request: GateRequest, node: string): Promise<void> {
     await reviewLost(await startReview(readAlone, node, 0));
     const own = lostOn(ledger, node).findLast((one) => isSameRequest(one, request));
-    if (own?.state !== 'failed' || own.hasCompanion !== undefined) return;
+    if (own?.state !== 'failed' || own.detail[HAD_OUTAGE] !== undefined) return;
     // If other clients hold all workers, the request has only waited for one.
-    if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(own, { hasCompanion: true });
+    if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(own, { [HAD_OUTAGE]: true });
   }
 
   function clearanceFor(request: GateRequest, { node, signs }: Review, lost: readonly HeldRequest[]): Clearance {
     const active = storagesBehind(request, signs.storages).filter(({ isInactive }) => !isInactive);
-    const followsRecovery = lost.some((one) => isSameRequest(one, request) && one.hasCompanion === true);
+    const first = lost.find((one) => isSameRequest(one, request));
+    // An outage that is over, or that came before the request, can't explain its loss.
+    const isOutageRuledOut = first?.status === 'hangs' || signs.isStalled === true;
     return {
       node,
       despite: lost.map(({ name }) => name),
+      isRetry: first !== undefined,
       detail: {
         ...request,
         uptime: signs.uptime,
         storages: active.map(({ storage }) => storage),
-        hasCompanion: followsRecovery ? false : undefined,
+        [HAD_OUTAGE]: isOutageRuledOut ? false : undefined,
       },
       afterLoss() {
         const noted = Promise.allSettled([noteWhatHangs(request, node)]);
@@ -85,22 +83,35 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     };
   }
 
-  return async (request, read) => {
+  /** Returns the lost request that must be retried before this one can be judged, if any. */
+  async function dueBefore(request: GateRequest, review: Review): Promise<HeldRequest | undefined> {
+    // A full review asks Ceph itself, so a request to Ceph can't wait for one.
+    if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
+    const due = await reviewLost(await excusingStoppedStatd(request, review));
+    if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= SIGN_MS) return undefined;
+    return due.status !== 'timed out' || (await hasSameCause(request, review, due)) ? due : undefined;
+  }
+
+  /** @param afterOthers undefined once the request has waited for them */
+  async function check(
+    request: GateRequest,
+    read: GateReader,
+    afterOthers?: () => Promise<unknown>,
+  ): Promise<Clearance | undefined> {
     const blocking = blockingOf(request);
     if (blocking === undefined) return undefined;
     const node = textOf(request.params?.['node']) ?? (await readEntryNode(read));
     // Requests that went through another URL are recognised by the node's boot time.
     if (ledger.needsBoot(node)) await startReview(read, node, SIGN_MS);
     if (!blocking.isBounded) await noting.get(node);
-    const losses = lostOn(ledger, node).length;
-    if (blocking.isBounded && losses < SLOTS) return { node, despite: [] };
+    const known = lostOn(ledger, node);
+    if (blocking.isBounded && !isShutOut(known)) return boundedClearance(node, known);
 
-    const review = await startReview(read, node, losses > 0 ? FRESH_MS : SIGN_MS);
-    // A full review asks Ceph itself, so a request to Ceph can't wait for one.
-    const isForCeph = resourcesOf(request).includes('ceph');
-    if (isForCeph) await removeEnded(review);
-    const due = isForCeph ? undefined : await reviewLost(review);
-    if (due?.request !== undefined && now() - (retriedAt.get(due.name) ?? 0) > SIGN_MS) {
+    const review = await startReview(read, node, known.length > 0 ? FRESH_MS : SIGN_MS);
+    const due = await dueBefore(request, review);
+    // If the retry fails, nothing more can be read.
+    if (due?.status === 'timed out' && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
+    if (due?.request !== undefined) {
       // While the network or pvedaemon is down, the retry would be lost too, and the node's last slot with it.
       const silence = await pingDaemon(read, node);
       if (silence !== undefined) throw silence;
@@ -110,12 +121,31 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
       retriedAt.set(due.name, now());
     }
     const lost = lostOn(ledger, node);
-    if (lost.length >= SLOTS) throw lostError(review, lost);
-    if (blocking.isBounded) return { node, despite: [] };
-    await throwIfSameCause(request, review, lost);
+    if (blocking.isBounded && !isShutOut(lost)) return boundedClearance(node, lost);
+    await throwIfHeldBack(request, review, lost);
     await throwIfSignOfHang(request, review, lost);
+    if (lost[0]?.status === 'too slow' && isLargeListing(request, review)) {
+      // It may be too slow as well, so the disks go first. The listings of further guests follow without a pause.
+      const isFirst = now() - (listedAt.get(node) ?? 0) > SIGN_MS;
+      if (isFirst && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
+      listedAt.set(node, now());
+    }
     return clearanceFor(request, review, lost);
-  };
+  }
+
+  return check;
+}
+
+function boundedClearance(node: string, lost: readonly HeldRequest[]): Clearance {
+  return { node, despite: lost.length < SLOTS ? [] : lost.map(({ name }) => name) };
+}
+
+/** A pvestatd that is stopped mustn't prevent a retry. Finding that out takes a slot, and a request for the services. */
+async function excusingStoppedStatd(request: GateRequest, review: Review): Promise<Review> {
+  const { ledger, read, node, signs } = review;
+  if (signs.isStalled !== true || resourcesOf(request).includes('service')) return review;
+  if (lostOn(ledger, node).length !== 1 || !(await isStatdStopped(read, node))) return review;
+  return { ...review, signs: { ...signs, isStalled: false, reportedAt: undefined } };
 }
 
 /** Returns the same reader, except that it asks the node for Ceph's status if the entry node has no slot for that. */
@@ -127,12 +157,26 @@ function withCephOf(node: string, read: GateReader): GateReader {
     });
 }
 
-async function throwIfSameCause(request: GateRequest, review: Review, lost: readonly HeldRequest[]): Promise<void> {
-  for (const one of lost) {
-    if (one.request === undefined) throw lostError(review, lost);
-    const [suspects, needed] = await Promise.all([suspectsOf(one.request, review), neededBy(request, review)]);
-    if (needed.some((part) => suspects.includes(part))) throw lostError(review, lost);
-  }
+async function throwIfHeldBack(request: GateRequest, review: Review, lost: readonly HeldRequest[]): Promise<void> {
+  const [first] = lost;
+  if (first === undefined) return;
+  if (lost.length >= SLOTS || (await hasSameCause(request, review, first))) throw lostError(review, lost);
+  if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
+  // Two listings that are too slow, and never expire, would keep the node's disks unread for good.
+  const expires = await Promise.all([first.request, request].map((one) => isPbsListing(review.read, one)));
+  if (!expires.includes(true)) throw lostError(review, lost);
+}
+
+/** Whether it can take too long although the storage is healthy. */
+function isLargeListing({ path, params, query }: GateRequest, { signs }: Review): boolean {
+  if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
+  return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
+}
+
+async function hasSameCause(request: GateRequest, review: Review, lost: HeldRequest): Promise<boolean> {
+  if (lost.request === undefined) return true;
+  const [suspects, needed] = await Promise.all([suspectsOf(lost.request, review), neededBy(request, review)]);
+  return needed.some((part) => suspects.includes(part));
 }
 
 /** The parts that must respond for the request. For the state of the storages, pvestatd's reports vouch for each mount. */
@@ -189,9 +233,10 @@ export function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, los
   const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');
   const since = isoTime(Math.min(...lost.map(({ sentAt }) => sentAt)) / 1000) ?? '';
   const name = variable('node', node);
-  const step = clearingStep(ledger, lost);
-  const why = lost.every(({ state }) => state === 'left')
-    ? phrase`a request to ${name} for ${what} was interrupted at ${since}, and may still hold a worker. If nothing hangs there, ${step}`
-    : phrase`${name} hasn't answered a request for ${what} since ${since}, and more could block logins. Once that works again, ${step}`;
-  return new WouldHang('lost request', why);
+  const willRetry = lost.length < SLOTS && lost[0]?.status === 'timed out';
+  const step = willRetry ? 'A call ten minutes after that retries it' : `Once nothing hangs there, ${clearingStep(ledger, lost)}`;
+  const why = lost.every(({ status }) => status === 'interrupted')
+    ? phrase`a request to ${name} for ${what} was interrupted at ${since}, and more could block logins`
+    : phrase`${name} hasn't answered a request for ${what} since ${since}, and more could block logins`;
+  return new WouldHang('lost request', phrase`${why}. ${step}`);
 }

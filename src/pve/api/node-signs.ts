@@ -18,6 +18,7 @@ const UNREACHABLE_S = 10;
 export interface ListedStorage {
   readonly storage: string;
   readonly type: string | undefined;
+  readonly isShared: boolean;
   readonly isInactive: boolean;
 }
 
@@ -46,7 +47,8 @@ export async function readNodeSigns(read: GateReader, node: string, maxAgeMs = S
   const storages = rows.flatMap((row) => {
     const storage = textOf(row['storage']);
     if (storage === undefined) return [];
-    return [{ storage, type: textOf(row['plugintype']), isInactive: isOnline && row['status'] !== 'available' }];
+    const isShared = boolOf(row['shared']) === true;
+    return [{ storage, type: textOf(row['plugintype']), isShared, isInactive: isOnline && row['status'] !== 'available' }];
   });
   const [uptime, listedUptime] = [numberOf(rawOf(status?.data)['uptime']), numberOf(own['uptime'])];
   const signs = { at: status?.at, uptime, storages, reportedAt: undefined };

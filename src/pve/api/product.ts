@@ -23,7 +23,7 @@ export const pve: Product<typeof endpoints> = {
   createGate(context) {
     const quorum = createQuorumGate(context.now);
     const checkForHangs = createHangGate(context);
-    return { ...quorum, check: (request, read) => quorum.check(request, read).then(() => checkForHangs(request, read)) };
+    return { ...quorum, check: (...args) => quorum.check(...args).then(() => checkForHangs(...args)) };
   },
   relay: {
     livenessPath: '/nodes/{node}/subscription',

@@ -1,47 +1,82 @@
+/** Chooses the node through which a shared storage is listed. */
+import type { ReadOptions } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
+import { rawOf } from '../../api/lenient.ts';
 import type { ApiResponse } from '../../api/response.ts';
+import type { RecordedRequest } from '../../api/workers/request-files.ts';
 import type { Call } from '../api/call.ts';
-import type { QueryOf, Resource } from '../api/endpoints.ts';
+import type { QueryOf } from '../api/endpoints.ts';
 import { WouldHang } from '../api/hang-gate.ts';
-import { overdueOn } from '../api/lost-requests.ts';
+import { type HeldRequest, overdueOn } from '../api/lost-requests.ts';
 import { isOnline, readInventory } from '../inventory/read-inventory.ts';
 
 const CONTENT = '/nodes/{node}/storage/{storage}/content';
-const CAN_WAIT_FOR_SHARES: readonly Resource[] = ['storage', 'storages', 'container'];
+/** A node counts as busy once a request has taken this many milliseconds. */
+const BUSY_MS = 2_500;
 
 interface Where {
   readonly node: string;
   readonly storage: string;
 }
 
-/** Queries a storage through a node. If that node has an outage or hangs on something else, and the storage is shared, retries on another node. */
-export async function askStorage<T>(call: Call, where: Where, ask: (where: Where) => Promise<T>): Promise<T> {
+/**
+ * Queries a storage through a node. A shared one is read through another node if the first is busy, has an outage or hangs on
+ * something else. But a storage that may itself be what hangs would cost the next node a worker too.
+ */
+export async function askStorage<T>(
+  call: Call,
+  where: Where,
+  ask: (where: Where, options?: ReadOptions) => Promise<T>,
+): Promise<T> {
+  const { session } = call;
+  const { node, storage } = where;
+  const { nodes, storages } = await readInventory(call);
+  const rows = storages.filter((row) => row.storage === storage && row.shared && isOnline(nodes, row.node));
+  const others = rows.filter((row) => row.node !== node && row.status !== 'inactive').map((row) => row.node);
+
+  const waitingNode = (): string | undefined =>
+    nodesWaitingFor(call, storage).find((one) => rows.some((row) => row.node === one));
+  // Only that node's gate can tell whether the earlier request has ended.
+  const waiting = waitingNode();
+  if (waiting !== undefined || others.length === 0) return ask({ storage, node: waiting ?? node });
+
+  function mayWaitForIt(held: HeldRequest): boolean {
+    if (held.resources.includes('storages') || held.resources.includes('container')) return true;
+    // A storage of the same type may be on the same server.
+    return storages.some((row) => row.storage === storageOf(held) && row.plugin === rows[0]?.plugin);
+  }
+  const isBusy = (one: string): boolean => overdueOn(session, one, BUSY_MS).some(({ status }) => status === 'pending');
+  const isSuspect = (): boolean => overdueOn(session, node, BUSY_MS).some(mayWaitForIt);
+  const isOverdue = (): boolean => waitingNode() !== undefined;
+  const freeNode = (): string | undefined => others.find((one) => overdueOn(session, one, BUSY_MS).length === 0);
+
+  function isFaultOfNode(thrown: unknown): boolean {
+    const { broken, isUnsent } = toApiError(thrown);
+    if (broken !== undefined) return true;
+    if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign === 'pvestatd';
+    return isUnsent && !isSuspect();
+  }
+
   try {
-    return await ask(where);
+    return await ask(where, { leavesQueue: () => isBusy(node) && !isSuspect() && !isOverdue() && freeNode() !== undefined });
   } catch (thrown) {
-    const node = isFaultOfNode(call, where.node, thrown) ? await anotherNode(call, where) : undefined;
-    if (node === undefined) throw thrown;
-    return ask({ ...where, node });
+    const next = isFaultOfNode(thrown) && !isOverdue() ? (freeNode() ?? others[0]) : undefined;
+    if (next === undefined) throw thrown;
+    return ask({ storage, node: next });
   }
 }
 
-/** A storage that may itself be what hangs would cost the next node a worker too. */
-function isFaultOfNode({ session }: Call, node: string, thrown: unknown): boolean {
-  const { broken, isUnsent } = toApiError(thrown);
-  if (broken !== undefined) return true;
-  if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign === 'pvestatd';
-  const awaited = overdueOn(session, node).flatMap(({ resources }) => resources);
-  return isUnsent && awaited.length > 0 && !awaited.some((resource) => CAN_WAIT_FOR_SHARES.includes(resource));
+/** The nodes on which a request for the storage is lost or overdue. */
+function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
+  const isForIt = (request: RecordedRequest): boolean => storageOf(request) === storage;
+  return session.ledger.nodesWith(isForIt).filter((node) => overdueOn(session, node).some(isForIt));
+}
+
+function storageOf({ detail }: RecordedRequest): unknown {
+  return rawOf(detail['params'])['storage'];
 }
 
 /** Source: GET /nodes/{node}/storage/{storage}/content. */
 export function readContent(call: Call, where: Where, query: QueryOf<typeof CONTENT>): Promise<ApiResponse> {
-  return askStorage(call, where, (at) => call.get(CONTENT, at, query));
-}
-
-async function anotherNode(call: Call, { node, storage }: Where): Promise<string | undefined> {
-  const { nodes, storages } = await readInventory(call);
-  return storages.find(
-    (s) => s.storage === storage && s.shared && s.node !== node && s.status !== 'inactive' && isOnline(nodes, s.node),
-  )?.node;
+  return askStorage(call, where, (at, options) => call.get(CONTENT, at, query, options));
 }

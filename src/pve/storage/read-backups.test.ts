@@ -13,6 +13,7 @@ function callWith(storageRights: Readonly<Record<string, number>>, dryRun: unkno
   const call = stubCall((path) => {
     if (path === '/access/permissions') return { ...rights, '/storage/nas': storageRights };
     if (path.startsWith('/access/')) return [];
+    if (path === '/cluster/resources') return [{ type: 'node', node: 'n1', status: 'online' }];
     asked.push(path.split('/').at(-1) ?? '');
     if (path.endsWith('/prunebackups')) return dryRun;
     const all = storageRights['Datastore.Allocate'] === 1;
@@ -59,6 +60,7 @@ test('a failed dry run is not reported as failed pruning', async () => {
   const call = stubCall((path) => {
     if (path === '/access/permissions') return { '/storage/nas': { 'Datastore.Audit': 1 } };
     if (path.startsWith('/access/')) return [];
+    if (path === '/cluster/resources') return [{ type: 'node', node: 'n1', status: 'online' }];
     const reason = 'error pruning backups - check log';
     throw new ApiError('upstream', reason, { reason });
   });

@@ -98,7 +98,9 @@ export async function readDryRun(
 ): Promise<readonly Backup[]> {
   const query = { 'prune-backups': 'keep-all=1', vmid };
   try {
-    const { data } = await askStorage(call, where, (at) => call.get('/nodes/{node}/storage/{storage}/prunebackups', at, query));
+    const { data } = await askStorage(call, where, (at, options) =>
+      call.get('/nodes/{node}/storage/{storage}/prunebackups', at, query, options),
+    );
     // Filter again, in case some Proxmox VE release ignores the filter in the request.
     return parseDryRun(data, where.storage).filter((backup) => vmid === undefined || (backup.vmid ?? vmid) === vmid);
   } catch (thrown) {

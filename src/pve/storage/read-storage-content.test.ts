@@ -7,9 +7,10 @@ const rights = {
   '/vms': { 'VM.Config.Disk': 1 },
   '/storage/san': { 'Datastore.Audit': 1 },
 };
+const RESPONSES = { '/access/permissions': rights, '/cluster/resources': [{ type: 'node', node: 'n1', status: 'online' }] };
 const read = (plugin: string) =>
   readStorageContent(
-    stubCall((path) => (path === '/access/permissions' ? rights : [])),
+    stubCall((path) => RESPONSES[path] ?? []),
     { node: 'n1', storage: 'san', plugin, kinds: ['images'], content: undefined },
   );
 
@@ -25,7 +26,7 @@ test('on other storages, the guest privilege is enough to see disks', async () =
 });
 
 test('a response without a list is an error, not an empty storage', async () => {
-  const call = stubCall((path) => (path === '/access/permissions' ? rights : null));
+  const call = stubCall((path) => RESPONSES[path] ?? null);
   const query = { node: 'n1', storage: 'san', plugin: 'lvmthin', kinds: ['images'], content: undefined };
   await expect(readStorageContent(call, query)).rejects.toMatchObject({ kind: 'malformed-answer' });
 });

@@ -52,13 +52,11 @@ test.skipIf(process.platform === 'win32').each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test.each([
-  [2, 1, 2],
-  [0, 0, 0],
-])('after %i broken requests, check exits with %i and names %i files', async (times, code, files) => {
+test('after two broken requests, check fails until the command that it names has run', async () => {
   const { folder, env } = openState();
-  if (times > 0) demo.faults.add({ kind: 'reset', match: POOLS, times });
+  demo.faults.add({ kind: 'reset', match: POOLS, times: 2 });
   await runCliInProcess(['call', 'check_health', 'check=D03'], env);
-  const checked = await runCliInProcess(['check'], env);
-  expect([checked.code, readdirSync(folder).filter((name) => checked.stdout.includes(name)).length]).toEqual([code, files]);
+  expect(await runCliInProcess(['check'], env)).toMatchObject({ code: 1, stdout: expect.stringMatching(/unblock\s+pve1/) });
+  expect(await runCliInProcess(['unblock', 'pve1'], { STATE_DIRECTORY: folder })).toMatchObject({ code: 0 });
+  expect([(await runCliInProcess(['check'], env)).code, readdirSync(folder)]).toEqual([0, []]);
 });

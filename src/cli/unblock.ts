@@ -1,0 +1,75 @@
+/** `mcp-proxmox unblock` works on the state folder alone, so it needs no token, and running servers see the result at once. */
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { isoTime } from '../answer/units.ts';
+import { commaList, rawOf, textOf } from '../api/lenient.ts';
+import { isBounded, isLost } from '../api/workers/node-ledger.ts';
+import { type RecordedRequest, readRequestFile } from '../api/workers/request-files.ts';
+import { blockedName, unblockCommand } from '../api/workers/unblocking.ts';
+import { groupBy } from '../util/collections/group-by.ts';
+import { type Clock, systemClock } from '../util/time/clock.ts';
+import { show } from './accept/dialog.ts';
+import { EXIT, type ExitCode } from './exit-codes.ts';
+import { ownStateFolder } from './open-settings.ts';
+import { UnusableFile } from './replace-file.ts';
+
+const RISK =
+  "Risk: if a request still hangs, the next ones can take the server's last worker. Nobody can then log in on that node, and a backup server's backups stop.";
+
+export function runUnblock(name: string | undefined): ExitCode {
+  const { code, lines } = unblock(ownStateFolder(), name, systemClock);
+  show(lines);
+  return code;
+}
+
+/** Forgets the lost requests to the server of that name. Without a name that fits, it only lists them. */
+export function unblock(folder: string, name: string | undefined, clock: Clock): { code: ExitCode; lines: readonly string[] } {
+  const lost = inFolder(folder, () => readLost(folder, clock));
+  if (lost.length === 0) {
+    const hint = 'If the program runs as another user or as a service, set STATE_DIRECTORY to its state folder.';
+    return { code: EXIT.ok, lines: [`Nothing is blocked: ${folder} records no lost request.`, hint] };
+  }
+  const blocks = groupBy(lost, (request) => uniqueName(request, lost));
+  const list = [...blocks].flatMap(([own, requests]) => [unblockCommand(own), ...requests.map(describe)]);
+  const choices = ['Once nothing hangs on a server, run its command:', ...list, RISK];
+  if (name === undefined) return { code: EXIT.ok, lines: choices };
+
+  const chosen = lost.filter((request) => name === uniqueName(request, lost) || name === longName(request));
+  if (chosen.length === 0) {
+    const isAmbiguous = lost.some((request) => blockedName(request) === name);
+    const why = isAmbiguous ? 'is blocked at several addresses' : 'has no lost request';
+    return { code: EXIT.usage, lines: [`Nothing was unblocked: ${name} ${why}.`, ...choices] };
+  }
+  for (const request of chosen) inFolder(folder, () => rmSync(join(folder, request.name), { force: true }));
+  return { code: EXIT.ok, lines: [`Unblocked ${name}. These requests no longer count as lost:`, ...chosen.map(describe), RISK] };
+}
+
+function readLost(folder: string, clock: Clock): readonly RecordedRequest[] {
+  const names = existsSync(folder) ? readdirSync(folder) : [];
+  const requests = names.flatMap((name) => readRequestFile(folder, name, clock) ?? []);
+  return requests.filter((request) => isLost(request) && !isBounded(request)).sort((a, b) => a.sentAt - b.sentAt);
+}
+
+function inFolder<T>(folder: string, action: () => T): T {
+  try {
+    return action();
+  } catch (thrown) {
+    throw new UnusableFile(folder, `can't be used (${textOf(rawOf(thrown)['code'])}). Run the command as the folder's owner.`);
+  }
+}
+
+/** Nodes of different clusters can have the same name, and only one of them may have recovered. */
+function uniqueName(request: RecordedRequest, all: readonly RecordedRequest[]): string {
+  const namesakes = all.filter((other) => blockedName(other) === blockedName(request));
+  return new Set(namesakes.map(longName)).size > 1 ? longName(request) : blockedName(request);
+}
+
+function longName(request: RecordedRequest): string {
+  return `${blockedName(request)}@${request.urls[0]?.slice(0, 6) ?? 'unknown'}`;
+}
+
+function describe({ detail, sentAt }: RecordedRequest): string {
+  if (sentAt === 0) return '  a request whose record is damaged';
+  const what = textOf(detail['key']) ?? `datastore ${commaList(detail['stores']).join(', ')}`;
+  return `  ${what}, sent at ${isoTime(sentAt / 1000)}`;
+}

@@ -1,0 +1,151 @@
+/**
+ * Decides when a lost request gives its slot back, and when it is retried. Time alone frees no slot, or a daily report would take one
+ * worker a day.
+ */
+import { commaList, numberOf, textOf } from '../../api/lenient.ts';
+import type { GateReader, GateRequest } from '../../api/product.ts';
+import { SLOTS } from '../../api/workers/limiter.ts';
+import type { NodeLedger } from '../../api/workers/node-ledger.ts';
+import { runBy } from './blocking.ts';
+import { HAD_OUTAGE, type HeldRequest, isListing, lostOn, type RequestStatus } from './lost-requests.ts';
+import {
+  type ListedStorage,
+  type NodeSigns,
+  readDaemonRestart,
+  readDefinition,
+  readFiguresSince,
+  whyCephBlocks,
+} from './node-signs.ts';
+
+/** pvestatd can report once more before it reaches what hangs. */
+const LAST_REPORT_MS = 12_000;
+/** A storage that has died is listed as available for five minutes. */
+const SIGNS_APPEAR_MS = 6 * 60_000;
+const RETRY_AFTER_MS = 10 * 60_000;
+/**
+ * A node gives a backup server 120 s for the login, and as long for the list. A dry run for one guest then starts
+ * proxmox-backup-client, which the node never kills, but which has the same two limits.
+ */
+const PBS_LISTING_MS = 10 * 60_000;
+
+export interface Review {
+  readonly ledger: NodeLedger;
+  readonly read: GateReader;
+  readonly node: string;
+  readonly signs: NodeSigns;
+  readonly now: number;
+}
+
+/** Frees the slots of the requests that can't be running any more. */
+export async function removeEnded({ ledger, read, node, signs, now }: Review): Promise<void> {
+  for (const lost of lostOn(ledger, node)) {
+    const hasExpired = now - lost.sentAt >= PBS_LISTING_MS && (await isPbsListing(read, lost.request));
+    if (hasExpired || hasRebooted(lost, signs) || (await readDaemonRestart(read, node)) > lost.sentAt) ledger.remove(lost);
+  }
+}
+
+export async function isPbsListing(read: GateReader, request: GateRequest | undefined): Promise<boolean> {
+  const storage = textOf(request?.params?.['storage']);
+  return storage !== undefined && (await readDefinition(read, storage))?.['type'] === 'pbs';
+}
+
+function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSigns): boolean {
+  if (uptime === undefined || at <= sentAt) return false;
+  return 1000 * uptime < at - sentAt || uptime < (numberOf(detail['uptime']) ?? 0);
+}
+
+/** Applies the evidence to a node's lost requests, and returns the one that is due for its retry, if any. */
+export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
+  const { ledger, node, now } = review;
+  await removeEnded(review);
+  for (const lost of lostOn(ledger, node)) await noteOutage(review, lost);
+  for (const lost of lostOn(ledger, node)) {
+    if (!hasEarnedRetry(lost.status, now - lost.sentAt) || !(await looksWell(review, lost))) continue;
+    if (lostOn(ledger, node).length < SLOTS) return lost;
+    if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
+      ledger.remove(lost);
+      return reviewLost(review);
+    }
+  }
+  return undefined;
+}
+
+function hasEarnedRetry(status: RequestStatus, ageMs: number): boolean {
+  if (status === 'timed out') return ageMs >= RETRY_AFTER_MS;
+  return status === 'interrupted' || status === 'hangs';
+}
+
+/** Whether pvestatd needs what the request waits for. Only then is a recovery good enough to give a slot back without an answer. */
+function isWatchedByStatd({ resources, detail }: HeldRequest): boolean {
+  if (resources.includes('disk')) return false;
+  return resources.includes('container') || commaList(detail['storages']).length > 0;
+}
+
+/** Records whether an outage came with the loss, unless that is settled. */
+async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
+  const { ledger, read, node, now } = review;
+  if (lost.detail[HAD_OUTAGE] !== undefined) return;
+  const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
+  if (await showsOutage(review, lost)) {
+    // What hangs much later may be another accident. That is worth the second slot, but never the last worker.
+    if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true, isStatdCompanion: true });
+    return;
+  }
+  if (lost.state === 'left' || !seesSigns(review, lost)) return;
+  const histories = await Promise.all(
+    storagesOf(review, lost).map(({ storage }) => readFiguresSince(read, { node, storage }, lost.sentAt, now)),
+  );
+  const hadOutage = histories.some(wasAway);
+  if (hadOutage || isOld) ledger.amend(lost, { [HAD_OUTAGE]: hadOutage });
+}
+
+/** Whether pvestatd got no figures from a storage at first, and has got some since. */
+function wasAway(hasFigures: readonly boolean[] = []): boolean {
+  // The first step can have figures from before the outage.
+  const gap = hasFigures.slice(0, 2).indexOf(false);
+  return gap >= 0 && hasFigures.includes(true, gap);
+}
+
+async function looksWell(review: Review, lost: HeldRequest): Promise<boolean> {
+  return seesSigns(review, lost) && !(await showsOutage(review, lost)) && !(await isZfsSilent(review, lost));
+}
+
+/** A token that sees less than the sender did can't tell that all is well. */
+function seesSigns(review: Review, lost: HeldRequest): boolean {
+  const { isStalled, uptime } = review.signs;
+  if (isListing(lost) && storagesOf(review, lost).length === 0) return false;
+  return isStalled !== undefined && (uptime !== undefined || lost.detail['uptime'] === undefined);
+}
+
+async function showsOutage(review: Review, lost: HeldRequest): Promise<boolean> {
+  const { read, node, signs } = review;
+  // pvestatd doesn't wait for a service.
+  if (lost.resources.includes('service')) return false;
+  const storages = storagesOf(review, lost);
+  if (signs.isStalled === true || storages.some(({ isInactive }) => isInactive)) return true;
+  if (!isListing(lost)) return hasStalledWith(lost, signs);
+  const reasons = await Promise.all(storages.map((storage) => whyCephBlocks(read, node, storage)));
+  return reasons.some((why) => why !== undefined);
+}
+
+/** Whether pvestatd stopped reporting when the request was sent. That shows sooner than an overdue report. */
+export function hasStalledWith({ state, sentAt }: HeldRequest, { reportedAt, at = 0 }: NodeSigns): boolean {
+  return (
+    state === 'failed' && reportedAt !== undefined && at - sentAt > 2 * LAST_REPORT_MS && reportedAt - sentAt < LAST_REPORT_MS
+  );
+}
+
+/** pvestatd gives up on ZFS and goes on reporting, so only new figures from a pool show that the pool responds again. */
+async function isZfsSilent(review: Review, lost: HeldRequest): Promise<boolean> {
+  const { read, node, now } = review;
+  if (lost.detail['isStatdCompanion'] !== true || lost.resources.includes('storages')) return false;
+  const pools = storagesOf(review, lost).filter((one) => runBy(one) === 'zfs');
+  const since = lost.sentAt + LAST_REPORT_MS;
+  const histories = await Promise.all(pools.map(({ storage }) => readFiguresSince(read, { node, storage }, since, now)));
+  return histories.some((hasFigures) => hasFigures?.includes(true) === false);
+}
+
+/** The storages that would hang with the request, and were active when it was sent. */
+function storagesOf({ signs }: Review, { detail }: HeldRequest): readonly ListedStorage[] {
+  return signs.storages.filter(({ storage }) => commaList(detail['storages']).includes(storage));
+}
