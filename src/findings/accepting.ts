@@ -4,7 +4,7 @@ import type { Acceptance, AcceptedCause, AcceptedEntries, GuestIdentity, HealthS
 import { groupBy } from '../util/collections/group-by.ts';
 import { isoDay } from '../util/time/typed-times.ts';
 import type { Found } from './check.ts';
-import { type FindingTarget, vmidsOf } from './finding.ts';
+import { codeOf, type FindingTarget, vmidsOf } from './finding.ts';
 import { rankOf } from './severity.ts';
 
 export interface TaggedGuest extends GuestIdentity {
@@ -116,7 +116,11 @@ function matcherAmong(findings: readonly Found[], around: ClusterObjects): (entr
     ]),
   );
   const byKey = groupBy(keyed, ({ key }) => key);
+  const moving = findings.filter(({ finding }) => finding.movesAbout === true);
+  const byCode = groupBy(moving, ({ check, finding }) => `${check.id} ${codeOf(finding)}`);
   const named = ({ id, on, exact, fault }: Subject): readonly Found[] => {
+    const ofCode = byCode.get(`${id} ${codeOf({ fault })}`);
+    if (exact === true && ofCode !== undefined) return ofCode;
     if (exact === true && on !== undefined) return byKey.get(keyOf(id, on, fault))?.map(({ found }) => found) ?? [];
     const hasFault = (found: Found): boolean =>
       fault === undefined || [...faultsOf(found), faultOfAnyGuest(found)].includes(fault);

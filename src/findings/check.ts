@@ -69,8 +69,9 @@ export interface CheckInfo extends Advice {
    * How a report treats a finding that has gone, if not as resolved:
    * - `silently`: the check covers a period, and that a finding has left it doesn't mean that it was fixed
    * - `with its last fault`: the object is fixed only when it has no fault left
+   * - `with its code`: it is fixed only when no open finding has its fault's code
    */
-  readonly resolves?: 'silently' | 'with its last fault';
+  readonly resolves?: 'silently' | 'with its last fault' | 'with its code';
   /** The check that takes over when the forecast comes true. A report treats the two findings as one. */
   readonly forecasts?: CheckId;
   /** The check that takes over when the problem has lasted, or more data is visible. A report doesn't take that for a repair. */

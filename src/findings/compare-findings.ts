@@ -200,7 +200,10 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const comparable = isSameRelease ? [...gone, ...milder] : gone.filter(({ check }) => checkById.has(check));
   // Otherwise it would be "worse" on the day that a list shows it again.
   const milderByLogs = milder.filter((old) => statusOf(old).why === 'only logs');
-  const carried = [...new Set([...comparable.filter((old) => isUnchecked(old) && isRemembered(old, now)), ...milderByLogs])];
+  // An OSD that hovers around a limit is news once. A critical finding is news whenever it returns.
+  const mayReturn = gone.filter((old) => statusOf(old).why === 'still raised' && old.severity !== 'critical');
+  const remembered = [...comparable.filter(isUnchecked), ...mayReturn].filter((old) => isRemembered(old, now));
+  const carried = [...new Set([...remembered, ...milderByLogs])];
   const stillCritical = kept.filter((pair) => pair.every(isOpenCritical) && pair[0].toldAs === undefined);
   const usedKeys = new Set(now.findings.map(({ acceptedBy }) => acceptedBy));
   return {

@@ -86,6 +86,7 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     formerNames: on.formerNames,
     state: finding.state,
     knownUntil: finding.state?.knownUntil,
+    movesAbout: finding.movesAbout,
     formerFault: finding.formerFault,
     namesFault: fault !== undefined && mentions(finding.evidence, fault),
     figures: figures && oneLine(figures, MAX_FIGURES),

@@ -5,12 +5,13 @@ import { groupBy } from '../util/collections/group-by.ts';
 import type { CheckInfo } from './check.ts';
 import { resultsFrom } from './check-result.ts';
 import { sureness, visibilityOf, withheldFor } from './compare-visibility.ts';
+import { codeOf } from './finding.ts';
 import { type CarriedFinding, type HealthRun, objectKey, type SavedFinding } from './health-run.ts';
 import { courseOf, isState } from './lasting-states.ts';
 import { newestBackupsIn, outweighsLogsUntil } from './logged-backups.ts';
 
 type WhyNotChecked = 'in doubt' | 'data hidden' | 'data unread' | 'no reading' | 'node silent' | 'end not logged' | 'only logs';
-type WhyOpen = 'faults left' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
+type WhyOpen = 'faults left' | 'still raised' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
 
 export type FindingStatus =
   | { readonly state: 'not checked'; readonly why: WhyNotChecked }
@@ -39,6 +40,7 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   const openObjects = new Set(open.map(objectKey));
   const withNewFault = new Set(today.appeared.filter(({ severity }) => severity !== 'info').map(objectKey));
   const openChecks = new Set<string | undefined>(open.map(({ check }) => check));
+  const openCodes = new Set(open.flatMap((finding) => codeOf(finding) ?? []));
   const newestBackupOf = newestBackupsIn(run.logged);
 
   function lacksNewerBackup(old: CarriedFinding): boolean {
@@ -66,6 +68,7 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
 
     const { area, resolves, agesInto } = checks.get(old.check) ?? {};
     if (resolves === 'with its last fault' && openObjects.has(objectKey(old))) return { state: 'open', why: 'faults left' };
+    if (resolves === 'with its code' && openCodes.has(codeOf(old) ?? '')) return { state: 'open', why: 'still raised' };
     if (agesInto !== undefined && objects.has(objectKey({ ...old, check: agesInto }))) return { state: 'open', why: 'aged' };
     if (area === 'backups' && today.hasLostBackups) return { state: 'open', why: 'backups lost' };
     // As when a degraded pool is suspended.

@@ -139,6 +139,11 @@ export interface LastingState {
   readonly knownUntil: number;
 }
 
+/** A fault's first word, e.g. `OSD_NEARFULL` for `OSD_NEARFULL osd.1`. */
+export function codeOf({ fault }: Pick<Finding, 'fault'>): string | undefined {
+  return fault?.split(' ')[0];
+}
+
 /** Each field of its advice replaces the check's field of that name. */
 export interface Finding extends Advice {
   readonly on: FindingTarget;
@@ -147,6 +152,8 @@ export interface Finding extends Advice {
    * its check, its object's name and this, so it holds no figures, times or log text.
    */
   readonly fault?: string | undefined;
+  /** True if it moves from object to object while it lasts. Reports and entries then know it by its fault's code alone. */
+  readonly movesAbout?: boolean | undefined;
   /** What entries and reports of earlier releases may have as its fault. */
   readonly formerFault?: string | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */

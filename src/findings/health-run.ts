@@ -54,6 +54,7 @@ export interface CurrentFinding extends SavedFinding {
   readonly state?: LastingState | undefined;
   /** True for a state that only the earlier report knows of. */
   readonly isRemembered?: boolean | undefined;
+  readonly movesAbout?: boolean | undefined;
   readonly formerFault?: string | undefined;
   /** Whether its evidence has the key of its fault. */
   readonly namesFault?: boolean | undefined;

@@ -1,6 +1,7 @@
 /** Matches each finding with the same finding in the earlier run. */
 
 import { groupBy } from '../util/collections/group-by.ts';
+import { codeOf } from './finding.ts';
 import type { CarriedFinding, CurrentFinding, SavedFinding } from './health-run.ts';
 import { rankOf } from './severity.ts';
 
@@ -27,11 +28,15 @@ export function pairFindings(
   const [earlier, current] = [worstOfEach(before, keyOf), worstOfEach(now, keyOf)];
   const unmatched = [...earlier.values()].filter((old) => !current.has(keyOf(old.check, old.on, old.fault)));
   const findRenamed = renamedAmong(unmatched, release, keyOf);
+  const codeKeyOf = (finding: SavedFinding): string => `${finding.check} ${codeOf(finding)}`;
+  const byCode = groupBy(before, codeKeyOf);
+  const findMoved = (finding: CurrentFinding): CarriedFinding | undefined =>
+    finding.movesAbout === true ? byCode.get(codeKeyOf(finding))?.[0] : undefined;
   const kept: (readonly [CarriedFinding, CurrentFinding])[] = [];
   const appeared: CurrentFinding[] = [];
   const unshown: CurrentFinding[] = [];
   for (const [identity, finding] of current) {
-    const old = earlier.get(identity) ?? findRenamed(finding);
+    const old = earlier.get(identity) ?? findRenamed(finding) ?? findMoved(finding);
     if (old === undefined) appeared.push(finding);
     else if (leftOut(old, finding)) unshown.push(finding);
     else kept.push([old, finding]);

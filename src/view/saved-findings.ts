@@ -59,6 +59,7 @@ export function savedFindingsTag({
         formerNames,
         state,
         isRemembered,
+        movesAbout,
         formerFault,
         namesFault,
         acceptedBy,

@@ -1,5 +1,5 @@
 import { checkContext } from '../../src/findings/check.ts';
-import { compareFindings, type FindingChange } from '../../src/findings/compare-findings.ts';
+import { compareFindings, type FindingChange, NO_NEWS } from '../../src/findings/compare-findings.ts';
 import { currentFindingsOf } from '../../src/findings/current-findings.ts';
 import type { HealthRun } from '../../src/findings/health-run.ts';
 import { runChecks } from '../../src/findings/judge.ts';
@@ -10,12 +10,12 @@ import { readingsOf } from '../../src/health/run/readings.ts';
 import { incompleteChecksOf } from '../../src/health/run/run-results.ts';
 import { uncheckedOf, unsureOf } from '../../src/health/run/unchecked.ts';
 import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
+import { DAY } from '../../src/util/time/durations.ts';
 import { type GivenFacts, guest, NOW } from './health-facts.ts';
 
-const by = checkContext(NOW * 1000, {});
-
 /** A fact that is given as undefined has timed out. One that is left out plays no part. */
-function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Guest[] = []): HealthRun {
+function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Guest[] = [], asOf = NOW): HealthRun {
+  const by = checkContext(asOf * 1000, {});
   const entries = FACT_NAMES.map((name) => {
     const omission = name in given ? { why: 'no response', kind: 'timeout' } : { why: 'not given', skipped: 'asked' };
     return [name, { data: given[name], omissions: given[name] === undefined ? [omission] : [] }];
@@ -25,7 +25,7 @@ function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Gue
   for (const check of checks) check.judge(facts, by);
   const judgement = runChecks(checks, facts, { by, acceptances: [] });
   return {
-    asOf: NOW,
+    asOf,
     release: 'this',
     findings: currentFindingsOf(judgement),
     judged: judgement.run.map(({ id }) => id),
@@ -50,4 +50,16 @@ export function changesAfter(checks: readonly Check[], first: GivenFacts): (late
     const backups = 'serverSnapshots' in first ? now.backups : [...(now.backups ?? []), ...held];
     return compareFindings(before, { ...now, backups }, { checks, nodeOf: ({ node }) => node }).changes;
   };
+}
+
+/** What the messages of the second and later mornings announce, e.g. `new PVE-E02 Ceph osd.2`. The first morning is `NOW`. */
+export function newsOver(checks: readonly Check[], days: readonly GivenFacts[]): readonly (readonly string[])[] {
+  const [first, ...later] = days.map((facts, day) => runOn(checks, facts, facts.guests, NOW + day * DAY));
+  let before = first;
+  return later.map((now) => {
+    const { changes, carried } = compareFindings(before, now, { checks, nodeOf: ({ node }) => node });
+    before = { ...now, carried };
+    const told = changes.filter(({ kind, finding, was }) => !NO_NEWS.includes(kind) && (was || finding.severity !== 'info'));
+    return told.map(({ kind, finding }) => `${kind} ${finding.check} ${finding.on}`);
+  });
 }

@@ -19,6 +19,7 @@ import {
   whatWasLogged,
   writesStoppedBy,
 } from './ceph-parts.ts';
+import { movesAbout } from './moving-checks.ts';
 
 /** Ceph's own checks that only restate a finding of ours, or follow from it. */
 const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
@@ -68,7 +69,12 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   const mentioned = isOfFileSystem ? [{ kind: 'mds', name: '' }] : daemons;
   const whole = faults.map((fault) => affecting(map, mentioned, { on: CEPH, fault, evidence, causedBy: causesOf(map, check) }));
   const next = isOfFileSystem ? whatWasLogged(map, 'mds') : undefined;
-  return [...ofParts, ...whole].map((finding) => ({ ...finding, next, stopsWrites: writesStoppedBy(map, check, finding.on) }));
+  return [...ofParts, ...whole].map((finding) => ({
+    ...finding,
+    next,
+    movesAbout: movesAbout(check),
+    stopsWrites: writesStoppedBy(map, check, finding.on),
+  }));
 }
 
 export const ROTATE_KEYS =

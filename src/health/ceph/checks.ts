@@ -11,6 +11,7 @@ import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
 import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
 import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
 import type { CephFacts } from './facts.ts';
+import { movesAbout } from './moving-checks.ts';
 
 /** Flags that stop the I/O of guests. */
 const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
@@ -30,6 +31,7 @@ export const cephChecks: readonly Check[] = [
     hasSeveralFaults: true,
     isTransient: true,
     mayPass: true,
+    resolves: 'with its code',
     what: 'Ceph not healthy',
     why: "Ceph's own health check reports problems",
     remark: "deal with what Ceph's health report names, and restart no node or OSD needlessly until it is healthy",
@@ -259,6 +261,7 @@ export const cephChecks: readonly Check[] = [
     id: 'PVE-E11',
     severity: 'warning',
     hasSeveralFaults: true,
+    resolves: 'with its code',
     what: 'Ceph health checks muted',
     why: "the problems remain, but don't count towards Ceph's health",
     remark: 'fix what the muted check reports, then unmute it',
@@ -365,7 +368,7 @@ function cephCheck({ command, judge, hasParts, lacksNames, ...info }: CephCheckD
       if (ceph === 'absent') return [];
       if (lacksNames?.({ ...ceph, ...cephParts }) === true) return [CEPH];
       // A pool's finding may only have gone into the one about all of Ceph.
-      const isCut = ceph.status.checks.some((check) => partsOf(check, cephPools).isCut);
+      const isCut = ceph.status.checks.some((check) => !movesAbout(check) && partsOf(check, cephPools).isCut);
       return isCut ? cephPools.map(({ name }) => onPool(name)) : [];
     },
   });
