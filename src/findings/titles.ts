@@ -1,0 +1,62 @@
+/** What findings are called. A check's title covers all that it can find, so a finding's own comes first. */
+
+import { shortList } from '../answer/units.ts';
+import { unique } from '../util/collections/unique.ts';
+import { withNames } from './advice.ts';
+import type { Found } from './check.ts';
+import { titleOf } from './finding.ts';
+
+type Titled = Pick<Found, 'check' | 'finding'>;
+
+const MAX_NAMED = 2;
+
+/** The verdict without alarms, if a gap is news. */
+export const NONE_SEEN = 'No problems found in what could be checked.';
+
+export function whatHappened({ check, finding }: Titled): string {
+  return finding.happened ?? check.what;
+}
+
+/** The title of a row of one check's findings. */
+export function whatHappenedTo(all: readonly Titled[]): string {
+  const titles = unique(all.map(whatHappened));
+  return (titles.length > MAX_NAMED ? unique(all.map(({ check }) => check.what)) : titles).join('; ');
+}
+
+/** A finding as a sentence, if it has one. The check's would say less than a finding's own title. */
+export function headlineOf({ check, finding }: Titled, label: string): string | undefined {
+  const headline = finding.headline ?? (finding.happened === undefined ? check.headline : undefined);
+  return headline && withNames(headline, finding.on, label);
+}
+
+/** The first finding and those like it, for a first line. It has no full stop. */
+export function sentenceOf(all: readonly Titled[], labelOf = titleOf): string {
+  const worded = all.map((found) => {
+    const label = labelOf(found.finding.on);
+    return { what: whatHappened(found), headline: headlineOf(found, label), label };
+  });
+  return sentenceFrom(worded);
+}
+
+/** A finding as a report keeps it. */
+interface Worded {
+  readonly what: string;
+  readonly title?: string | undefined;
+  readonly headline?: string | undefined;
+  readonly label: string;
+}
+
+const ownTitle = ({ what, title = what }: Worded): string => title;
+
+export function sentenceFrom(all: readonly Worded[]): string {
+  const [title] = all.map(ownTitle);
+  const alike = all.filter((one) => ownTitle(one) === title);
+  const [sentence, ...others] = unique(alike.map(({ headline }) => headline));
+  return sentence !== undefined && others.length === 0 ? sentence : titleWithObjects(alike);
+}
+
+export function titleWithObjects(all: readonly Worded[]): string {
+  const title = unique(all.map(ownTitle)).join('; ');
+  const objects = shortList(unique(all.map(({ label }) => label)), MAX_NAMED);
+  return ['cluster', 'Ceph'].includes(objects) ? title : `${title} (${objects})`;
+}
