@@ -2,13 +2,15 @@
 
 import type { ApiError } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
-import { type Gaps, mergeGaps, type ReadProblem } from '../api/reading.ts';
+import { clausesAbout, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';
 import { isPaged, isRow, type Row } from './sections.ts';
 import { compareFolded, compareSortKeys, foldKey } from './sort-key.ts';
 import { type Cell, detail, type OutputSpec, type Paged, type SectionSpec, type SortKey, text } from './spec.ts';
-import { summaryOf } from './summary.ts';
+import { sentences, summaryOf } from './summary.ts';
+import { inSentence } from './units.ts';
+import { weighGaps } from './weigh-gaps.ts';
 
 /** One cluster's answer or error. */
 export interface ClusterAnswer {
@@ -31,7 +33,8 @@ interface ClusterData<T> {
 }
 
 /** If the clusters' combined headlines are longer than this, they are moved to the answer's notes. */
-const HEADLINE_CHARS = 280;
+const HEADLINE_CHARS = 380;
+const MAX_NAMED = 3;
 
 /** Builds the output spec for a merged answer: tables and records become tables with the cluster as the first column. */
 export function multiClusterOutput(output: OutputSpec): OutputSpec {
@@ -78,26 +81,46 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
       ...Object.fromEntries(merged((answer) => ({ ...answer.sections, ...answer[form] }))),
     };
   };
-  const headlines = answered.map(({ cluster, answer }) => `${cluster}: ${summaryOf(answer)}`);
-  const lead = `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} clusters`;
-  const whole = [lead, headlines.join(' | ')].join(failed.length === 0 ? ': ' : ' answered: ');
-  const fits = whole.length <= HEADLINE_CHARS;
+  const { notes, ...opening } = openingOf(
+    answered,
+    failed.map(({ cluster }) => cluster),
+  );
+  const gapsIn = (key: 'gaps' | 'asked' | 'aside'): Gaps =>
+    mergeGaps(...answered.map(({ cluster, answer }) => gapsOf(cluster, answer[key] ?? NO_GAPS)));
   return {
-    headline: fits ? whole : `${lead}${failed.length === 0 ? '' : ' answered'}`,
+    ...opening,
     output: multiClusterOutput(withFurtherColumns(output, asked)),
     keepsFields,
     leadingFields: leadingFields.length === 0 ? [] : ['cluster', ...leadingFields],
     sections: Object.fromEntries(merged(({ sections }) => sections)),
     inText: replaced('inText'),
     inExport: replaced('inExport'),
-    gaps: mergeGaps(...answered.map(({ cluster, answer }) => gapsOf(cluster, answer.gaps)), failureGaps(failed)),
-    notes: [
-      ...(fits ? [] : headlines),
-      ...answered.flatMap(({ cluster, answer }) => (answer.notes ?? []).map((note) => `${cluster}: ${note}`)),
-    ],
+    gaps: mergeGaps(gapsIn('gaps'), failureGaps(failed)),
+    asked: gapsIn('asked'),
+    aside: gapsIn('aside'),
+    notes: [...notes, ...answered.flatMap(({ cluster, answer }) => (answer.notes ?? []).map((note) => `${cluster}: ${note}`))],
     next: answered.flatMap(({ cluster, answer }) => (answer.next ?? []).map((step) => stepOn(cluster, String(step)))),
     switchedOff: answered.flatMap(({ answer }) => answer.switchedOff ?? [])[0],
   };
+}
+
+/** Each cluster's own first lines if they fit. Otherwise the first line still names the clusters whose gaps are news. */
+function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly string[]) {
+  const named = (clusters: readonly string[]): string => inSentence(clusters, 'and', MAX_NAMED);
+  const each = (lineOf: (answer: Answer) => string | undefined): readonly string[] =>
+    answered.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
+  const total = answered.length + failed.length;
+  const lead = failed.length === 0 ? `${total} clusters` : `${answered.length} of ${total} clusters answered`;
+  const lost = failed.length > 0 && `Couldn't read ${named(failed)}`;
+  const verdicts = `${lead}: ${each(({ headline }) => headline).join(' | ')}`;
+  if (verdicts.length <= HEADLINE_CHARS) {
+    const counts = each(({ subline }) => subline);
+    const fits = verdicts.length + counts.join().length <= HEADLINE_CHARS;
+    return { headline: sentences([verdicts, lost]), subline: fits ? counts.join(' | ') : undefined, notes: fits ? [] : counts };
+  }
+  const partial = answered.filter(({ answer }) => answer.broken?.length || weighGaps(answer).news.coverage !== 'complete');
+  const missing = partial.length > 0 && `Some data of ${named(partial.map(({ cluster }) => cluster))} is missing`;
+  return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
 }
 
 /** Adds the columns that `fields` has made up, such as a guest's settings. They are the same for all clusters. */
@@ -121,7 +144,7 @@ function gapsOf(cluster: string, gaps: Gaps): Gaps {
     coverage: gaps.coverage,
     problems: gaps.problems.map((problem) => ({ ...problem, where: { ...problem.where, cluster } })),
     hidden: gaps.hidden.map((hidden) => ({ ...hidden, cluster })),
-    why: gaps.why?.map((clause) => `cluster ${cluster}: ${clause}`),
+    ...clausesAbout(`cluster ${cluster}`, gaps),
   };
 }
 

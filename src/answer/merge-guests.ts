@@ -49,6 +49,8 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
       ...Object.fromEntries(sections),
     },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
+    asked: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.asked ?? [])),
+    aside: mergeGaps(...answered.flatMap(({ answer }) => answer.aside ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
   };

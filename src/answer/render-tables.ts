@@ -10,6 +10,7 @@ import type { OutputSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
 import { summaryOf } from './summary.ts';
 import { LABELS } from './text-lines.ts';
+import { weighGaps } from './weigh-gaps.ts';
 
 /** The most that a spreadsheet's cell can hold. */
 const MAX_CELL = 32_000;
@@ -35,13 +36,14 @@ export type Tables = {
 
 export function renderTables(
   output: OutputSpec,
-  { gaps, ...answer }: Answer,
+  answer: Answer,
   { fields, after, before, cursorFor }: Pick<RenderOptions, 'fields' | 'after' | 'before' | 'cursorFor'>,
 ): Tables {
-  const exported = { ...answer, gaps, sections: { ...answer.sections, ...answer.inExport } };
+  const exported = { ...answer, sections: { ...answer.sections, ...answer.inExport } };
   const sections = resolveSections(output, exported, { fields, after, before });
   const paged = pagedTable(sections);
   const progress = paged === undefined ? undefined : progressOf(paged.page, paged.page.rows.length);
+  const { news: gaps, standing } = weighGaps(answer);
   const why = coverageReason(gaps);
   return {
     headline: oneLine(summaryOf(answer), MAX_FOOTER),
@@ -60,6 +62,7 @@ export function renderTables(
       ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_FOOTER, manyClusters(gaps.problems))),
       ...hiddenLines(gaps.hidden, MAX_FOOTER),
       ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_FOOTER)}`]),
+      ...(standing === undefined ? [] : [`${LABELS.standing}: ${oneLine(standing, MAX_FOOTER)}`]),
     ],
     cursor: progress?.after === undefined ? undefined : cursorFor(progress.after, progress.reached),
   };

@@ -1,5 +1,6 @@
 /** Renders an answer as text: a headline, sections, and notes about missing data. */
 
+import type { Gaps } from '../api/reading.ts';
 import { cleanText, fenceText, oneLine } from '../redact/plain-text.ts';
 import { firstFitting, portion, shorten, wholeWithin } from '../util/words/cut.ts';
 import type { Answer, RenderOptions } from './answer.ts';
@@ -21,6 +22,7 @@ import {
 import { withProgress } from './summary.ts';
 import { beginsLikeOurs, cursorLine, LABELS, setApart } from './text-lines.ts';
 import { formatCell, formatForecast, isAbsent } from './units.ts';
+import { type AnswerGaps, weighGaps } from './weigh-gaps.ts';
 
 /** Longer cells are truncated. */
 export const MAX_CELL_CHARS = 200;
@@ -184,9 +186,9 @@ function sectionBlock(section: Section, title: readonly string[], limits: Limits
   }
 }
 
-type OutsideSections = Pick<Answer, 'headline' | 'subline' | 'gaps' | 'notes' | 'next'>;
+type OutsideSections = AnswerGaps & Pick<Answer, 'headline' | 'subline' | 'notes' | 'next'>;
 
-function problemsBlock({ gaps }: OutsideSections, limits: Limits): Block {
+function problemsBlock(gaps: Gaps, limits: Limits): Block {
   const groups = groupProblems(gaps.problems);
   const many = manyClusters(gaps.problems);
   const lines = groups.map((group) => problemLine(group, limits.footer, many));
@@ -198,7 +200,7 @@ function problemsBlock({ gaps }: OutsideSections, limits: Limits): Block {
   return block({ weight: 2, lines, more });
 }
 
-function hiddenBlock({ gaps }: OutsideSections, limits: Limits): Block {
+function hiddenBlock(gaps: Gaps, limits: Limits): Block {
   const lines = hiddenLines(gaps.hidden, limits.footer);
   return block({ weight: 2, lines, more: (shown) => `${LABELS.hidden}: ${lines.length - shown} more, not shown` });
 }
@@ -246,15 +248,18 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const partly = answer.gaps.coverage !== 'complete';
   const paged = pagedTable(sections);
   const unfinished = paged?.page.unfinished;
-  const why = coverageReason(answer.gaps);
+  const { news, standing } = weighGaps(answer);
+  const why = coverageReason(news);
 
   const bodies = sections.map((section) => sectionBlock(section, several ? [titleOf(section, partly)] : [], limits));
   const pagedBody = bodies[sections.findIndex((section) => section.name === paged?.name)];
-  const problems = problemsBlock(answer, limits);
-  const hidden = hiddenBlock(answer, limits);
+  const problems = problemsBlock(news, limits);
+  const hidden = hiddenBlock(news, limits);
   const notes = labelledBlock(LABELS.note, answer.notes ?? [], limits);
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
-  const blocks = [...bodies, problems, hidden, notes, next];
+  // This one line holds what would otherwise take several.
+  const unchecked = labelledBlock(LABELS.standing, standing ? [standing] : [], { ...limits, footer: 2 * limits.footer });
+  const blocks = [...bodies, problems, hidden, notes, next, unchecked];
 
   const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];
   const coverageLine = why === undefined ? [] : [`${LABELS.coverage}: ${answer.gaps.coverage} - ${oneLine(why, limits.footer)}`];
@@ -281,7 +286,7 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
     ];
     const redacted = options.redacted + redactionsIn([...outputLines, ...linesOf(next)].join('\n'));
     const redactedLine = redacted > 0 ? [`${LABELS.redacted}: ${redactionNotice(redacted)}`] : [];
-    const body = [...outputLines, ...redactedLine, ...linesOf(next)];
+    const body = [...outputLines, ...redactedLine, ...linesOf(next), ...linesOf(unchecked)];
     const end = continuation(progress, paged?.page, options.cursorFor);
     return { text: [...body, ...end].join('\n'), body, end };
   };

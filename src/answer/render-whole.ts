@@ -10,6 +10,7 @@ import type { OutputSpec } from './spec.ts';
 import { columnKey, sectionKey } from './structured-shape.ts';
 import { summaryOf } from './summary.ts';
 import { isoTime } from './units.ts';
+import { weighGaps } from './weigh-gaps.ts';
 
 const MAX_TEXT = 1_000;
 
@@ -60,6 +61,10 @@ export function renderWhole<O extends OutputSpec>(
   // No rows are dropped here, so there is a cursor only if the tool stopped before reading all the data.
   const progress = page === undefined ? undefined : progressOf(page, page.rows.length);
   const why = coverageReason(answer.gaps);
+  // A page puts many answers together, so what one of them was asked for is no news to its reader.
+  const { news } = weighGaps({ gaps: answer.gaps });
+  const isUsual = why !== undefined && coverageReason(news) === undefined && progress?.after === undefined;
+  const lacking = new Set(groupHidden(news.hidden).map(({ privilege }) => privilege));
   return {
     as_of: isoTime(now / 1000),
     summary: oneLine(summaryOf(answer), MAX_TEXT),
@@ -69,11 +74,12 @@ export function renderWhole<O extends OutputSpec>(
     ...Object.fromEntries(sections.map((section) => [sectionKey(section.name), dataOf(section)])),
     coverage: answer.gaps.coverage,
     ...(why === undefined ? {} : { coverage_why: oneLine(why, MAX_TEXT) }),
-    ...(answer.gaps.isByDesign && progress?.after === undefined && { by_design: true }),
+    ...(isUsual && { by_design: true }),
     problems: groupProblems(answer.gaps.problems).map((group) => problemObject(group, MAX_TEXT)),
     hidden: groupHidden(answer.gaps.hidden).map((group) => ({
       ...hiddenObject(group, MAX_TEXT),
       ...(group.allowsChanges && { allows_changes: true }),
+      ...(!lacking.has(group.privilege) && { by_design: true }),
     })),
     notes: (answer.notes ?? []).map((note) => oneLine(note, MAX_TEXT)),
     ...(progress?.after === undefined ? {} : { cursor: cursorFor(progress.after, progress.reached) }),

@@ -1,5 +1,4 @@
 import type { Answer, Rendered, RenderOptions } from './answer.ts';
-import { outagesFirst } from './outages-first.ts';
 import { renderStructured } from './render-structured.ts';
 import { renderText } from './render-text.ts';
 import { resolveSections } from './sections.ts';
@@ -17,25 +16,20 @@ export function renderAnswer<O extends OutputSpec>(output: O, answer: Answer<O>,
 
 /** Settles on the first of an answer's `shorter` forms whose whole text has at most `maxChars`, whatever the caller's own limit. */
 export function shortenedTo<O extends OutputSpec>(maxChars: number, output: O, answer: Answer<O>, now: number): Answer<O> {
-  const { shorter: _, ...settled } = firstThatFits(
-    output,
-    answer,
-    { form: 'text', maxChars, now, redacted: 0, cursorFor: () => '' },
-    outagesFirst,
-  );
+  const { shorter: _, ...settled } = firstThatFits(output, answer, {
+    form: 'text',
+    maxChars,
+    now,
+    redacted: 0,
+    cursorFor: () => '',
+  });
   return settled;
 }
 
-/** @param finish adds what the answer still gets before it is rendered */
-function firstThatFits<O extends OutputSpec>(
-  output: O,
-  answer: Answer<O>,
-  options: RenderOptions,
-  finish: (page: Answer<O>) => Answer<O> = (page) => page,
-): Answer<O> {
+function firstThatFits<O extends OutputSpec>(output: O, answer: Answer<O>, options: RenderOptions): Answer<O> {
   let page = answer;
   for (const shorter of answer.shorter?.() ?? []) {
-    const uncut = renderPage(output, finish(page), { ...options, maxChars: 2 * options.maxChars });
+    const uncut = renderPage(output, page, { ...options, maxChars: 2 * options.maxChars });
     if (uncut.text.length <= options.maxChars) break;
     page = { ...answer, ...shorter };
   }

@@ -5,6 +5,11 @@ export function summaryOf({ headline, subline }: Pick<Answer, 'headline' | 'subl
   return subline ? `${headline} ${subline}` : headline;
 }
 
+/** Joins sentences, and gives each its full stop. */
+export function sentences(all: readonly (string | false | undefined)[]): string {
+  return all.flatMap((one) => (one ? one.replace(/(?<![.?])$/, '.') : [])).join(' ');
+}
+
 /** Adds how many rows are shown, inside the line's last sentence. */
 export function withProgress(line: string, progress: string | undefined): string {
   if (progress === undefined) return line;

@@ -7,6 +7,7 @@ export const LABELS = {
   redacted: 'Redacted',
   note: 'Note',
   next: 'Next',
+  standing: 'Not checked',
 } as const;
 
 /** How the lines begin that an answer or an error writes itself: a title, a label, a count of what was left out, or a delimiter. */

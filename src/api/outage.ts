@@ -4,12 +4,18 @@ import type { Words } from '../util/words/phrase.ts';
 export interface Outage {
   /** The node that can't be queried because of the outage. */
   readonly node?: string | undefined;
+  /** The nodes that it reports as offline. */
+  readonly offline?: readonly string[];
   /** Describes the outage in a form that can be embedded in a sentence, such as `pve2 is not responding`. */
   readonly what: string;
   /** True if the data is only somewhat old. That qualifies a verdict, but isn't one. */
   readonly isLag?: boolean | undefined;
   /** The suggested next step. */
   readonly next: Words;
+}
+
+export function nodesLostTo(outages: readonly Outage[]): ReadonlySet<string | undefined> {
+  return new Set(outages.flatMap(({ node, offline = [] }) => node ?? offline));
 }
 
 /** Returns the distinct outages that caused these failures. */

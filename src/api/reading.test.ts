@@ -7,6 +7,7 @@ import {
   gapFrom,
   gather,
   hiddenAs,
+  isLimit,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -92,11 +93,9 @@ test('merged reasons name their places only if all of them do', () => {
   expect(mergeGaps(at('a'), { ...NO_GAPS, why: ['anywhere'] }).whyAt).toBeUndefined();
 });
 
-test('gaps are by design only if all their reasons are', () => {
-  const limit = truncationGaps(true, 'only the first 40 were read');
-  expect(mergeGaps(limit, NO_GAPS, { ...NO_GAPS, why: [] }).isByDesign).toBe(true);
-  expect(deniedAsHidden(limit).isByDesign).toBe(true);
-  expect(mergeGaps(limit, unreadGaps(true, 'not read in time')).isByDesign).toBeUndefined();
+test('a limit stays one beside other reasons', () => {
+  const gaps = deniedAsHidden(mergeGaps(truncationGaps(true, 'only 40 were read'), unreadGaps(true, 'not read in time')));
+  expect(gaps.why?.map((clause) => isLimit(gaps, clause))).toEqual([true, false]);
 });
 
 test('gather returns the data of each read under its name, and the gaps of all', async () => {

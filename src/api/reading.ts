@@ -29,6 +29,8 @@ export interface ReadProblem {
   readonly hides?: string | undefined;
   /** The underlying outage, if it also affects other reads: `pve2 is not responding`. */
   readonly broken?: Outage | undefined;
+  /** True if the cluster lists the node as offline. */
+  readonly isOffline?: boolean;
 }
 
 /** Something that the token can't see. */
@@ -47,6 +49,16 @@ export interface Hidden extends Requirement {
  */
 type Completeness = 'complete' | 'partial' | 'unknown';
 
+/** Something that is left out on an ordinary day too. */
+export interface Limit {
+  /** Names the data, to follow "Not checked:". */
+  readonly what?: string | undefined;
+  /** The clause of `Gaps.why` that reports it, if any does. */
+  readonly why?: string | undefined;
+  /** True if a token with more privileges would see it. */
+  readonly isOfToken?: boolean | undefined;
+}
+
 /** Describes the data that is missing from a result. Included in every answer. */
 export interface Gaps {
   readonly problems: readonly ReadProblem[];
@@ -56,8 +68,9 @@ export interface Gaps {
   readonly why?: readonly string[] | undefined;
   /** The places that `why` is about. Set only if that is known for every clause. */
   readonly whyAt?: readonly Where[] | undefined;
-  /** True if every clause of `why` holds on an ordinary day too: a limit of this program, not a failure or a missing privilege. */
-  readonly isByDesign?: true | undefined;
+  readonly limits?: readonly Limit[] | undefined;
+  /** True if one reason in `why` is that the call's time ran out. */
+  readonly isLate?: true | undefined;
 }
 
 /** The result of a read: the data, plus a description of anything that is missing from it. */
@@ -107,15 +120,34 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
     for (const h of gap.hidden) hidden.set(JSON.stringify([h.what, h.privilege, h.or, h.and, h.path, h.cluster]), h);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
-  return { problems: [...problems.values()], coverage, hidden: [...hidden.values()], why, ...aboutWhy(gaps) };
+  const limits = new Map(gaps.flatMap(({ limits = [] }) => limits.map((limit) => [JSON.stringify(limit), limit])));
+  return {
+    problems: [...problems.values()],
+    coverage,
+    hidden: [...hidden.values()],
+    why,
+    ...placesOfWhy(gaps),
+    ...(limits.size > 0 && { limits: [...limits.values()] }),
+    ...(gaps.some(({ isLate }) => isLate) && { isLate: true }),
+  };
 }
 
-function aboutWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt' | 'isByDesign'> {
+function placesOfWhy(gaps: readonly Gaps[]): Pick<Gaps, 'whyAt'> {
   const explained = gaps.filter(({ why = [] }) => why.length > 0);
-  if (explained.length === 0) return {};
+  const isKnown = explained.length > 0 && explained.every(({ whyAt }) => whyAt !== undefined);
+  return isKnown ? { whyAt: explained.flatMap(({ whyAt = [] }) => whyAt) } : {};
+}
+
+/** Whether a clause of `why` only reports a limit. */
+export function isLimit({ limits = [] }: Gaps, clause: string): boolean {
+  return limits.some(({ why }) => why === clause);
+}
+
+/** Says in each clause and limit which cluster or server it is about. */
+export function clausesAbout(place: string, { why, limits }: Gaps): Pick<Gaps, 'why' | 'limits'> {
   return {
-    ...(explained.every(({ whyAt }) => whyAt !== undefined) && { whyAt: explained.flatMap(({ whyAt = [] }) => whyAt) }),
-    ...(explained.every(({ isByDesign }) => isByDesign) && { isByDesign: true }),
+    why: why?.map((clause) => `${place}: ${clause}`),
+    limits: limits?.map((limit) => ({ ...limit, why: limit.why && `${place}: ${limit.why}` })),
   };
 }
 
@@ -200,9 +232,13 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
   return withGaps(data, gaps.problems.every(isNotApplicable) ? NO_GAPS : gaps);
 }
 
-/** Marks a list as incomplete if a limit of this program has truncated it. */
-export function truncationGaps(cut: boolean, why: string): Gaps {
-  return cut ? { ...unreadGaps(true, why), isByDesign: true } : NO_GAPS;
+/**
+ * Marks a list as incomplete if a limit of this program has truncated it.
+ *
+ * @param what names the part that is missing: `older tasks`
+ */
+export function truncationGaps(cut: boolean, why: string, what = `some data (${why})`): Gaps {
+  return cut ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
 }
 
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */
@@ -233,8 +269,8 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
     else hidden.push({ ...problem.needs, what: what ?? problem.hides ?? genericLabel(problem.where) });
   }
   // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
-  const { coverage, why, whyAt, isByDesign } = gaps;
-  return { problems, hidden, coverage, why, whyAt, isByDesign };
+  const { coverage, why, whyAt, limits, isLate } = gaps;
+  return { problems, hidden, coverage, why, whyAt, limits, isLate };
 }
 
 /** Applies {@link deniedAsHidden} to a read that is still under way. */

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Answer } from '../answer/answer.ts';
-import { outagesFirst } from '../answer/outages-first.ts';
+import { newsFirst } from '../answer/news-first.ts';
 import type { OutputSpec, SortKey } from '../answer/spec.ts';
 import type { CallContext } from '../api/call.ts';
 import type { Product } from '../api/product.ts';
@@ -116,7 +116,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       fields,
       async run(context, position) {
         const answer = await definition.run(typed, context, { ...position, limit, fields });
-        const { next, ...rest } = outagesFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
+        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
         return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
       },

@@ -3,7 +3,7 @@ import { shortList } from '../answer/units.ts';
 import { rankOf, SEVERITIES, type Severity } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { adviceOn, copyable } from './advice.ts';
-import { type Answer, number, type Replies, type Row, record, rows, text } from './answers.ts';
+import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { capital, count } from './format.ts';
 import { link, part, route, type ViewContext } from './parts.ts';
 import { acceptedCount, labelOf, labelsOf, type Problem, problemsOf, severityOf } from './problems.ts';
@@ -27,12 +27,6 @@ const NOUNS: Readonly<Record<Severity, readonly [one: string, many: string]>> = 
 /** Returns the severity icon: a square, triangle or ring. */
 export function severityMark(severity: Severity): Element {
   return h(`i.i.${MARKS[severity]}`);
-}
-
-/** Undefined if anything is wrong, or if more is unseen than the recommended token leaves out on an ordinary day. */
-export function healthyTitle(health: Answer | undefined, replies: Replies): string | undefined {
-  if (record(health?.['verdict'])['all_clear'] !== true || unseenSummary(replies) !== undefined) return undefined;
-  return `Everything looks healthy${acceptedCount(health) === 0 ? '' : ', apart from what you accepted'}.`;
 }
 
 /** Counts the problems. Below the least severity that was looked for there is no count, not a count of zero. */

@@ -2,7 +2,7 @@
 
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, record, rows, text } from './answers.ts';
-import { counts, doFirst, healthyTitle } from './findings.ts';
+import { counts, doFirst } from './findings.ts';
 import { thousands } from './format.ts';
 import { headerOf } from './header.ts';
 import { bar, filtersOf, link, links, part, route, type ViewContext } from './parts.ts';
@@ -31,17 +31,14 @@ export function overviewCard(place: ViewContext, answer: Answer): Child {
 function findingsOf(place: ViewContext, answer: Answer): Child {
   const asked = record(answer['asked']);
   const verdict = record(answer['verdict']);
-  const findings = rows(answer, 'findings');
-  // A later page holds only some of the findings, and "no problems" would be wrong if `severity` has left some out.
+  // A later page holds only some of the findings.
   const isLater = asked['cursor'] !== undefined;
-  const isQualified = isLater || (findings.length === 0 && asked['severity'] !== undefined);
-  const isWhole = Object.keys(asked).length === 0;
-  const title = (isWhole && healthyTitle(answer, { Answer: { answer } })) || (text(verdict, 'says') ?? '');
+  const title = text(verdict, 'says') ?? '';
   return [
     headerOf(
       place,
       { Answer: { answer } },
-      isQualified ? (text(answer, 'summary') ?? title) : title,
+      isLater ? (text(answer, 'summary') ?? title) : title,
       filtersOf(asked),
       !isLater && counts(answer),
     ),

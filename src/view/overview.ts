@@ -1,9 +1,10 @@
 import { inSentence } from '../answer/units.ts';
+import { NONE_SEEN } from '../findings/titles.ts';
 import { alarmsOf } from './alarms.ts';
 import { answerOf, NOT_DELIVERED, type Question, type Replies, record, text } from './answers.ts';
 import { backupStates, backupsPart } from './backup-map.ts';
 import { CAPACITY, nodesPart } from './capacity-parts.ts';
-import { counts, doFirst, healthyTitle } from './findings.ts';
+import { counts, doFirst } from './findings.ts';
 import { guestFigures, guestsPart } from './guests-view.ts';
 import { headerOf } from './header.ts';
 import { weekLink } from './incidents-view.ts';
@@ -13,7 +14,7 @@ import { groupsPart, hostsPart, serverJobsPart } from './server-parts.ts';
 import { storagePart } from './storage-part.ts';
 import { tasksPart } from './tasks-part.ts';
 import { type Element, h } from './tree.ts';
-import { unansweredIn } from './unseen.ts';
+import { unansweredIn, unseenSummary } from './unseen.ts';
 
 /** What a page is about: a cluster with its backup servers, or backup servers alone. */
 export type About = 'cluster' | 'server';
@@ -41,7 +42,7 @@ export function drawOverview(place: ViewContext, replies: Replies): readonly Ele
     return [headerOf(place, replies, verdict(replies), undefined, h('p.er', error))];
   const health = answerOf(replies['Health']);
   return [
-    headerOf(place, replies, healthyTitle(health, replies) ?? verdict(replies), undefined, [
+    headerOf(place, replies, verdict(replies), undefined, [
       health !== undefined && counts(health),
       hasCluster(replies) && weekLink(place),
     ]),
@@ -68,7 +69,8 @@ function serverParts(place: ViewContext, replies: Replies): readonly Element[] {
   return [h('div.cols', h('div', left), serverJobsPart(place, server)), h('div.wide', groupsPart(place, server))];
 }
 
-export function verdict(replies: Replies): string {
+/** @param allClear replaces the health check's own, if more is known than it could see */
+export function verdict(replies: Replies, allClear?: string): string {
   const health = replies['Health'];
   const subject = hasCluster(replies) ? 'cluster' : 'backup server';
   if (health === undefined) return `Reading the ${subject} …`;
@@ -76,7 +78,9 @@ export function verdict(replies: Replies): string {
     return health.kind === NOT_DELIVERED ? titleWithout(health, 'the findings') : `The ${subject} can't be read.`;
   const judged = record(health.answer['verdict']);
   const says = text(judged, 'says') ?? text(health.answer, 'summary') ?? '';
+  if (judged['all_clear'] !== true) return says;
   // The health check knows only of its own reads.
-  const unanswered = judged['all_clear'] === true ? unansweredIn(replies) : [];
-  return unanswered.length === 0 ? says : `Couldn't read all data on ${inSentence(unanswered)}. ${says}`;
+  if (unseenSummary(replies) === undefined) return allClear ?? says;
+  const unanswered = unansweredIn(replies);
+  return unanswered.length === 0 ? NONE_SEEN : `Couldn't read all data on ${inSentence(unanswered)}. ${NONE_SEEN}`;
 }

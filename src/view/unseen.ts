@@ -104,8 +104,7 @@ function privilegeCauses(answers: readonly Answer[]): readonly Cause[] {
     return {
       names: [...new Set(names)],
       why: `needs ${privilege} on ${shortList(paths)}${allowsChanges ? ', which also allows changes' : ''}`,
-      // Of the privileges that only read, this is the one that `setup` leaves to its user.
-      isByDesign: allowsChanges || privilege === 'Sys.Syslog' || same.every((row) => row['by_design'] === true),
+      isByDesign: same.every((row) => row['by_design'] === true),
     };
   });
 }

@@ -2,6 +2,7 @@
 
 import { isOutOfTime, within } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
+import { isLimit } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
 import type { ObjectReadings } from '../../findings/readings.ts';
 import { readUrgentFirst, sampleOf } from '../../models/backup-server/choose-groups.ts';
@@ -125,7 +126,8 @@ function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fac
 }
 
 /** A backup server's troubles are never the cluster's, so none counts as an outage or as a privilege of the cluster's token. */
-export function serverOmissions({ problems, hidden, why = [], whyAt, isByDesign }: Gaps): readonly Omission[] {
+export function serverOmissions(gaps: Gaps): readonly Omission[] {
+  const { problems, hidden, why = [], whyAt } = gaps;
   return [
     ...problems.map(({ where, kind, message }) => ({
       why: `backup server ${where.server}${where.datastore === undefined ? '' : `, datastore ${where.datastore}`}: ${asClause(message)}`,
@@ -133,7 +135,7 @@ export function serverOmissions({ problems, hidden, why = [], whyAt, isByDesign 
       places: [where],
     })),
     ...hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)} there` })),
-    ...why.map((clause) => ({ why: clause, places: whyAt, isByDesign })),
+    ...why.map((clause) => ({ why: clause, places: whyAt, isByDesign: isLimit(gaps, clause) || undefined })),
   ];
 }
 

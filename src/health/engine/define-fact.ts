@@ -4,7 +4,7 @@
  */
 
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, type Gaps, isNotApplicable, type Reading, type ReadProblem } from '../../api/reading.ts';
+import { attemptReading, type Gaps, isLimit, isNotApplicable, type Reading, type ReadProblem } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -283,9 +283,10 @@ export function omissionsOf(gaps: Gaps): readonly Omission[] {
     ...gaps.hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)}`, needs })),
   ];
   if (gaps.coverage === 'complete') return omissions;
+  const isByDesign = gaps.why?.every((clause) => isLimit(gaps, clause)) || undefined;
   return omissions.length > 0 && gaps.why === undefined
     ? omissions
-    : [...omissions, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign: gaps.isByDesign }];
+    : [...omissions, { why: gaps.why?.join('; ') ?? "this token can't see all of it", isByDesign, isLate: gaps.isLate }];
 }
 
 function omissionOf(problem: ReadProblem): Omission {

@@ -11,6 +11,7 @@ import { type ErrorKind, isFailure } from '../../api/errors.ts';
 import type { Outage } from '../../api/outage.ts';
 import type { ReadProblem, Where } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
+import { isStanding } from '../../api/standing.ts';
 import type { CheckInfo } from '../../findings/check.ts';
 import type { Words } from '../../util/words/phrase.ts';
 
@@ -66,4 +67,10 @@ export interface Unchecked extends Omission {
   readonly what: string | undefined;
   /** True if none of that data was read. */
   readonly isUnread: boolean;
+}
+
+/** @param isAsked true if the call named the check */
+export function isNews({ needs, skipped, isByDesign, isLate, whole }: Unchecked, isAsked = false): boolean {
+  const isLeftOut = skipped === undefined ? isByDesign === true && !whole : skipped !== 'budget';
+  return !isStanding({ needs, isLimit: isLeftOut && isLate !== true, isAsked });
 }

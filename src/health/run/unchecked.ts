@@ -131,10 +131,10 @@ function hiddenOf(unchecked: readonly Unchecked[], label: Label, told: readonly 
   });
 }
 
-/** Gives incomplete coverage a reason, if no problem or missing privilege does. */
+/** Gives incomplete coverage a reason in the data, if no problem or missing privilege does. The text names what is missing. */
 export function explainedBy(clause: string, gaps: Gaps): Gaps {
   const isExplained = gaps.coverage === 'complete' || gaps.problems.length + gaps.hidden.length > 0 || gaps.why !== undefined;
-  return isExplained ? gaps : { ...gaps, why: [clause] };
+  return isExplained ? gaps : { ...gaps, why: [clause], limits: [...(gaps.limits ?? []), { why: clause }] };
 }
 
 /** Whether the answer's outages, problems or missing privileges already give the reason. */

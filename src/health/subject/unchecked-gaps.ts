@@ -1,7 +1,7 @@
 import { inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
-import type { Unchecked } from '../engine/missing-data.ts';
+import { isNews, type Unchecked } from '../engine/missing-data.ts';
 import { hiddenData, missingData } from '../run/data-names.ts';
 import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/unchecked.ts';
 
@@ -22,15 +22,16 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
     (one) => [undefined, 'spared'].includes(one.skipped) && one.isByDesign !== true && !isTold(one),
   );
   const unexplained = unreported.filter((one) => !isReportedElsewhere(one));
-  const unread = missingData(unexplained);
-  const reasons = unique(unexplained.map(({ why }) => String(why)));
+  const [news, usual] = [unexplained.filter((one) => isNews(one)), unexplained.filter((one) => !isNews(one))];
   const rules = unique(unchecked.filter(({ what }) => what === UNKNOWN_RULES).map(({ why }) => String(why)));
   return mergeGaps(
     unreadGaps(rules.length > 0, inSentence(rules, 'and', 2)),
     gapsOf(unreported, hiddenData, told.hidden),
-    truncationGaps(
-      unexplained.length > 0,
-      unread.length > 0 ? `not checked: ${inSentence(unread)}` : `not all checks ran: ${inSentence(reasons)}`,
-    ),
+    unreadGaps(news.length > 0, `${namesOf(news)} couldn't be checked`),
+    truncationGaps(usual.length > 0, `not checked: ${namesOf(usual)}`, namesOf(usual)),
   );
+}
+
+function namesOf(unchecked: readonly Unchecked[]): string {
+  return inSentence(missingData(unchecked)) || `some data (${inSentence(unique(unchecked.map(({ why }) => String(why))))})`;
 }

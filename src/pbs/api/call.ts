@@ -1,7 +1,7 @@
 import { oncePerCall } from '../../api/ask-once.ts';
 import type { CallContext } from '../../api/call.ts';
 import { toApiError } from '../../api/errors.ts';
-import { deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
+import { clausesAbout, deniedAsHidden, type Gaps, problemFrom, type Reading } from '../../api/reading.ts';
 import { pbs } from './product.ts';
 import type { ServerCall } from './server-call.ts';
 import { withWorkerGuard } from './worker-guard.ts';
@@ -41,7 +41,7 @@ export function labelled(given: Gaps, server: string): Gaps {
     ...gaps,
     problems: gaps.problems.map((problem) => ({ ...problem, where: { ...problem.where, server } })),
     hidden: gaps.hidden.map((hidden) => ({ ...hidden, what: `${hidden.what} on backup server ${server}` })),
-    why: gaps.why?.map((why) => `backup server ${server}: ${why}`),
+    ...clausesAbout(`backup server ${server}`, gaps),
     whyAt: gaps.whyAt?.map((where) => ({ ...where, server })),
   };
 }

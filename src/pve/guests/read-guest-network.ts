@@ -3,7 +3,7 @@ import { oneLineOf } from '../../answer/shown-text.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText, listOf, numberOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -104,7 +104,10 @@ function notLive(guest: Guest): Gaps {
   const why = running
     ? 'without a guest agent, only configured addresses are known'
     : 'only configured addresses are known for guests that are not running';
-  return { problems: [], coverage: 'unknown', hidden: [], why: [why], isByDesign: true };
+  return {
+    ...truncationGaps(true, why, `addresses set inside a guest that ${running ? 'has no agent' : "isn't running"}`),
+    coverage: 'unknown',
+  };
 }
 
 async function readLxcInterfaces(call: Call, guest: Guest): Promise<readonly GuestInterface[]> {

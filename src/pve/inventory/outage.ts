@@ -77,6 +77,7 @@ function gone(nodes: readonly string[], guests: number, alone: string | undefine
   // Otherwise, the finding about the offline node leads there.
   const asks = alone === undefined ? '' : see('get_node_status', `node=${nodes[0]} asks that node itself. `);
   return {
+    offline: nodes,
     what: `${names} ${are} offline${state}`,
     next: phrase`${doubt}${asks}Check whether ${names} still ${nodes.length === 1 ? 'responds' : 'respond'} over SSH. If so, run systemctl status corosync pve-cluster there; if not, check power and network.`,
   };

@@ -363,6 +363,7 @@ export function offlineGaps(inventory: Inventory, only?: ReadonlySet<string>): G
       where: { node: n.node },
       kind: 'node-unreachable' as const,
       message: phrase`The node is ${unreachedText(n)}`,
+      isOffline: n.status === 'offline',
     })),
     coverage: down.length === 0 ? 'complete' : 'partial',
     hidden: [],

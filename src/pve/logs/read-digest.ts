@@ -103,7 +103,7 @@ async function readEach<T>(
   read: (node: string, nodesLeft: number) => Promise<Reading<T>>,
 ): Promise<Reading<readonly T[]>> {
   if (nodes.length === 0) return withGaps([]);
-  if (call.journal !== 'allowed') return withGaps([], truncationGaps(true, WHY_NOT[call.journal]));
+  if (call.journal !== 'allowed') return withGaps([], truncationGaps(true, WHY_NOT[call.journal], CLOSED[call.journal]));
   // If the privileges can't be read, the requests themselves will show whether access is denied.
   const rights = await Promise.all(nodes.map((node) => attempt({}, () => call.rights.atVisible(`/nodes/${node}`))));
   const allowed = nodes.filter((_, at) => rights[at]?.data?.has('Sys.Syslog') !== false);
@@ -120,6 +120,11 @@ async function readEach<T>(
 const WHY_NOT = {
   'switched-off': 'the journal was not read, because PROXMOX_LOG_EXCERPTS is false',
   'needs-logs': 'the journal was not read, because that needs the toolset logs',
+};
+
+const CLOSED = {
+  'switched-off': 'the journal (PROXMOX_LOG_EXCERPTS is false)',
+  'needs-logs': 'the journal (it needs the toolset logs)',
 };
 
 function hiddenOn([node, ...others]: readonly string[]): Gaps {
@@ -154,7 +159,7 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
   return withGaps(
     { node, from, isWhole },
     isCut ? reach.gaps : NO_GAPS,
-    truncationGaps(isCut, cutText(node, reach)),
+    truncationGaps(isCut, cutText(node, reach), `${node}'s journal${isBlank(reach) ? '' : ` before ${isoTime(reach.reached)}`}`),
     ...skipped.map((part) => truncationGaps(true, skippedText(node, part, period))),
   );
 }

@@ -151,7 +151,7 @@ export async function readGuestDetails(
     rawRead,
   ]);
   // That a guest can't be asked for its addresses matters only to someone who asked for them.
-  const insideGaps = inside.gaps.isByDesign === true && !named('network') ? NO_GAPS : inside.gaps;
+  const insideGaps = inside.gaps.limits !== undefined && !named('network') ? NO_GAPS : inside.gaps;
   const hidden = deniedAsHidden(insideGaps, isContainer ? undefined : 'what the guest agent reports');
   const details = {
     ...parts.data,

@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import type { SortKey } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
-import { mergeGaps, NOT_ASKED } from '../../api/reading.ts';
+import { mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
 import type { Area } from '../../findings/check.ts';
 import { AREAS } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
@@ -36,9 +37,8 @@ import { OPTIONAL_STEPS } from '../common/facts-step.ts';
 import { node, vmid } from '../common/params.ts';
 import { checkServers } from './check-servers.ts';
 import { rowContext } from './finding-rows.ts';
-import { ageNote } from './headline.ts';
 import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
-import { journalNotes, unseenJournal } from './journal-note.ts';
+import { ageNote, journalGaps, unseenJournal, whyNoJournal } from './health-gaps.ts';
 import { datastoreSection } from './server-tables.ts';
 import { unseenRows } from './view-tables.ts';
 
@@ -133,12 +133,14 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
   const isCutShort = verdict.unchecked.some(({ skipped }) => skipped === 'budget');
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
-  const journal = journalNotes(examination, args, { isNamed: namesChecks(args), hasErrors: ongoingErrors !== undefined });
+  const noJournal = whyNoJournal(examination);
+  const missesJournal = noJournal !== undefined && namesChecks(args) && asked.some(({ needs }) => needs.includes('journal'));
   const answer = healthAnswer(examination, {
     ...args,
     context: rowContext(base.inventory.guests, call.missing, call.session.name),
     picksColumns,
     ongoingErrors,
+    gaps: missesJournal ? NOT_ASKED : journalGaps(call, examination),
     isPart: stoppedAfter !== undefined || from > 0,
     keyPrefix: [from, end ?? stoppedAfter ?? OPEN_END],
     unfinished:
@@ -147,13 +149,12 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
       ...datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
       unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
     },
-    notes: [
-      ...scopeNotes(args, asked, from),
-      ...journal.notes,
-      ...ageNote(examination.remembered),
-      ...unknownCheckNotes(verdict),
+    notes: [...scopeNotes(args, asked, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
+    next: [
+      ...(isCutShort ? [deepAdvice(asked, guests.length)] : []),
+      ...(ongoingErrors === undefined ? [] : [timelineStep(args)]),
+      ...areaSteps(args, examination),
     ],
-    next: [...(isCutShort ? [deepAdvice(asked, guests.length)] : []), ...journal.next, ...areaSteps(args, examination)],
     now: call.now(),
   });
   const hasExcerpt = target !== undefined && !namesChecks(args) && args.area === undefined;
@@ -162,7 +163,20 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     verdict.findings.some(({ check }) => check.id === 'PVE-Q01') ? readCorosyncAddresses(call, base.inventory) : NOT_ASKED,
   ]);
   const sections = { ...answer.sections, log_excerpt: excerpt.data, corosync: corosync.data };
-  return { ...answer, sections, gaps: mergeGaps(answer.gaps, excerpt, corosync) };
+  const lacksCeph = args.area?.join() === 'ceph' && examination.facts.ceph.data === 'absent';
+  const said = mergeGaps(answer.gaps, excerpt, corosync);
+  return {
+    ...answer,
+    sections,
+    subline: sentences([lacksCeph && "Ceph isn't set up on the nodes that were asked", answer.subline]),
+    said,
+    gaps: mergeGaps(said, unreadGaps(missesJournal, `the journal wasn't read, as ${noJournal}`)),
+  };
+}
+
+function timelineStep({ node, vmid }: Args): Words {
+  const subject = vmid === undefined ? node && `node=${node} ` : `vmid=${vmid} `;
+  return see('get_incident_timeline', `${subject ?? ''}since=24h shows unusual journal lines, tasks and peaks of the last day.`);
 }
 
 function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): readonly Words[] {
@@ -190,9 +204,7 @@ function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number)
       ? ''
       : ` ${comparing} compare all guests at once, which didn't fit on the first page. To run them: ${howToCompare(asked)}.`;
   return [
-    ...(only === undefined
-      ? []
-      : [`Showing only findings for ${only}. Omit node= and vmid= to include the checks of the whole cluster.`]),
+    ...(only === undefined ? [] : [`This covers only ${only}, not the cluster as a whole.`]),
     ...(from > 0 ? [`The first page covers the cluster and its nodes.${left}`] : []),
   ];
 }

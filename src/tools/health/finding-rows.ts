@@ -11,6 +11,7 @@ import { evidenceByObject, firstThatFit } from '../../findings/evidence.ts';
 import { type Advice, type FindingTarget, titleOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
+import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -57,7 +58,7 @@ export function rowContext(guests: readonly Guest[], missing?: MissingTools, clu
   return { names: new Map(guests.map(({ vmid, name }) => [vmid, name])), missing, cluster };
 }
 
-/** People get a job's title. Programs get its id, which stays the same. */
+/** People get a job's title and what happened. Programs get its id and the check's title, which stay the same. */
 type NameOf = (on: FindingTarget) => string;
 const idOf: NameOf = ({ name }) => name;
 
@@ -83,10 +84,11 @@ export function textRows(
   cellChars: number,
 ): readonly FindingRow[] {
   return problems.map((group) => {
+    const stated = new Set(group.members.map(statementOf));
     const relations = group.members.map(relationsOf);
     const causes = relations.flatMap(({ causes }) => causes);
     const effects = relations.flatMap(({ effects }) => effects);
-    const related = relations.flatMap(({ related }) => related);
+    const related = relations.flatMap(({ related }) => related).filter((found) => !stated.has(statementOf(found)));
     return {
       ...rowOf(group, context, cellChars, titleOf),
       caused_by: nonEmpty(withinCell(causeTexts(causes, context), cellChars)),
@@ -94,6 +96,10 @@ export function textRows(
       related: nonEmpty(foldedTexts(group.members, related, cellChars)),
     };
   });
+}
+
+function statementOf(found: Judged): string {
+  return `${whatHappened(found)} ${found.finding.on.name}`;
 }
 
 /** Up to this many objects get a row each in a detailed answer. */
@@ -161,7 +167,7 @@ function rowOf({ check, severity, priority, members }: FindingGroup, context: Ro
     severity,
     priority,
     id: check.id,
-    what: check.what,
+    what: nameOf === idOf ? check.what : whatHappenedTo(members),
     names,
     faults: nonEmpty(unique(findings.flatMap(({ fault }) => fault ?? []))),
     objects: names.length,
@@ -202,7 +208,7 @@ function cellsOf(
 function causeTexts(causes: readonly Judged[], context: RowContext): readonly string[] {
   return [...groupBy(causes, ({ check }) => check)].flatMap(([check, same]) =>
     evidenceByObject(same.map(({ finding }) => finding)).map(
-      ({ on, evidence }) => `${shortId(check)} ${check.what}: ${labelOf(on, context)} (${evidence})`,
+      ({ on, evidence }) => `${shortId(check)} ${whatHappenedTo(same)}: ${labelOf(on, context)} (${evidence})`,
     ),
   );
 }
@@ -220,7 +226,7 @@ function foldedTexts(heads: readonly Judged[], folded: readonly Judged[], cellCh
     const others = unique(same.map(objectOf)).filter((name) => !own.has(name));
     return {
       id: `${shortId(check)} `,
-      title: check.what,
+      title: whatHappenedTo(same),
       where: others.length === 0 ? '' : `: ${shortList(others, 3)}`,
       evidence: isBrief ? ` (${only.evidence})` : '',
     };

@@ -1,20 +1,20 @@
 import type { Answer } from '../../answer/answer.ts';
+import { outageSteps } from '../../answer/news-first.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { isStanding } from '../../api/standing.ts';
 import { acceptedNotes } from '../../findings/accept-text.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
-import { hiddenData } from '../../health/run/data-names.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
-import { explainedBy, gapsOf, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
-import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
+import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
@@ -24,11 +24,10 @@ import { defineTool } from '../common/define-tool.ts';
 import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
 import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
-import { ageNote, countsOf, isComplete, notLookedAt, sparedNotes } from './headline.ts';
-import { journalNotes, unseenJournal } from './journal-note.ts';
+import { countsOf, openingOf } from './headline.ts';
+import { ageNote, healthGaps, journalGaps, ownGaps, unseenJournal } from './health-gaps.ts';
 import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
-import { unansweredFirst, withoutUnanswered } from './unanswered.ts';
 import { verdictColumns, verdictRecord } from './verdict-record.ts';
 import { unseenRows, viewSections, viewTables } from './view-tables.ts';
 
@@ -40,8 +39,6 @@ const TOP_ROWS = 8;
 const FEWEST_ROWS = 3;
 /** More than this many never fit. */
 const MAX_ROWS = 24;
-/** Maximum number of things that the headline names as not looked at. */
-const MAX_UNSEEN = 2;
 
 const output = {
   verdict: record(verdictColumns),
@@ -109,14 +106,14 @@ export const getClusterOverview = defineTool({
     const cluster = clusterSummary(examination);
     const context = rowContext(inventory.guests, call.missing, call.session.name);
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
-    const journal = journalNotes(examination, {});
+    const opening = openingOf(examination, problems, { context });
     const cause = worstCause(problems);
     const facts = cause && factsStep(cause);
     const frame: Overview = {
-      broken: outages,
-      headline: unansweredFirst(examination, headline(examination, problems)),
+      headline: opening.headline,
+      subline: sentences([opening.besides, ...figuresOf(examination, problems)]),
       sections: {
-        verdict: verdictRecord(examination, problems, { severity: 'warning', context }),
+        verdict: verdictRecord(examination, opening, 'warning'),
         counts: countsRecord(verdict, 'warning'),
         findings: nonEmpty(findings),
         nodes: nodeRows(examination),
@@ -131,8 +128,8 @@ export const getClusterOverview = defineTool({
         unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
         incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))),
       },
-      gaps: mergeGaps(gapsFor(examination), nextVmid, corosync),
-      next: [...(facts === undefined ? [] : [facts]), ...optionalSteps(verdict.findings), ...journal.next],
+      ...ownGaps(mergeGaps(gapsFor(examination), journalGaps(call, examination), nextVmid, corosync)),
+      next: [...outageSteps(outages), ...(facts === undefined ? [] : [facts]), ...optionalSteps(verdict.findings)],
       notes: [
         ...(nodes > MAX_NODES
           ? [
@@ -142,8 +139,6 @@ export const getClusterOverview = defineTool({
               ),
             ]
           : []),
-        ...sparedNotes(verdict),
-        ...journal.notes,
         ...ageNote(remembered),
         ...acceptedNotes([], examination.acceptedFault, verdict.entries.skipped),
       ],
@@ -174,15 +169,11 @@ function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[
   }
 }
 
-/**
- * Names only the missing privileges that hide the most. The recommended token always lacks some others; the headline names what
- * they hide, and check_health names the privileges.
- */
-function gapsFor({ gaps, verdict }: Examination): Gaps {
-  const isWorthNaming = ({ needs }: Unchecked): boolean => needs === undefined || needs.privilege === 'Sys.Audit';
-  const named = mergeGaps(gaps, gapsOf(verdict.unchecked.filter(isWorthNaming), hiddenData));
-  const { coverage } = mergeGaps(named, gapsOf(verdict.unchecked, hiddenData));
-  return explainedBy('check_health says why some data was not checked', { ...named, coverage });
+/** The privileges that the recommended token lacks are left to check_health. */
+function gapsFor(examination: Examination): Gaps {
+  const gaps = healthGaps(examination);
+  const hidden = gaps.hidden.filter((needs) => !isStanding({ needs }));
+  return explainedBy('check_health says why some data was not checked', { ...gaps, hidden });
 }
 
 function describeNodes({ inventory, facts }: Examination): string {
@@ -200,7 +191,7 @@ function describeNodes({ inventory, facts }: Examination): string {
 }
 
 function describeGuests({ base, inventory }: Examination): string {
-  if (inventory.guests.length === 0 && base.guests.coverage !== 'complete') return "this token can't see any guests";
+  if (inventory.guests.length === 0 && base.guests.coverage !== 'complete') return "This token can't see any guests";
   const real = inventory.guests.filter((g) => !g.template);
   const templates = inventory.guests.length - real.length;
   const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';
@@ -208,25 +199,18 @@ function describeGuests({ base, inventory }: Examination): string {
   return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
 }
 
-function headline(examination: Examination, groups: readonly FindingGroup[]): string {
+function figuresOf(examination: Examination, groups: readonly FindingGroup[]): readonly (string | false)[] {
   const { facts, verdict } = examination;
   const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
   const isCut = failed !== 0 && facts.ended.omissions.some(({ nodes }) => nodes === undefined);
+  const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
   return [
+    groups.length + verdict.accepted.length > 0 && countsOf(groups, 'warning', verdict),
     describeNodes(examination),
     describeGuests(examination),
-    failed !== undefined && `${isCut ? 'at least ' : ''}${counted(failed, 'failed task')} in the last 24 h`,
-    groups.length === 0 ? allClear(examination) : countsOf(groups, 'warning'),
-    verdict.accepted.length > 0 && `${verdict.accepted.length} accepted`,
-    notLookedAt(withoutUnanswered(examination), MAX_UNSEEN),
-  ]
-    .filter(Boolean)
-    .join('; ');
-}
-
-function allClear({ verdict, outages }: Examination): string | undefined {
-  if (outages.includes(NO_PRIVILEGES)) return undefined;
-  return isComplete(verdict) ? 'no problems found' : 'no problems found in the available data';
+    ceph !== undefined && `Ceph reports ${ceph}`,
+    failed !== undefined && `${isCut ? 'At least ' : ''}${counted(failed, 'failed task')} in the last 24 h`,
+  ];
 }
 
 function quorate(status: ClusterStatus | undefined): string {

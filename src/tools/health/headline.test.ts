@@ -1,59 +1,100 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
-import { onObject } from '../../findings/finding.ts';
+import { openHarness } from '../../../test/support/harness.ts';
+import type { Outage } from '../../api/outage.ts';
+import { NO_GAPS } from '../../api/reading.ts';
+import { CLUSTER, onNode, onObject, onStorage } from '../../findings/finding.ts';
 import { problemGroups } from '../../findings/groups.ts';
 import type { Severity } from '../../findings/severity.ts';
+import { NONE_SEEN } from '../../findings/titles.ts';
+import type { Check } from '../../health/engine/define-check.ts';
 import type { Unchecked } from '../../health/engine/missing-data.ts';
-import { guestVerdictOf, isComplete, notLookedAt, verdictOf } from './headline.ts';
+import { rowContext } from './finding-rows.ts';
+import { openingOf, type Question } from './headline.ts';
 
-function found(id: string, names: readonly string[], severity: Severity = 'critical') {
-  const check = finds(id, 'disks', severity, ...names.map((name) => ({ on: onObject(name), evidence: 'for a reason' })));
-  return problemGroups(verdictOn([check]).findings);
+const PASSES = finds('D02', 'disks', 'warning');
+const disk = (severity: Severity) =>
+  finds('D01', 'disks', severity, { on: onObject('$& sdb'), evidence: 'x', headline: '<label> is failing' });
+const HEALTHY = 'No problems found: everything looks healthy.';
+const DENIED = { needs: { privilege: 'Sys.Modify', path: '/' } };
+
+interface Given extends Partial<Question> {
+  readonly gap?: Partial<Unchecked>;
+  readonly outages?: readonly Outage[];
 }
-const DISK = found('D01', ['pve1 $& /dev/sdb']);
-const LAST_VOTE = found('Q03', ['cluster'], 'warning');
 
-test('the verdict reports an outage or the top priority, and warns if quorum is at risk', () => {
-  expect(verdictOf([...DISK, ...LAST_VOTE], ['pve3 is offline'])).toMatchInlineSnapshot(
-    `"pve3 is offline. If one more node fails, the cluster loses quorum."`,
-  );
-  expect(verdictOf(DISK)).toBe('Trouble D01: pve1 $& /dev/sdb.');
-  expect(verdictOf(found('S03', ['a', 'b', 'c', 'd', 'e']))).toMatchInlineSnapshot(`"Nearly full: a, b, c and 2 more."`);
-  expect(verdictOf(LAST_VOTE)).toMatchInlineSnapshot(`"If one more node fails, the cluster loses quorum."`);
-});
+function opening(checks: readonly Check[], { gap, outages = [], ...question }: Given = {}) {
+  const unchecked = gap ? [{ check: PASSES, why: '', whole: false, what: 'disks', isUnread: false, ...gap }] : [];
+  const verdict = { ...verdictOn([PASSES, ...checks]), unchecked };
+  const problems = problemGroups(verdict.findings, question.severity);
+  return openingOf({ verdict, outages, gaps: NO_GAPS, cluster: undefined }, problems, { context: rowContext([]), ...question });
+}
 
-test("a guest's verdict describes its problem", () => {
-  expect(guestVerdictOf(found('G24', ['100']))).toBe('Trouble G24: for a reason.');
-});
-
-test('info findings are not problems, and the verdict covers only the data that was read', () => {
-  for (const verdict of [verdictOf(found('Q06', ['pve1'], 'info')), verdictOf([]), guestVerdictOf([])])
-    expect(verdict).toMatchInlineSnapshot(`"No problems found in the available data."`);
-});
-
-const lacking = (...parts: Partial<Unchecked>[]) => ({
-  ...verdictOn([]),
-  unchecked: parts.map((part) => ({
-    check: finds('D01', 'disks', 'warning'),
-    why: '',
-    whole: false,
-    what: 'disks',
-    isUnread: false,
-    ...part,
-  })),
-});
+test.each<Partial<Unchecked>>([DENIED, { skipped: 'unable', kind: 'upstream' }, { skipped: 'spared' }, { skipped: 'asked' }])(
+  'a cluster with an info and the standing gap %j is healthy',
+  (gap) => {
+    expect(opening([disk('info')], { gap })).toEqual({ says: HEALTHY, headline: HEALTHY, isAllClear: true });
+  },
+);
 
 test.each<[Partial<Unchecked>, string]>([
-  [{ isDown: true, nodes: ['n3'] }, 'n3'],
-  [{ skipped: 'budget', guests: 40 }, 'details of 40 guests'],
-  [{ skipped: 'off', whole: true, isUnread: true }, 'disks'],
-  [{ skipped: 'unable' }, 'disks (partly)'],
-  [{ kind: 'timeout', nodes: ['n1'] }, 'disks (n1)'],
-])('%j is named as not looked at', (part, name) => {
-  expect([isComplete(lacking(part)), notLookedAt(lacking(part), 3)]).toEqual([false, `not checked: ${name}`]);
+  [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks from n2."],
+  [{ kind: 'upstream', nodes: ['n1', 'n2', 'n3'] }, "Couldn't read disks from 3 nodes."],
+  [{ kind: 'unreachable' }, "Couldn't read disks (partly)."],
+  [{ isLate: true, nodes: ['n2'] }, 'Time ran out before disks from n2 could be read.'],
+  [{ isLate: true, skipped: 'budget', guests: 40 }, 'Time ran out before details of 40 guests could be read.'],
+  [{ isDown: true, nodes: ['n2'], why: 'n2 is offline' }, "n2 is offline, so it couldn't be checked."],
+])('%j comes before an all-clear, and after an alarm', (gap, news) => {
+  expect(opening([], { gap })).toEqual({ says: `${news} ${NONE_SEEN}`, headline: `${news} ${NONE_SEEN}`, isAllClear: false });
+  expect(opening([disk('warning')], { gap })).toMatchObject({
+    says: '$& sdb is failing.',
+    headline: `$& sdb is failing. ${news}`,
+  });
 });
 
-test("something that doesn't apply leaves the check complete", () => {
-  const verdict = lacking({ skipped: 'asked' });
-  expect([isComplete(verdict), notLookedAt(verdict, 3)]).toEqual([true, undefined]);
+test.each<[Given, string]>([
+  [{ gap: { needs: { privilege: 'Sys.Audit', path: '/' } } }, "This token can't see disks."],
+  [{ gap: DENIED, check: ['D02'] }, "This token can't see disks."],
+  [{ gap: { skipped: 'budget', guests: 40 } }, "Couldn't check details of 40 guests."],
+  [{ outages: [{ what: 'the data is old', isLag: true, next: '' }] }, 'The data is old.'],
+])('%j is news, but no failure', (given, news) => {
+  expect(opening([], given)).toEqual({ says: NONE_SEEN, headline: `${NONE_SEEN} ${news}`, isAllClear: true });
+});
+
+test('a storage that is usually away has not failed', () => {
+  const away = finds('S01', 'storage', 'info', { on: onStorage('usb'), evidence: 'x' });
+  const gap = { kind: 'unreachable', places: [{ storage: 'usb' }] } as const;
+  expect([opening([away], { gap }).isAllClear, opening([], { gap }).isAllClear]).toEqual([true, false]);
+});
+
+test('an outage leads, once, with what it means for the quorum', () => {
+  const offline = finds('Q02', 'cluster', 'critical', { on: onNode('n3'), evidence: 'x' });
+  const lastVote = finds('Q03', 'cluster', 'critical', { on: CLUSTER, evidence: 'x' });
+  const outages = [{ what: 'n3 is offline', offline: ['n3'], next: '' }];
+  expect(opening([offline, lastVote, disk('warning')], { outages, gap: { isDown: true, nodes: ['n3'] } })).toMatchObject({
+    headline: 'n3 is offline. If one more node fails, the cluster loses quorum.',
+    besides: 'Worst of the rest: $& sdb is failing',
+  });
+});
+
+test.each<[Severity, Given, string]>([
+  ['info', { node: 'n1' }, 'No problems found on n1.'],
+  ['info', { area: ['disks'], vmid: 100 }, 'No problems found in the area disks on guest 100.'],
+  ['info', { check: ['D01'] }, 'For information: $& sdb is failing.'],
+  ['info', { isPart: true }, NONE_SEEN],
+  ['info', { ongoingErrors: 'x' }, 'No check found a problem, but errors keep coming in the journal.'],
+  ['warning', { severity: 'critical' }, 'Nothing critical found, but there are warnings.'],
+])('with one %s, the answer to %j does not call everything healthy', (severity, given, headline) => {
+  expect(opening([disk(severity)], given).headline).toBe(headline);
+});
+
+test("check_health names a node that failed to answer first, in its headline and in the page's verdict", async () => {
+  const harness = await openHarness();
+  onTestFinished(() => harness.close());
+  harness.demo.faults.add({ kind: 'status-500', match: '/nodes/pve2/dns' });
+  const args = { check: ['N13'], node: 'pve2' };
+  const { structured, whole } = await harness.call('check_health', args, { form: 'structured', whole: true });
+  const first = expect.stringMatching(/^Couldn't read [^.]* from pve2\./);
+  expect(structured).toMatchObject({ summary: first });
+  expect(whole).toMatchObject({ verdict: { says: first } });
 });

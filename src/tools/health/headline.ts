@@ -1,127 +1,112 @@
-/** The sentences that sum up a health check. check_health and the overview share them, so that their counts agree. */
+/** The sentences that sum up a health check. check_health, the overview, the page and the report's message share them. */
 
-import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
+import { lagSentences, outageSentences } from '../../answer/news-first.ts';
+import { sentences } from '../../answer/summary.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import { findingsOf, type Problem } from '../../findings/causes.ts';
-import type { Area } from '../../findings/check.ts';
-import { evidenceByObject } from '../../findings/evidence.ts';
-import { titleOf } from '../../findings/finding.ts';
+import { shortId } from '../../findings/check.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
-import { bySeverity } from '../../findings/priority.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
-import type { Check } from '../../health/engine/define-check.ts';
-import { RECENT_S } from '../../health/engine/define-fact.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
-import type { ReusedData } from '../../health/engine/read-facts.ts';
-import { missingData } from '../../health/run/data-names.ts';
+import { NONE_SEEN, sentenceOf } from '../../findings/titles.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
-import { hidesProblem } from '../../health/run/unchecked.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
-import { unique } from '../../util/collections/unique.ts';
+import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
+import { labelOf, type RowContext } from './finding-rows.ts';
+import { NODE_OFFLINE, newsOf, type Outcome } from './news-sentences.ts';
 
-/** Counts the rows down to the `minimum` severity: `2 critical, 1 warning`. */
-export function countsOf(groups: readonly FindingGroup[], minimum: Severity): string {
-  return SEVERITIES.slice(0, SEVERITIES.indexOf(minimum) + 1)
-    .map((severity) => {
-      const count = groups.filter((group) => group.severity === severity).length;
-      return severity === 'warning' ? counted(count, severity) : `${count} ${severity}`;
-    })
-    .join(', ');
-}
-
-/** Whether every check ran on every object. Only then can an answer say that nothing was found. */
-export function isComplete({ unchecked }: HealthVerdict): boolean {
-  return !unchecked.some(hidesProblem);
-}
-
-function isOfDownNode({ isDown, kind }: Unchecked): boolean {
-  return isDown === true || kind === 'node-unreachable';
-}
-
-/** If more kinds of data than this are missing, areas say more than a few of their names. */
-const MANY_KINDS = 12;
-const MAX_AREAS = 5;
-
-/** Names what wasn't looked at, most severe first: `not checked: pve3, guest agents and 2 more`. */
-export function notLookedAt(verdict: HealthVerdict, most: number): string | undefined {
-  const silent = verdict.unchecked.filter((u) => hidesProblem(u) && isOfDownNode(u));
-  const nodes = [...new Set(silent.flatMap(({ nodes = [] }) => nodes))].sort();
-  const names = [...(nodes.length > 2 ? [counted(nodes.length, 'node')] : nodes), ...dataNotLookedAt(verdict)];
-  return names.length === 0 ? undefined : `not checked: ${inSentence(names, 'and', most)}`;
-}
-
-/** Names the data that wasn't looked at, most severe first, apart from that of nodes that don't respond. */
-export function dataNotLookedAt({ unchecked, run }: HealthVerdict): readonly string[] {
-  // What is never looked at comes last, because the reader may know that already.
-  const isLasting = ({ needs, skipped }: Unchecked): number =>
-    Number(needs !== undefined || skipped === 'unable' || skipped === 'spared');
-  const open = unchecked.filter(hidesProblem).sort((a, b) => isLasting(a) - isLasting(b) || bySeverity(a.check, b.check));
-  const guests = open.reduce((largest, { guests = 0 }) => Math.max(largest, guests), 0);
-  const others = open.filter(
-    (u) => !(isOfDownNode(u) && u.nodes !== undefined) && u.guests === undefined && u.skipped !== 'asked',
-  );
-  const data = missingData(others);
-  const areas = blindAreas(others, run);
-  const named = data.length > MANY_KINDS && areas.length > 1 ? [`most checks of ${inSentence(areas, 'and', MAX_AREAS)}`] : data;
-  return [...(guests === 0 ? [] : [`details of ${counted(guests, 'guest')}`]), ...named];
-}
-
-/** Returns the areas in which most checks couldn't run. */
-function blindAreas(unchecked: readonly Unchecked[], run: readonly Check[]): readonly Area[] {
-  const notRun = new Set(unchecked.filter(({ whole }) => whole).map(({ check }) => check));
-  return [...groupBy(notRun, ({ area }) => area)].flatMap(([area, { length }]) =>
-    length > run.filter((check) => check.area === area).length ? [area] : [],
-  );
-}
-
-/** Says what the overview leaves to the full health check. */
-export function sparedNotes({ unchecked }: HealthVerdict): readonly string[] {
-  const spared = unchecked.filter(({ skipped }) => skipped === 'spared');
-  return [...groupBy(spared, ({ why }) => why)].map(
-    ([why, same]) => `Left out: ${inSentence(unique(same.flatMap(({ what }) => what ?? [])))}; ${why}.`,
-  );
-}
-
-/** Says how old the remembered data is. */
-export function ageNote(remembered: readonly ReusedData[]): readonly string[] {
-  const ages = [...groupBy(remembered, ({ age }) => age > RECENT_S)].map(([isOld, same]) => {
-    const what = inSentence([...new Set(same.flatMap(({ what }) => what ?? []))], 'and', 2);
-    const age = formatDuration(Math.max(...same.map(({ age }) => age)));
-    return `${what} up to ${age} ago${isOld ? ' (deep=true reads them again)' : ''}`;
-  });
-  return ages.length === 0 ? [] : [`Read earlier: ${ages.join('; ')}.`];
-}
-
-const MAX_NAMED = 3;
+const NO_QUORUM = 'PVE-Q01';
 const LAST_VOTE = 'PVE-Q03';
-const NO_PROBLEMS = 'No problems found in the available data.';
+const MAX_NAMED = 3;
 
-/**
- * Builds a short overall verdict that lists the outages or, if there are none, says what to fix first. Also warns if one more node
- * failure would cost the cluster its quorum.
- *
- * @param broken the outages, one clause each
- */
-export function verdictOf(groups: readonly FindingGroup<Problem>[], broken: readonly string[] = [], nameOf = titleOf): string {
-  const [first] = groups;
-  const findings = groups.flatMap(({ members }) => members.flatMap(findingsOf));
-  const lastVote = findings.some(({ check }) => check.id === LAST_VOTE)
-    ? ['If one more node fails, the cluster loses quorum']
-    : [];
-  if (broken.length > 0) return sentences([...broken.slice(0, 2), ...lastVote]);
-  if (first === undefined || first.severity === 'info') return NO_PROBLEMS;
-  if (first.check.id === LAST_VOTE) return sentences(lastVote);
-  const on = shortList([...new Set(first.members.map(({ finding }) => nameOf(finding.on)))], MAX_NAMED);
-  const title = first.check.shortTitle ?? first.check.what;
-  return sentences([on === 'cluster' ? title : `${title}: ${on}`, ...lastVote]);
+export interface Question extends CheckSelection {
+  readonly severity?: Severity | undefined;
+  readonly context: RowContext;
+  /** Quotes the journal. */
+  readonly ongoingErrors?: string | undefined;
+  /** True if other pages cover other guests. */
+  readonly isPart?: boolean;
 }
 
-/** Like `verdictOf`, but for an answer about a single guest, so the verdict can leave out the guest's name. */
-export function guestVerdictOf([first]: readonly FindingGroup[], broken: readonly string[] = []): string {
-  if (first === undefined || first.severity === 'info') return broken.length > 0 ? sentences(broken.slice(0, 2)) : NO_PROBLEMS;
-  const objects = evidenceByObject(first.members.map(({ finding }) => finding));
-  return sentences([`${first.check.what}: ${objects.map(({ evidence }) => evidence).join('; ')}`]);
+export interface Opening {
+  /** The verdict for the page, which lists right below it what couldn't be read. */
+  readonly says: string;
+  readonly isAllClear: boolean;
+  /** The verdict and the news. */
+  readonly headline: string;
+  /** The worst finding, if an outage has taken its place in the headline. */
+  readonly besides?: string | undefined;
 }
 
-function sentences(messages: readonly string[]): string {
-  return messages.map((each) => `${each}.`).join(' ');
+type Problems = readonly FindingGroup<Problem>[];
+
+/** Whether each gap is in the very thing that was asked for. */
+export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): boolean {
+  return namesChecks(question) || run.length === 0;
+}
+
+export function openingOf(outcome: Outcome, problems: Problems, question: Question): Opening {
+  const { verdict, outages } = outcome;
+  const { failures, others } = newsOf(outcome, asksForGaps(verdict, question));
+  const caveats = [...lagSentences(outages), ...others];
+  const broken = outageSentences(outages);
+  if (verdict.run.length === 0) {
+    const says = sentences([
+      ...broken,
+      ...failures,
+      verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked',
+    ]);
+    return { says, isAllClear: false, headline: sentences([says, ...caveats]) };
+  }
+  const alarms = problems.filter(({ severity }) => severity !== 'info');
+  if (broken.length + alarms.length === 0) {
+    const isWhole = failures.length + caveats.length === 0 && question.isPart !== true;
+    // Someone who reads only the first words mustn't take them for an all-clear.
+    const says = sentences([...failures, quietVerdict(verdict, problems, question, isWhole)]);
+    return { says, isAllClear: failures.length === 0, headline: sentences([says, ...caveats]) };
+  }
+  const told = broken.length === 0 ? [LAST_VOTE] : [LAST_VOTE, NO_QUORUM, NODE_OFFLINE];
+  const first = alarms.find(({ check }) => !told.includes(check.id));
+  const worst = first && sentenceAbout(first, question);
+  const says = sentences([...(broken.length === 0 ? [worst] : broken), lastVote(problems)]);
+  const besides = broken.length > 0 && first !== undefined ? `Worst of the rest: ${worst}` : undefined;
+  return { says, isAllClear: false, headline: sentences([says, ...failures, ...caveats]), besides };
+}
+
+function sentenceAbout({ members }: FindingGroup, { context }: Question): string {
+  const worstFirst = members.toSorted((a, b) => a.priority - b.priority);
+  return sentenceOf(worstFirst, (on) => labelOf(on, context));
+}
+
+function lastVote(problems: Problems): string | undefined {
+  const ids = new Set(problems.flatMap(({ members }) => members.flatMap(findingsOf)).map(({ check }) => check.id));
+  if (!ids.has(LAST_VOTE)) return undefined;
+  return `If ${ids.has(NODE_OFFLINE) ? 'one more' : 'a'} node fails, the cluster loses quorum`;
+}
+
+/** @param isWhole true if nothing is missing but standing gaps */
+function quietVerdict(verdict: HealthVerdict, [info]: Problems, question: Question, isWhole: boolean): string {
+  if (info !== undefined && namesChecks(question)) return `For information: ${sentenceAbout(info, question)}`;
+  const hasWarnings = verdict.findings.some(({ severity }) => severity === 'warning');
+  if (hasWarnings) return `Nothing critical found${isWhole ? '' : ' in what could be checked'}, but there are warnings`;
+  if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';
+  if (!isWhole) return NONE_SEEN;
+  const but = verdict.accepted.length === 0 ? '' : ', apart from what you accepted';
+  return `No problems found${scopeOf(verdict, question) || ': everything looks healthy'}${but}`;
+}
+
+function scopeOf({ run }: HealthVerdict, question: Question): string {
+  const { area = [], node, vmid, context } = question;
+  const guest = vmid === undefined ? undefined : `guest ${labelOf({ name: String(vmid), vmid }, context)}`;
+  const checks = namesChecks(question) ? inSentence(run.map(shortId), 'or', MAX_NAMED) : '';
+  const areas = inSentence(area, 'or', MAX_NAMED);
+  const place = guest ?? node;
+  return [checks && ` by check ${checks}`, areas && ` in the area ${areas}`, place && ` on ${place}`].join('');
+}
+
+/** Counts the rows down to the `minimum` severity: `2 critical, 1 warning, 3 accepted`. */
+export function countsOf(groups: readonly FindingGroup[], minimum: Severity, { accepted }: HealthVerdict): string {
+  const counts = SEVERITIES.slice(0, SEVERITIES.indexOf(minimum) + 1).map((severity) => {
+    const count = groups.filter((group) => group.severity === severity).length;
+    return severity === 'warning' ? counted(count, severity) : `${count} ${severity}`;
+  });
+  return [...counts, ...(accepted.length === 0 ? [] : [`${accepted.length} accepted`])].join(', ');
 }

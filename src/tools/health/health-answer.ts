@@ -1,23 +1,24 @@
 /** Turns a verdict into the answer of check_health. */
 
 import type { Answer } from '../../answer/answer.ts';
+import { outageSteps } from '../../answer/news-first.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
-import { type Gaps, mergeGaps } from '../../api/reading.ts';
+import { sentences } from '../../answer/summary.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
 import { adviceFor } from '../../findings/advice.ts';
 import { linkedChecks, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { compareNames, type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
-import { rankOf, type Severity } from '../../findings/severity.ts';
-import { hiddenData } from '../../health/run/data-names.ts';
+import { rankOf } from '../../findings/severity.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { corosyncTable } from '../../health/run/read-corosync-addresses.ts';
 import { incompleteChecksOf, runResultsOf } from '../../health/run/run-results.ts';
-import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
-import { explainedBy, gapsOf, hidesProblem, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
+import { namesChecks } from '../../health/run/select-checks.ts';
+import { explainedBy, isReportedElsewhere, uncheckedRows } from '../../health/run/unchecked.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { names as namesTool, see, stepFor, type Words } from '../../util/words/phrase.ts';
@@ -30,14 +31,14 @@ import {
   type FindingRow,
   findingColumns,
   labelOf,
-  type RowContext,
   rowEach,
   textRows,
 } from './finding-rows.ts';
-import { countsOf, isComplete, notLookedAt } from './headline.ts';
+import { asksForGaps, countsOf, openingOf, type Question } from './headline.ts';
+import { healthGaps, ownGaps } from './health-gaps.ts';
+import type { Outcome } from './news-sentences.ts';
 import { datastoreTables } from './server-tables.ts';
-import { unansweredFirst, withoutUnanswered } from './unanswered.ts';
-import { type Outcome, verdictColumns, verdictRecord } from './verdict-record.ts';
+import { verdictColumns, verdictRecord } from './verdict-record.ts';
 import { unseenRows, viewSections, viewTables } from './view-tables.ts';
 
 export const healthOutput = {
@@ -78,20 +79,14 @@ const detailed = {
 };
 
 export interface HealthResult extends Outcome {
-  /** What is missing besides the data of single checks. */
-  readonly gaps: Gaps;
   readonly acceptedFault: string | undefined;
 }
 
-interface AnswerOptions extends CheckSelection {
-  readonly severity?: Severity | undefined;
+interface AnswerOptions extends Question {
   readonly ignored?: boolean | undefined;
-  readonly context: RowContext;
   readonly picksColumns: boolean;
-  /** Quotes the journal. */
-  readonly ongoingErrors?: string | undefined;
-  /** True if other pages cover other guests. */
-  readonly isPart?: boolean;
+  /** What the answer lacks besides the data of its checks. */
+  readonly gaps?: Gaps;
   /** Begins the sort key of each row. */
   readonly keyPrefix?: SortKey;
   readonly unfinished?: Paged<FindingRow>['unfinished'];
@@ -115,12 +110,17 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
   const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
+  const opening = openingOf(result, problems, showing);
+  const isAsked = asksForGaps(verdict, showing);
+  const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);
+  const counts = `${showing.isPart ? 'On this page: ' : ''}${countsOf(folds ? problems : groups, minimum, verdict)}`;
+  const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
-    broken: result.outages,
-    headline: unansweredFirst(result, headlineOf(result, folds ? problems : groups, showing)),
+    headline: opening.headline,
+    subline: sentences([opening.besides, hasCounts && counts]),
     sections: {
-      verdict: verdictRecord(result, problems, showing),
+      verdict: verdictRecord(result, opening, minimum),
       counts: countsRecord(verdict, minimum),
       findings: paged(rows, showing),
       incomplete_checks: uncheckedRows(incomplete),
@@ -131,7 +131,7 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
     // The Hidden lines name what a missing privilege hides, so the text needn't repeat it.
     inText: {
       ...(isDetailed && !picksColumns && { findings: paged(explainedRows(rowEach(groups), context, titleOf), showing) }),
-      incomplete_checks: uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)),
+      incomplete_checks: isAsked ? uncheckedRows(incomplete.filter(({ needs }) => needs === undefined)) : undefined,
     },
     inView: {
       ...viewSections(problems, verdict.accepted, context),
@@ -141,15 +141,12 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
       ongoing_errors: undefined,
     },
     kept: () => runResultsOf(result, (on) => labelOf(on, context)),
-    gaps: explainedBy(
-      'incomplete_checks says why',
-      mergeGaps(result.gaps, gapsOf(verdict.unchecked, hiddenData, result.gaps.hidden)),
-    ),
+    ...ownGaps(explainedBy('incomplete_checks says why', gaps), isAsked),
     notes: [
       ...showing.notes,
       ...acceptedNotes(showing.isPart ? [] : verdict.lapsed, result.acceptedFault, verdict.entries.skipped),
     ],
-    next: [...stepsFor(problems, showing), ...optionalSteps(verdict.findings), ...showing.next],
+    next: [...outageSteps(result.outages), ...stepsFor(problems, showing), ...optionalSteps(verdict.findings), ...showing.next],
   };
   if (!folds) return answer;
   const forms = () => everShorter(answer, problems, showing);
@@ -164,8 +161,8 @@ function paged(rows: readonly FindingRow[], { keyPrefix = [], unfinished }: Answ
 
 function stepsFor(problems: readonly FindingGroup<Problem>[], asked: AnswerOptions): readonly Words[] {
   const cause = worstCause(problems);
-  if (cause === undefined) return [];
-  const facts = problems[0]?.severity === 'info' ? undefined : factsStep(cause);
+  if (cause === undefined || problems[0]?.severity === 'info') return [];
+  const facts = factsStep(cause);
   // get_guest leads here with the vmid, and mustn't be led back to.
   const leadsBack = asked.vmid !== undefined && asked.area === undefined && namesTool(facts, 'get_guest');
   const toFacts = facts === undefined || leadsBack ? [] : [facts];
@@ -222,27 +219,4 @@ function acceptedRows({ accepted }: HealthVerdict) {
     ),
     reason: same[0].reason,
   }));
-}
-
-/** Maximum number of things that the headline names as not looked at. */
-const MAX_UNSEEN = 4;
-
-function headlineOf(result: HealthResult, rows: readonly FindingGroup[], showing: AnswerOptions): string {
-  const { severity: minimum = 'info', isPart: soFar = false, ongoingErrors } = showing;
-  const { verdict } = result;
-  const { run, total, unchecked, accepted } = verdict;
-  if (run.length === 0) return total <= 1 ? 'The check could not be run' : `None of the ${total} checks could be run`;
-  const grade = minimum === 'info' ? '' : ` ${minimum} or worse`;
-  const nothing = ongoingErrors === undefined ? `Nothing${grade} found` : `No findings${grade}`;
-  const none = isComplete(verdict) && !soFar ? nothing : `No findings${grade} in what could be checked`;
-  const partly = new Set(unchecked.filter((u) => !u.whole && hidesProblem(u)).map(({ check }) => check)).size;
-  return [
-    `${soFar ? 'On this page: ' : ''}${rows.length === 0 ? none : countsOf(rows, minimum)}`,
-    `${run.length} of ${total} checks run${partly === 0 ? '' : `, ${partly} of them incomplete`}`,
-    ongoingErrors !== undefined && 'errors keep coming in the journal',
-    accepted.length > 0 && `${accepted.length} accepted, not shown`,
-    notLookedAt(withoutUnanswered(result), MAX_UNSEEN),
-  ]
-    .filter(Boolean)
-    .join('; ');
 }

@@ -1,14 +1,10 @@
 /** The verdict as data for the view. check_health and the overview share it, so that their cards agree. */
 
 import { bool, extra, int, list, type RowOf, text } from '../../answer/spec.ts';
-import type { Outage } from '../../api/outage.ts';
-import type { Problem } from '../../findings/causes.ts';
-import type { FindingGroup } from '../../findings/groups.ts';
 import type { Severity } from '../../findings/severity.ts';
-import type { HealthVerdict } from '../../health/run/judge.ts';
-import { labelOf, type RowContext } from './finding-rows.ts';
-import { dataNotLookedAt, guestVerdictOf, isComplete, verdictOf } from './headline.ts';
-import { unansweredFirst } from './unanswered.ts';
+import { hidesProblem } from '../../health/run/unchecked.ts';
+import type { Opening } from './headline.ts';
+import { namesOf, type Outcome } from './news-sentences.ts';
 
 export const verdictColumns = {
   says: extra(text()),
@@ -21,42 +17,16 @@ export const verdictColumns = {
   cluster: extra(text()),
 };
 
-export interface Outcome {
-  readonly verdict: HealthVerdict;
-  readonly outages: readonly Outage[];
-  /** The name that the cluster gives itself. */
-  readonly cluster: string | undefined;
-}
-
-interface Asked {
-  readonly severity?: Severity | undefined;
-  readonly vmid?: number | undefined;
-  /** Adds its name to a guest's vmid. */
-  readonly context?: RowContext;
-}
-
-export function verdictRecord(
-  { verdict, cluster, ...outcome }: Outcome,
-  problems: readonly FindingGroup<Problem>[],
-  { severity = 'info', vmid, context }: Asked,
-): RowOf<typeof verdictColumns> {
-  const outages = outcome.outages.filter(({ isLag }) => isLag !== true);
-  const broken = [...outages.map(({ what }) => what), ...(verdict.run.length === 0 ? ['Nothing could be checked'] : [])];
-  const says =
-    vmid === undefined
-      ? verdictOf(problems, broken, context && ((on) => labelOf(on, context)))
-      : guestVerdictOf(problems, broken);
-  const isQuiet = problems.every(({ severity }) => severity === 'info');
-  // What couldn't be read stands right below the verdict, so it comes first only where that would be an all-clear.
-  const headline = isQuiet ? unansweredFirst({ verdict, outages }, says) : says;
+export function verdictRecord({ verdict, cluster }: Outcome, opening: Opening, minimum: Severity): RowOf<typeof verdictColumns> {
+  const open = verdict.unchecked.filter(hidesProblem);
   return {
-    says: headline,
-    all_clear: headline === says && broken.length === 0 && isQuiet,
-    min_severity: severity,
+    says: opening.says,
+    all_clear: opening.isAllClear,
+    min_severity: minimum,
     checks: verdict.total,
     run: verdict.run.length,
-    complete: isComplete(verdict),
-    not_looked_at: dataNotLookedAt(verdict),
+    complete: open.length === 0,
+    not_looked_at: namesOf(open.filter(({ isDown, skipped }) => isDown !== true && skipped !== 'asked')),
     cluster,
   };
 }

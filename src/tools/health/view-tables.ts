@@ -1,7 +1,7 @@
 /** The findings one by one, for the page, the cards and the report, which have room for all that a text leaves out. */
 
 import { bool, extra, int, list, table, text } from '../../answer/spec.ts';
-import { privilegesText, type Requirement } from '../../api/requirement.ts';
+import { privilegesText } from '../../api/requirement.ts';
 import { acceptLine } from '../../findings/accept-text.ts';
 import type { Accepted } from '../../findings/accepting.ts';
 import { adviceFor } from '../../findings/advice.ts';
@@ -11,10 +11,10 @@ import { evidenceByObject } from '../../findings/evidence.ts';
 import { type Finding, vmidsOf } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { bySeverity } from '../../findings/priority.ts';
-import type { Unchecked } from '../../health/engine/missing-data.ts';
+import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
+import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
-import { isAudit } from '../../pve/api/privileges.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stepFor, textFor } from '../../util/words/phrase.ts';
@@ -77,7 +77,7 @@ export function viewSections(groups: readonly FindingGroup<Problem>[], accepted:
       trouble: keyOf(group),
       id: group.check.id,
       severity: group.severity,
-      what: group.check.what,
+      what: whatHappenedTo(group.members),
     })),
     details: groups.flatMap((group) => {
       const own = group.members.flatMap(findingsOf).filter(({ check }) => check.id === group.check.id);
@@ -108,7 +108,7 @@ function detailOf({ check, finding, severity }: Found, context: RowContext) {
   const { why = '', command, change, next = '', remark = '' } = adviceFor(check, finding);
   return {
     check: check.id,
-    what: check.what,
+    what: whatHappened({ check, finding }),
     why: textFor(context.missing, why),
     severity,
     on: on.name,
@@ -147,19 +147,7 @@ export function unseenRows({ unchecked }: Pick<HealthVerdict, 'unchecked'>) {
       storages: all(({ places = [] }) => places.flatMap(({ storage = [] }) => storage)),
       privilege: needs && privilegesText(needs),
       paths: all((gap) => gap.needs?.path ?? []),
-      by_design: same.every(isOrdinary),
+      by_design: !same.some((gap) => isNews(gap)),
     };
   });
-}
-
-/** A gap is news unless something says that it is not. */
-function isOrdinary({ needs, skipped, isByDesign, isLate, whole }: Unchecked): boolean {
-  if (needs !== undefined) return !isRecommended(needs);
-  if (isLate === true) return false;
-  if (skipped !== undefined) return skipped !== 'budget';
-  return isByDesign === true && !whole;
-}
-
-function isRecommended({ privilege, or = [], and = [] }: Requirement): boolean {
-  return [privilege, ...or].some(isAudit) && and.every(isAudit);
 }

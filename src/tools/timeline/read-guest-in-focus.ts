@@ -65,5 +65,5 @@ async function readOnNode(
   const known = { guest: there, config, live: live.data, network: inside.data, needs: needs.data.list };
   const logged = await readLoggedGuest(call, digest, known);
   // A guest without an agent reports no addresses, which is no gap in a timeline.
-  return withGaps(logged.data, inside.isByDesign === true ? NO_GAPS : inside, live, needs, logged);
+  return withGaps(logged.data, inside.limits !== undefined ? NO_GAPS : inside, live, needs, logged);
 }

@@ -1,0 +1,82 @@
+import { describe, expect, test } from 'vitest';
+import { type Gaps, mergeGaps, NO_GAPS, type ReadProblem, truncationGaps, unreadGaps } from '../api/reading.ts';
+import type { Answer } from './answer.ts';
+import { mergeAnswers } from './merge-clusters.ts';
+import { newsFirst } from './news-first.ts';
+import { renderAnswer } from './render.ts';
+
+const options = { form: 'text', maxChars: 10_000, now: 0, redacted: 0, cursorFor: () => '' } as const;
+const answerWith = (gaps: Gaps, more: Partial<Answer> = {}) => newsFirst({ headline: 'Fine.', sections: {}, gaps, ...more });
+const linesOf = (answer: Answer) => renderAnswer({}, answer, options).text.split('\n');
+const hidden = (what: string, privilege: string, path = '/'): Gaps => ({
+  problems: [],
+  coverage: 'partial',
+  hidden: [{ what, privilege, path }],
+});
+const failed = (problem: Omit<ReadProblem, 'message'>): Gaps => ({
+  problems: [{ ...problem, message: 'no' }],
+  coverage: 'partial',
+  hidden: [],
+});
+
+const journal = hidden('the journal', 'Sys.Syslog');
+const older = truncationGaps(true, 'only 5 tasks were read', 'older tasks');
+const usual = mergeGaps(journal, hidden('settings', 'VM.Config.Options', '/vms/200'), older);
+const LAST = 'Not checked: older tasks; with this token, settings (200), the journal.';
+const nas = failed({ where: { node: 'pve1', storage: 'nas' }, kind: 'unreachable' });
+
+describe('standing gaps', () => {
+  test('share one last line, without privileges', () => {
+    expect(linesOf(answerWith(usual, { next: ['Rest.'] }))).toEqual(['Fine.', 'Next: Rest.', LAST]);
+  });
+
+  test('can be left out of the text, but not of the data', () => {
+    const answer = answerWith(usual, { aside: usual });
+    expect(linesOf(answer)).toEqual(['Fine.']);
+    expect(renderAnswer({}, answer, { ...options, form: 'structured' }).structured).toMatchObject({
+      coverage: 'partial',
+      coverage_why: 'only 5 tasks were read',
+      hidden: [{ privilege: 'VM.Config.Options' }, { privilege: 'Sys.Syslog' }],
+    });
+  });
+
+  test('are news if they were asked for', () => {
+    expect(linesOf(answerWith(journal, { asked: journal }))).toEqual([
+      "Fine. This token can't see the journal.",
+      'Hidden: the journal: needs Sys.Syslog on /',
+    ]);
+    expect(answerWith(older, { asked: older }).headline).toBe('Fine. This is incomplete: only 5 tasks were read.');
+  });
+});
+
+describe('news', () => {
+  const broken = { node: 'pve2', what: 'pve2 is not responding', next: 'Look.' };
+
+  test.each([
+    [nas, "Fine. Couldn't read storage nas."],
+    [failed({ where: { node: 'pve1' }, kind: 'timeout' }), "Fine. Couldn't read some data on pve1 in time."],
+    [failed({ where: { node: 'pve3' }, kind: 'node-unreachable', isOffline: true }), 'Fine. pve3 is offline.'],
+    [failed({ where: { node: 'pve2' }, kind: 'timeout', broken }), 'pve2 is not responding. Fine.'],
+    [hidden('guests', 'VM.Audit', '/vms'), 'Fine. This token has a limited view of guests.'],
+    [hidden('sync jobs', 'Remote.Audit'), "Fine. This token can't see sync jobs."],
+    [unreadGaps(true, 'a log is missing'), 'Fine. This is incomplete: a log is missing.'],
+    [{ ...unreadGaps(true, '3 are left'), isLate: true as const }, 'Fine. Time ran out before everything was read.'],
+  ])("is in the first line, and can't be set aside (%#)", (news, first) => {
+    const lines = linesOf(answerWith(mergeGaps(usual, news), { aside: news }));
+    expect([lines[0], lines.at(-1)]).toEqual([first, LAST]);
+  });
+
+  test('includes a gap without a reason', () => {
+    expect(answerWith({ ...NO_GAPS, coverage: 'unknown' }).headline).toContain('may be incomplete');
+  });
+
+  test('is not repeated if the headline has it', () => {
+    expect(linesOf(answerWith(nas, { said: nas }))).toEqual(['Fine.', 'Problem: pve1/nas (unreachable): no']);
+  });
+
+  test('stays in the first line among many clusters, which share the last', () => {
+    const parts = Array.from({ length: 50 }, (_, at) => ({ cluster: `c${at}`, answer: answerWith(at === 7 ? nas : usual) }));
+    const lines = linesOf(mergeAnswers({}, parts));
+    expect([lines[0], lines.at(-1)]).toEqual(['50 clusters, each summed up in a note. Some data of c7 is missing.', LAST]);
+  });
+});

@@ -1,0 +1,79 @@
+/** Sorts an answer's gaps into news, which belongs in its first line, and standing gaps, which share its last. */
+
+import { deniedAsHidden, type Gaps, type Hidden, isLimit, type Limit, NO_GAPS } from '../api/reading.ts';
+import { isStanding } from '../api/standing.ts';
+import { unique } from '../util/collections/unique.ts';
+import type { Answer } from './answer.ts';
+import { groupHidden } from './gap-groups.ts';
+import { shortList } from './units.ts';
+
+export type AnswerGaps = Pick<Answer, 'gaps' | 'asked' | 'aside' | 'subject'>;
+
+interface Weighed {
+  readonly news: Gaps;
+  /** The words of the `Not checked:` line, if there is one. */
+  readonly standing: string | undefined;
+}
+
+export function weighGaps({ gaps, asked = NO_GAPS, aside = NO_GAPS, subject }: AnswerGaps): Weighed {
+  const { why = [], limits = [] } = gaps;
+  const [isAsked, isAside] = [hiddenIn(asked), hiddenIn(aside)];
+  const isUsual = (needs: Hidden): boolean => isStanding({ needs, isAsked: isAsked(needs) });
+  const usual = why.filter((clause) => isStanding({ isLimit: isLimit(gaps, clause), isAsked: asked.why?.includes(clause) }));
+  const hidden = gaps.hidden.filter((needs) => isUsual(needs) && !isAside(needs));
+  const reached = limits.filter((limit) => limit.why === undefined || usual.includes(limit.why));
+  const bearing = reached.filter(({ what }) => !aside.limits?.some((other) => other.what === what));
+  return {
+    news: without(gaps, { ...NO_GAPS, hidden: gaps.hidden.filter(isUsual), why: usual }),
+    standing: standingText([...bearing, ...asLimits(hidden, subject?.id)]),
+  };
+}
+
+export function hasNews(gaps: Gaps): boolean {
+  const { news } = weighGaps({ gaps: deniedAsHidden(gaps) });
+  return news.coverage !== 'complete' || countOf(news) > 0;
+}
+
+/** The gaps that aren't among `others`. */
+export function without(gaps: Gaps, others: Gaps): Gaps {
+  const failed = new Set(others.problems.map(({ where, kind }) => JSON.stringify([where, kind])));
+  const isAmong = hiddenIn(others);
+  const why = gaps.why?.filter((clause) => !others.why?.includes(clause)) ?? [];
+  const rest = {
+    coverage: gaps.coverage,
+    isLate: gaps.isLate,
+    problems: gaps.problems.filter(({ where, kind }) => !failed.has(JSON.stringify([where, kind]))),
+    hidden: gaps.hidden.filter((needs) => !isAmong(needs)),
+    why: why.length === 0 ? undefined : why,
+  };
+  // Coverage that is incomplete for no given reason stays so.
+  return countOf(rest) === 0 && countOf(gaps) > 0 ? NO_GAPS : rest;
+}
+
+function countOf({ problems, hidden, why = [] }: Gaps): number {
+  return problems.length + hidden.length + why.length;
+}
+
+/** Goes by the privilege, because the data may have been given another name on its way. */
+function hiddenIn(gaps: Gaps): (needs: Hidden) => boolean {
+  const keyOf = ({ privilege, or, and, path, cluster }: Hidden): string => JSON.stringify([privilege, or, and, path, cluster]);
+  const keys = new Set(deniedAsHidden(gaps).hidden.map(keyOf));
+  return (needs) => keys.has(keyOf(needs));
+}
+
+/** @param own the guest that the answer is about, which needs no naming */
+function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly Limit[] {
+  return groupHidden(hidden).map(({ what, paths }) => {
+    const vmids = paths.flatMap((path) => /^\/vms\/(\d+)$/.exec(path)?.[1] ?? []).filter((vmid) => vmid !== own);
+    return { what: vmids.length === paths.length ? `${what} (${shortList(vmids)})` : what, isOfToken: true };
+  });
+}
+
+/** Names no privilege, which would read as advice to grant it. */
+function standingText(limits: readonly Limit[]): string | undefined {
+  const listed = (those: readonly Limit[]): string => unique(those.flatMap(({ what }) => what ?? [])).join(', ');
+  const ours = listed(limits.filter(({ isOfToken }) => !isOfToken));
+  const ofToken = listed(limits.filter(({ isOfToken }) => isOfToken));
+  if (ofToken === '') return ours === '' ? undefined : `${ours}.`;
+  return ours === '' ? `${ofToken} (hidden from this token).` : `${ours}; with this token, ${ofToken}.`;
+}

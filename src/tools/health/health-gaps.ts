@@ -1,0 +1,88 @@
+/** Turns what the checks did without into the gaps of check_health and the overview. */
+
+import type { Answer } from '../../answer/answer.ts';
+import { formatDuration, inSentence } from '../../answer/units.ts';
+import { type Gaps, type Limit, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
+import { RECENT_S } from '../../health/engine/define-fact.ts';
+import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
+import type { ReusedData } from '../../health/engine/read-facts.ts';
+import { hiddenData, missingData } from '../../health/run/data-names.ts';
+import type { Examination } from '../../health/run/examine.ts';
+import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../../health/run/unchecked.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { namesOf, type Outcome } from './news-sentences.ts';
+
+/** @param isAsked true if the call named its checks. A table then says what each of them lacked. */
+export function healthGaps({ gaps, verdict: { unchecked } }: Outcome, isAsked = false): Gaps {
+  const reported = mergeGaps(gaps, gapsOf(unchecked, hiddenData, gaps.hidden));
+  if (isAsked) return reported;
+  const unexplained = unchecked.filter((gap) => isNews(gap) && !isReportedElsewhere(gap));
+  const reasons = [...groupBy(unexplained, ({ why }) => String(why))].map(([why, same]) => {
+    const names = inSentence(namesOf(same), 'and', 3);
+    return unreadGaps(true, names === '' ? why : `${names}: ${why}`);
+  });
+  const standing = unchecked.filter((gap) => !isNews(gap) && gap.skipped !== 'asked');
+  return mergeGaps(reported, ...reasons, { ...NO_GAPS, limits: limitsOf(standing) });
+}
+
+/** A health check words its outages and news itself, and its limits name what is hidden. */
+export function ownGaps(gaps: Gaps, isAsked = false): Pick<Answer, 'gaps' | 'said' | 'asked' | 'aside' | 'broken'> {
+  const hidden = { ...NO_GAPS, hidden: gaps.hidden };
+  return { gaps, said: gaps, asked: isAsked ? hidden : undefined, aside: hidden, broken: [] };
+}
+
+/** Saved reports know data by its name, so that can't change where it would mislead here. */
+const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['available updates', 'the full list of updates'],
+  ['whether logged backups still exist', 'whether logged backups still exist and pass verification'],
+]);
+
+function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
+  const spared = unique(standing.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
+  const ours = standing.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
+  const denied = standing.filter(({ needs }) => needs !== undefined);
+  const limit = (name: string): Limit => ({ what: CLEARER_NAMES.get(name) ?? name });
+  return [
+    ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
+    ...ours.map(nameOf).map(limit),
+    ...missingData(denied).map((name) => ({ ...limit(name), isOfToken: true })),
+  ];
+}
+
+/** The reason is given only where nothing else says which part is missing. */
+function nameOf(gap: Unchecked): string {
+  const { skipped, what = 'some data', why, isUnread, nodes, places } = gap;
+  if (places !== undefined) return missingData([gap])[0] ?? what;
+  const isUsual = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
+  if (!isUsual) return `${what} (${why})`;
+  return isUnread ? what : `${what} (partly)`;
+}
+
+/** Why the journal is closed to this call, if its checks would have read it. */
+export function whyNoJournal({ facts }: Examination): string | undefined {
+  return facts.journal.omissions.find(({ skipped }) => skipped === 'absent')?.why.toString();
+}
+
+/** Keeps an answer from reading as if the nodes' journals had been searched. */
+export function journalGaps(call: Call, examination: Examination): Gaps {
+  if (whyNoJournal(examination) === undefined) return NO_GAPS;
+  return { ...NO_GAPS, limits: [{ what: 'the journal', isOfToken: call.journal === 'allowed' }] };
+}
+
+/** The same for the view's table of what wasn't checked. */
+export function unseenJournal(examination: Examination) {
+  const why = whyNoJournal(examination);
+  return why === undefined ? [] : [{ what: ['the journal'], why, by_design: true }];
+}
+
+/** Says how old the remembered data is. */
+export function ageNote(remembered: readonly ReusedData[]): readonly string[] {
+  const ages = [...groupBy(remembered, ({ age }) => age > RECENT_S)].map(([isOld, same]) => {
+    const what = inSentence([...new Set(same.flatMap(({ what }) => what ?? []))], 'and', 2);
+    const age = formatDuration(Math.max(...same.map(({ age }) => age)));
+    return `${what} up to ${age} ago${isOld ? ' (deep=true reads them again)' : ''}`;
+  });
+  return ages.length === 0 ? [] : [`Read earlier: ${ages.join('; ')}.`];
+}
