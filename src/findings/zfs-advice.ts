@@ -2,9 +2,18 @@
 
 import type { StateAdvice } from './finding.ts';
 
+/** The installers of both products call it this. */
+const BOOT_POOL = 'rpool';
+
 /** Whether a pool in this state can be neither read nor written. */
-function hasStopped(health: string | undefined): boolean {
+export function hasStopped(health: string | undefined): boolean {
   return health === 'SUSPENDED' || health === 'FAULTED' || health === 'UNAVAIL';
+}
+
+/** ZFS rebuilds only its own partition, so the pool looks healthy although the node can't boot from the new disk. */
+export function withBootStep(remark: string, pool: string | undefined): string {
+  if (pool !== BOOT_POOL) return remark;
+  return `${remark}; a new disk must also be made bootable, with a copy of the partition table before it joins the pool and with proxmox-boot-tool (see "Changing a failed bootable device" in Proxmox's manual)`;
 }
 
 /** Undefined unless the pool has stopped. What a running pool needs depends on its devices. */
@@ -14,6 +23,6 @@ export function stoppedPoolAdvice(health: string | undefined): StateAdvice | und
   const remark =
     health === 'FAULTED'
       ? "check that all its disks are connected, and don't replace or wipe any; copy them before you try a recovery that ZFS suggests"
-      : "reconnect its disks, then resume the pool; don't replace or wipe any, as they hold the only copy";
+      : "reconnect its disks, resume the pool with zpool clear, and scrub it, twice if it still lists errors; don't replace or wipe any disk, as they hold the only copy";
   return { why, remark, stopsWrites: 'all' };
 }

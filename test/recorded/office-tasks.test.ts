@@ -58,7 +58,7 @@ test.each([
 test('a token that sees only some replicated guests learns that its own job fails', async () => {
   expect(await ask(two, 'list_replication', {}, 'jobs')).toMatchObject([{ job: '502-0', state: 'failing', failures: 439 }]);
   expect(await ask(two, 'check_health', { check: ['R01'] }, 'findings')).toMatchObject([
-    { severity: 'critical', remark: expect.stringMatching(/re-create the whole job 502-0$/) },
+    { severity: 'critical', remark: expect.stringMatching(/only then remove the named volumes from the target/) },
   ]);
 });
 

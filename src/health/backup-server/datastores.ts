@@ -1,6 +1,7 @@
 import { counted, formatBytes, fullText } from '../../answer/units.ts';
 import { related } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import { DATASTORE_FILLING } from '../../findings/space-advice.ts';
 import { type Loss, lossIn, lossQuestion, lossText } from '../../models/backup-server/lost-backups.ts';
 import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
@@ -54,8 +55,7 @@ export const datastoreChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Datastore filling up',
     why: 'once it is full, backups fail, and so does the garbage collection that would free space',
-    remark:
-      'prune, which deletes older backups for good, then run garbage collection; it frees only what has been unused for 24 h 5 min',
+    remark: DATASTORE_FILLING.remark,
     parts: ['datastores'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
     quotesNothing: true,

@@ -1,9 +1,12 @@
 import { formatBytes, formatDuration, shareOf } from '../../answer/units.ts';
-import { stoppedPoolAdvice } from '../../findings/zfs-advice.ts';
+import { stoppedPoolAdvice, withBootStep } from '../../findings/zfs-advice.ts';
 import { isSameFileSystem } from '../../pbs/datastores/read-space.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { ServerCheck } from './check.ts';
+
+const POOL_DEGRADED =
+  "see in the pool's status on the backup server which disk is affected; reconnect it and bring it online, or replace it if it is dead; remove no disk during the resilver, and then reset the error counts with zpool clear";
 
 export const hostChecks: readonly ServerCheck[] = [
   {
@@ -13,8 +16,7 @@ export const hostChecks: readonly ServerCheck[] = [
     what: "Backup server's ZFS pool is not healthy",
     why: 'another failure could take the backups with it',
     command: 'zpool status -v',
-    remark:
-      "read in the pool's status on the backup server which disk is affected and what ZFS advises; remove no disk during a resilver",
+    remark: POOL_DEGRADED,
     parts: ['host'],
     quotesNothing: true,
     reads: [],
@@ -22,7 +24,14 @@ export const hostChecks: readonly ServerCheck[] = [
       (host?.zfsPools ?? []).flatMap(({ name, health }) =>
         health === 'ONLINE' || health === 'unknown'
           ? []
-          : [{ on: `pool ${name}`, evidence: `the pool is ${health}`, ...stoppedPoolAdvice(health) }],
+          : [
+              {
+                on: `pool ${name}`,
+                evidence: `the pool is ${health}`,
+                remark: withBootStep(POOL_DEGRADED, name),
+                ...stoppedPoolAdvice(health),
+              },
+            ],
       ),
   },
   {

@@ -1,15 +1,22 @@
 import { counted, shortList } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Finding, type FindingTarget, onDisk, onNode, onPart, related, type StateAdvice } from '../../findings/finding.ts';
+import { withBootStep } from '../../findings/zfs-advice.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import { missingDevices } from '../../pve/nodes/read-lvm.ts';
-import { loadOnDisk, loadOnPool } from '../../pve/storage-map/storage-map.ts';
+import { isSystemPool, type Load, loadOnDisk, loadOnPool } from '../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { withLoad } from '../storage/storage-users.ts';
 import { blamesCable, type DiskVerdict, judgeDisk } from './disk-health.ts';
 import { undecidedWearText, weighWear } from './disk-wear.ts';
 import { faultText, judgePool } from './zfs-health.ts';
+
+const REPLACE =
+  'make sure that what it holds is backed up, then replace the disk, and keep the old one until the new one has all the data';
+const WATCH =
+  "make sure that what it holds is backed up, and replace the disk if the counts rise; if they don't, accept this finding, as most are never reset";
+const CHECK_CABLE = 'the counter is never reset; if it rises, check the cable, the backplane and the controller';
 
 const WEAR_UNKNOWN: StateAdvice = {
   why: "its wear attributes contradict each other or don't count, so it could wear out unnoticed here",
@@ -25,7 +32,7 @@ export const diskChecks: readonly Check[] = [
     what: 'Disk failing',
     headline: 'Disk <name> on <node> is failing',
     why: 'its own SMART check reports failure: replace it soon',
-    remark: 'make sure that what it holds is backed up, then replace the disk',
+    remark: REPLACE,
     command: 'ssh <node> smartctl -a <name>',
     needs: ['disks'],
     uses: ['smart', 'zfsPools', 'storageMap'],
@@ -45,7 +52,7 @@ export const diskChecks: readonly Check[] = [
             modelOf(one.disk),
             ...role,
           ].join(', ');
-          return withLoad({ on: one.on, evidence }, load);
+          return withLoad({ on: one.on, evidence, remark: forDiskWith(load, REPLACE) }, load);
         }),
   }),
   limitCheck({
@@ -54,19 +61,22 @@ export const diskChecks: readonly Check[] = [
     severity: 'critical',
     what: 'Disk worn out',
     why: 'it has used up most or all of its rated write endurance',
-    remark: 'order a replacement, and swap the disk before it fails',
+    remark: REPLACE,
     command: 'ssh <node> smartctl -a <name>',
     needs: ['disks'],
     uses: ['smart', 'storageMap'],
     limits: ['wear-warning', 'wear-critical'],
     measure: ({ disks, smart, storageMap }) =>
-      judged(disks, smart).map(({ on, node, disk, lifeLeft }) => ({
-        on,
-        causedBy: related({ check: 'PVE-D01', name: on.name }),
-        share: lifeLeft === undefined ? undefined : 1 - lifeLeft,
-        of: withLoad({ on, evidence: `its rated life used, ${modelOf(disk)}` }, storageMap && loadOnDisk(storageMap, node, disk))
-          .evidence,
-      })),
+      judged(disks, smart).map(({ on, node, disk, lifeLeft }) => {
+        const load = storageMap && loadOnDisk(storageMap, node, disk);
+        return {
+          on,
+          causedBy: related({ check: 'PVE-D01', name: on.name }),
+          share: lifeLeft === undefined ? undefined : 1 - lifeLeft,
+          of: withLoad({ on, evidence: `its rated life used, ${modelOf(disk)}` }, load).evidence,
+          remark: forDiskWith(load, REPLACE),
+        };
+      }),
   }),
   defineCheck({
     id: 'PVE-D06',
@@ -76,7 +86,7 @@ export const diskChecks: readonly Check[] = [
     what: 'Disk has errors, although it passes its SMART check',
     headline: 'Disk <name> on <node> has errors',
     why: 'most disks still say PASSED shortly before they fail',
-    remark: 'make sure that what it holds is backed up, and replace the disk if the counts rise',
+    remark: WATCH,
     command: 'ssh <node> smartctl -a <name>',
     needs: ['smart'],
     uses: ['zfsPools', 'storageMap'],
@@ -87,19 +97,15 @@ export const diskChecks: readonly Check[] = [
         .flatMap((one): readonly Finding[] => {
           const { on, signs } = one;
           const inPools = poolFaults(one, zfsPools);
-          const remark = blamesCable(one)
-            ? 'the counter is never reset; if it rises, check the cable, the backplane and the controller'
-            : undefined;
+          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
+          const remark = blamesCable(one) ? CHECK_CABLE : forDiskWith(load, WATCH);
           // Even a low count matters if ZFS has trouble with the same disk.
           const alarms = signs.filter(({ severity }) => severity !== 'info');
           const faults = alarms.length === 0 && inPools.length > 0 ? signs : alarms;
           const mild = signs.filter((sign) => !faults.includes(sign)).map(({ text }) => text);
           if (faults.length === 0) return [{ on, evidence: mild.join(', '), severity: 'info', remark }];
           const severity = signs.some((sign) => sign.severity === 'critical') ? 'critical' : 'warning';
-          const advice = {
-            remark: severity === 'critical' ? 'make sure that what it holds is backed up, then replace the disk' : remark,
-          };
-          const load = storageMap && loadOnDisk(storageMap, one.node, one.disk);
+          const advice = { remark: severity === 'critical' ? forDiskWith(load, REPLACE) : remark };
           return faults.map(({ what, text }) =>
             withLoad({ on, fault: what, evidence: [text, ...mild, ...inPools].join('; '), severity, ...advice }, load),
           );
@@ -150,7 +156,8 @@ export const diskChecks: readonly Check[] = [
     hasSeveralFaults: true,
     what: 'Volume group has lost a disk',
     why: "volumes that lie on the missing disk can't be read, and mirrored ones have no redundancy",
-    remark: 'reconnect the missing disk or, if it is dead, replace it and rebuild or restore the volumes that were on it',
+    remark:
+      'reconnect the missing disk and activate its volumes; only if it is dead, replace it, rebuild or restore those volumes, and then remove it from the group, which gives up its data for good',
     command: 'ssh <node> lvs -a -o +devices <name>',
     needs: ['volumeGroups'],
     uses: ['storageMap'],
@@ -170,6 +177,13 @@ export const diskChecks: readonly Check[] = [
       ),
   }),
 ];
+
+/** Adds what else it takes to replace a disk that holds the node's system. */
+function forDiskWith(load: Load | undefined, remark: string): string {
+  const system = load?.pools.find(isSystemPool);
+  if (system?.kind !== 'volume group') return withBootStep(remark, system?.name);
+  return `${remark}; if the node boots from it, a new disk needs its boot partitions and boot loader too`;
+}
 
 interface JudgedDisk extends DiskVerdict {
   readonly node: string;

@@ -1,6 +1,7 @@
 /** Judges a ZFS pool. ZFS calls a pool ONLINE as long as it has all its data disks, whatever else is wrong. */
 
 import { inSentence, sum } from '../../answer/units.ts';
+import { hasStopped } from '../../findings/zfs-advice.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -9,7 +10,7 @@ export interface ZfsVerdict {
   /** The pool's state, unless it is ONLINE. */
   readonly badState: string | undefined;
   readonly resilvering: boolean;
-  /** What ZFS says about data that it couldn't repair, e.g. `2 data errors`. */
+  /** What ZFS says about data that it couldn't read, e.g. `2 data errors`. In a pool that has stopped, that proves nothing. */
   readonly dataErrors: string | undefined;
   /** Devices that aren't online or have errors, and spares that are in use or unusable. */
   readonly faults: readonly ZfsDevice[];
@@ -22,10 +23,18 @@ export function judgePool({ health, detail }: ZfsPool): ZfsVerdict {
   return {
     badState: health === 'ONLINE' ? undefined : health,
     resilvering: /^resilver (?:\(\S+\) )?in progress/.test(detail?.scan ?? ''),
-    dataErrors: /^(?:\d+ data errors?|Permanent errors)/.exec(detail?.errors ?? '')?.[0],
+    dataErrors: hasStopped(health) ? undefined : /^(?:\d+ data errors?|Permanent errors)/.exec(detail?.errors ?? '')?.[0],
     faults: tree.flatMap((top) => top.children.flatMap(faultsIn)),
     unprotected: unprotectedIn(tree),
   };
+}
+
+export function stateInWords(state: string): string {
+  return state === 'UNAVAIL' ? 'unavailable' : state.toLowerCase();
+}
+
+export function scrubFoundDamage({ detail }: ZfsPool): boolean {
+  return /scrub repaired .* with [1-9]\d* errors/.test(detail?.scan ?? '');
 }
 
 function faultsIn(device: ZfsDevice): readonly ZfsDevice[] {

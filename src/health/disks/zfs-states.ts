@@ -1,46 +1,47 @@
-/** The states that a ZFS pool's findings can be in, each with its advice. */
+/** The states that a ZFS pool's findings can be in. Each advice begins with the harmless step, and ends with the one that clears it. */
 
 import type { Change, StateAdvice } from '../../findings/finding.ts';
-import { stoppedPoolAdvice } from '../../findings/zfs-advice.ts';
+import { stoppedPoolAdvice, withBootStep } from '../../findings/zfs-advice.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { expansionOf, isExpendable, judgePool } from './zfs-health.ts';
+import { expansionOf, isExpendable, judgePool, scrubFoundDamage } from './zfs-health.ts';
 
 const RESUME: Change = {
   steps: ['ssh <node> zpool clear <name>'],
-  risk: 'This resumes the pending writes and resets the error counts. It works only once the disks are back; if it hangs, reboot the node',
+  risk: "This resumes the pending writes and resets the error counts, once the disks are back. If it hangs, it takes a reboot, which stops the node's guests and loses those writes",
 };
 
+const SCRUB_AND_CLEAR: Change = {
+  steps: ['ssh <node> zpool scrub -w <name>', 'ssh <node> zpool clear <name>'],
+  risk: "The scrub can slow the guests down for hours. The second command erases the error counts, so run it only if they haven't grown",
+};
+
+const BACKUPS = 'make sure that your backups are current';
+const CLEAR = 'reset the error counts with zpool clear';
 const REDUCED = 'redundancy is reduced or lost: the next disk failure may destroy data';
 
-const RESILVERING: StateAdvice = {
-  why: REDUCED,
-  remark: 'make sure that your backups are current, and let the resilver finish before you remove any disk',
-};
+const RESILVERING = `${BACKUPS}, and let the resilver finish before you remove any disk; then ${CLEAR}`;
+const SPARE_IN_USE = `check the disk that the spare stands in for: if it is sound, bring it online and detach the spare after the resilver, and otherwise replace or detach that disk; then ${CLEAR}`;
+const MISSING = `${BACKUPS}, then reconnect the missing disk and bring it back with zpool online; replace it only if it is dead, and leave the others in place; after the resilver, ${CLEAR}`;
 
 const EXPENDABLE: StateAdvice = {
   why: 'the pool keeps its data without this log, cache or spare device, but may be slower or less protected',
-  remark: 'check that device and its cable; if it is dead, replace it or remove it from the pool',
-};
-
-const LOST: StateAdvice = {
-  why: REDUCED,
-  remark: 'make sure that your backups are current, then reconnect or replace the failed disk',
+  remark: `check that device and its cable, bring it online and ${CLEAR}; if it is dead, replace it or remove it from the pool`,
 };
 
 /** By the state of a disk that holds data. With several, the first row that fits decides. */
-const BY_DISK_STATE: readonly (readonly [string, StateAdvice])[] = [
-  ['FAULTED', LOST],
-  ['UNAVAIL', LOST],
-  ['REMOVED', LOST],
-  ['OFFLINE', { why: REDUCED, remark: 'the disk was taken offline: bring it back online, or finish replacing it' }],
-  [
-    'DEGRADED',
-    {
-      why: 'a disk has had too many errors, but is still in use and may hold the only good copy of some data',
-      remark:
-        'make sure that your backups are current, and check the cables and memory; if you replace the disk, leave it connected until the resilver has finished',
-    },
-  ],
+const BY_DISK_STATE: readonly { readonly state: string; readonly why?: string; readonly remark: string }[] = [
+  { state: 'UNAVAIL', remark: MISSING },
+  { state: 'REMOVED', remark: MISSING },
+  {
+    state: 'FAULTED',
+    remark: `${BACKUPS}, then check the faulted disk's cable and SMART values; if it is sound, bring it back with zpool clear and scrub the pool, and otherwise replace only that disk`,
+  },
+  { state: 'OFFLINE', remark: 'the disk was taken offline: bring it back with zpool online, or finish replacing it' },
+  {
+    state: 'DEGRADED',
+    why: 'a disk has had too many errors, but is still in use and may hold the only good copy of some data',
+    remark: `${BACKUPS}, check the cables and memory, scrub the pool, and ${CLEAR}; if errors return, replace the disk, but leave it connected until the resilver has finished`,
+  },
 ];
 
 /** For a pool that isn't ONLINE. Empty if its devices don't show what is wrong. */
@@ -48,27 +49,62 @@ export function unhealthyPoolAdvice(pool: ZfsPool): StateAdvice {
   const stopped = stoppedPoolAdvice(pool.health);
   if (stopped !== undefined) return { ...stopped, change: pool.health === 'FAULTED' ? undefined : RESUME };
   const { resilvering, faults } = judgePool(pool);
-  if (resilvering) return RESILVERING;
+  if (resilvering) return { why: REDUCED, remark: withBootStep(RESILVERING, pool.name) };
   const disks = faults.filter(({ children }) => children.length === 0);
   const withData = disks.filter((disk) => !isExpendable(pool, disk));
+  const spares = disks.filter(({ state }) => state === 'INUSE');
+  if (spares.length > 0 && spares.length === withData.length) return spareAdvice(pool);
   if (disks.length > 0 && disks.length === faults.length && withData.length === 0) return EXPENDABLE;
-  return BY_DISK_STATE.find(([wanted]) => withData.some(({ state }) => state === wanted))?.[1] ?? {};
+  const row = BY_DISK_STATE.find(({ state }) => withData.some((disk) => disk.state === state));
+  return row === undefined ? {} : { why: row.why ?? REDUCED, remark: withBootStep(row.remark, pool.name) };
 }
 
-/** For a device with faults in a pool that is ONLINE. Empty for a data disk, which the check's own advice is about. */
+function spareAdvice({ name }: ZfsPool): StateAdvice {
+  return { why: "a spare stands in for another disk, and can't replace a further one", remark: withBootStep(SPARE_IN_USE, name) };
+}
+
+export const DISK_HAS_ERRORS = `check the disk's SMART values and its cable, and scrub the pool; if the errors stop growing, ${CLEAR}, and otherwise replace the disk, leaving it connected until the resilver has finished`;
+
+/** For a device with faults in a pool that is ONLINE. */
 export function deviceAdvice(pool: ZfsPool, device: ZfsDevice): StateAdvice {
-  if (judgePool(pool).resilvering) return { remark: RESILVERING.remark };
-  if (device.state === 'INUSE')
-    return {
-      why: "it stands in for another disk, and can't replace a further one",
-      remark: 'check the disk that it stands in for, then detach one of the two',
-    };
+  if (judgePool(pool).resilvering) return { remark: withBootStep(RESILVERING, pool.name) };
+  if (device.state === 'INUSE') return spareAdvice(pool);
   if (device.children.length > 0)
     return {
       why: "ZFS can't tell which disk returned the bad data; the memory or the controller may be at fault",
-      remark: 'scrub the pool, and check the memory, the controller and the cables before you replace any disk',
+      remark: `check the memory, the controller and the cables before you replace any disk, and scrub the pool; if the errors stop growing, ${CLEAR}`,
+      change: SCRUB_AND_CLEAR,
     };
-  return isExpendable(pool, device) ? EXPENDABLE : {};
+  if (isExpendable(pool, device)) return EXPENDABLE;
+  return { remark: withBootStep(DISK_HAS_ERRORS, pool.name), change: SCRUB_AND_CLEAR };
+}
+
+/** ZFS lists every read that has failed since the last scrub but one, even if its disk was only unplugged. */
+export const FAILED_READS = {
+  why: 'some data could not be read; it may be damaged, or its disk may only have been away',
+  remark: `make sure that all disks are connected, and scrub the pool, twice if it still lists errors; only what is listed after that needs its backup; then ${CLEAR}`,
+} as const;
+
+const DAMAGED: StateAdvice = {
+  happened: "ZFS pool has data that it can't repair",
+  why: 'a scrub found no good copy of some data in the listed files or guest disks',
+  remark: `check the disks, cables and memory, and save what is newer than your backup; restore only the listed files or guest disks, then delete the damaged ones and their snapshots; scrub twice, and ${CLEAR}`,
+};
+
+export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
+  // A disk that is out may hold the good copy.
+  const isDiskOut = judgePool(pool).faults.some(
+    (device) => !isExpendable(pool, device) && device.state !== 'ONLINE' && device.state !== 'DEGRADED',
+  );
+  return scrubFoundDamage(pool) && !isDiskOut ? DAMAGED : FAILED_READS;
+}
+
+/** What to do first about a pool's faults. Empty if it has none. */
+export function poolAdvice(pool: ZfsPool): StateAdvice {
+  const { badState, dataErrors, faults } = judgePool(pool);
+  if (dataErrors !== undefined) return dataErrorAdvice(pool);
+  if (badState !== undefined) return unhealthyPoolAdvice(pool);
+  return faults[0] === undefined ? {} : deviceAdvice(pool, faults[0]);
 }
 
 /** For a pool that is filling up. An expansion adds its space only when it has finished. */

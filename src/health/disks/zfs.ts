@@ -1,5 +1,7 @@
 import { formatDuration } from '../../answer/units.ts';
-import { type Finding, onPart, type StateAdvice } from '../../findings/finding.ts';
+import { type Finding, type FindingTarget, onPart, type StateAdvice } from '../../findings/finding.ts';
+import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
+import { hasStopped, withBootStep } from '../../findings/zfs-advice.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
@@ -8,8 +10,18 @@ import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
 import { withLoad } from '../storage/storage-users.ts';
-import { deviceName, faultText, judgePool, lastScan, type ZfsVerdict } from './zfs-health.ts';
-import { deviceAdvice, fullPoolAdvice, unhealthyPoolAdvice } from './zfs-states.ts';
+import { deviceName, faultText, judgePool, lastScan, stateInWords, type ZfsVerdict } from './zfs-health.ts';
+import {
+  DISK_HAS_ERRORS,
+  dataErrorAdvice,
+  deviceAdvice,
+  FAILED_READS,
+  fullPoolAdvice,
+  unhealthyPoolAdvice,
+} from './zfs-states.ts';
+
+const MAKE_MIRROR =
+  'keep your backups current and that disk connected, and make it a mirror by giving it an empty second disk with zpool attach';
 
 export const zfsChecks: readonly Check[] = [
   defineCheck({
@@ -29,7 +41,7 @@ export const zfsChecks: readonly Check[] = [
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const advice: StateAdvice = {
-          headline: `ZFS pool <name> is ${badState === 'UNAVAIL' ? 'unavailable' : badState.toLowerCase()}`,
+          headline: `ZFS pool <name> is ${stateInWords(badState)}`,
           ...unhealthyPoolAdvice(pool),
         };
         const devices = faults.map((device) => ({ ...deviceFault(node, device, disks, `${state}: `), ...advice }));
@@ -45,8 +57,7 @@ export const zfsChecks: readonly Check[] = [
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
-    remark:
-      'delete snapshots and disks that you no longer need, or enlarge the pool with larger disks or a whole mirror or RAIDZ group; a single added disk has no redundancy',
+    remark: `${FREE_ZFS_SPACE}; or enlarge the pool with larger disks or a whole mirror or RAIDZ group, as a single added disk has no redundancy`,
     command: 'ssh <node> zfs list -o space -r <name>',
     needs: ['zfsPools'],
     uses: ['storageOutlooks'],
@@ -79,19 +90,19 @@ export const zfsChecks: readonly Check[] = [
     area: 'disks',
     severity: 'critical',
     hasSeveralFaults: true,
-    what: "ZFS pool has data that it can't repair",
-    why: 'the affected files or guest disks are damaged and must be restored from a backup',
-    remark: 'restore the damaged files or disks from a backup, check the disks and memory, and scrub the pool',
+    what: 'ZFS pool has data errors',
+    ...FAILED_READS,
     command: 'ssh <node> zpool status -v <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
     reads: ['errors'],
+    unknown: (facts) => poolsThat(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
-      eachPool(facts, ({ node, dataErrors, faults, disks }) => {
+      eachPool(facts, ({ node, pool, dataErrors, faults, disks }) => {
         if (dataErrors === undefined) return [];
         // A new disk doesn't bring the data back, so no finding about a disk explains these.
         const devices = faults.map((device) => ({ ...deviceFault(node, device, disks), causedBy: undefined }));
-        return [{ fault: 'data', evidence: dataErrors }, ...devices];
+        return [{ fault: 'data', evidence: dataErrors }, ...devices].map((found) => ({ ...found, ...dataErrorAdvice(pool) }));
       }),
   }),
   defineCheck({
@@ -101,7 +112,7 @@ export const zfsChecks: readonly Check[] = [
     hasSeveralFaults: true,
     what: 'ZFS pool is ONLINE, but a device has faults',
     why: 'ZFS has made up for it so far; the disk, its cable or its controller may be failing',
-    remark: "check the disk's SMART values and its cable, and replace it if the errors grow after a scrub",
+    remark: DISK_HAS_ERRORS,
     command: 'ssh <node> zpool status <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
@@ -125,10 +136,7 @@ export const zfsChecks: readonly Check[] = [
     },
     needs: ['zfsPools'],
     thresholds: ['scrub-days'],
-    unknown: ({ zfsPools }) =>
-      [...zfsPools].flatMap(([node, pools]) =>
-        pools.filter((pool) => !hasFinishedScrub(pool)).map(({ name }) => onPart(node, name)),
-      ),
+    unknown: (facts) => poolsThat(facts, (pool) => !hasFinishedScrub(pool)),
     judge: (facts, by) =>
       eachPool(facts, ({ pool, badState }) => {
         const last = lastScan(pool);
@@ -147,18 +155,26 @@ export const zfsChecks: readonly Check[] = [
     hasSeveralFaults: true,
     what: 'Single disk in a redundant ZFS pool',
     why: 'if this one disk fails, the whole pool is lost; zpool add was probably used instead of zpool attach',
-    remark: 'attach a second disk to that one to make it a mirror, and keep backups current until then',
+    remark: MAKE_MIRROR,
     command: 'ssh <node> zpool status <name>',
     stake: 'redundancy',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
     reads: ['counts'],
     judge: (facts) =>
-      eachPool(facts, ({ unprotected, disks }) =>
-        unprotected.map((device) => ({ fault: nameInPool(device), evidence: `no mirror for ${deviceName(device, disks)}` })),
+      eachPool(facts, ({ pool, unprotected, disks }) =>
+        unprotected.map((device) => ({
+          fault: nameInPool(device),
+          evidence: `no mirror for ${deviceName(device, disks)}`,
+          remark: withBootStep(MAKE_MIRROR, pool.name),
+        })),
       ),
   }),
 ];
+
+function poolsThat({ zfsPools }: PoolFacts, applies: (pool: ZfsPool) => boolean): readonly FindingTarget[] {
+  return [...zfsPools].flatMap(([node, pools]) => pools.filter(applies).map(({ name }) => onPart(node, name)));
+}
 
 function hasFinishedScrub(pool: ZfsPool): boolean {
   const last = lastScan(pool);

@@ -1,7 +1,7 @@
 /** Facts about replication jobs. */
 
 import { withGaps } from '../../api/reading.ts';
-import { readReplication } from '../../pve/ha/read-replication.ts';
+import { readReplication, readReplicationJobs } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, MAX_REPLICATION_LOGS, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { clusterFact, type Facts } from '../engine/define-fact.ts';
 import { EXTRA } from '../engine/readings.ts';
@@ -25,6 +25,16 @@ const replication = clusterFact(
 
 export const replicationFacts = {
   replication,
+  /** Only their settings, so a node that is down leaves no gap. */
+  replicationJobs: clusterFact(
+    'replication jobs',
+    1,
+    async ({ call, base: { inventory } }) => {
+      const canReplicate = inventory.nodes.length > 1 && inventory.storages.some(({ plugin }) => plugin === 'zfspool');
+      return withGaps(canReplicate ? await readReplicationJobs(call, inventory) : []);
+    },
+    { quotesNothing: true, ...EXTRA },
+  ),
   /** The logs of the jobs whose own error doesn't say why they fail. */
   replicationLogs: clusterFact(
     'replication logs',

@@ -13,10 +13,9 @@ import {
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
+import { failureAdvice, lostSourceAdvice, RETRIED } from './replication-states.ts';
 
 const REASON_CHARS = 120;
-
-const WITHOUT_BASE = 'remove the volumes without a common snapshot from the target, or delete and re-create the whole job';
 
 const RUN_NOW: Change = {
   steps: ['ssh <node> pvesr schedule-now <name>'],
@@ -34,17 +33,18 @@ export const replicationChecks: readonly Check[] = [
     what: 'Replication failing',
     headline: 'Replication <label> is failing',
     why: 'the replica on the target node is missing or falling behind',
-    remark: "read the job's log, and make sure that the target node is up and has room",
+    remark: `read in the job's log what failed, and on which of the two nodes; ${RETRIED}`,
     next: see('list_replication', 'job=<name>'),
     needs: ['replication'],
-    uses: ['replicationLogs'],
+    uses: ['replicationLogs', 'storageSettings'],
     thresholds: ['replication-intervals'],
-    judge: ({ replication, replicationLogs }, by) =>
+    judge: ({ replication, replicationLogs, storageSettings }, by) =>
       replication.jobs.filter(isFailing).map((r): Finding => {
-        const { failCount = 0, error, advice, lastSync } = r.state ?? {};
+        const { failCount = 0, error, lastSync } = r.state ?? {};
         const good =
           lastSync === undefined ? 'never succeeded' : `last success ${formatDuration(ageOf(lastSync, replication, by))} ago`;
         const reason = replicationLogs?.get(r.job.id)?.reason ?? error;
+        const advice = failureAdvice(r.job, reason, storageSettings);
         const figures = `${counted(failCount, 'failure')} in a row, ${good}`;
         const isRecent = hasJustFailed(r, clusterTime(replication, by), by.threshold('replication-intervals'));
         return {
@@ -55,8 +55,8 @@ export const replicationChecks: readonly Check[] = [
           lasted: overdueFor(r, replication, by),
           // The first retry comes after five minutes, which is just too late for a report that starts with the failed run.
           isBeingFixed: isRecent && failCount === 1,
-          causedBy: offlineEnds(r),
-          remark: advice?.includes('re-create') ? `${WITHOUT_BASE} ${r.job.id}` : undefined,
+          ...advice,
+          causedBy: [...offlineEnds(r), ...(advice.causedBy ?? [])],
         };
       }),
   }),
@@ -138,6 +138,7 @@ export const replicationChecks: readonly Check[] = [
             fault: node,
             evidence: `from ${source ?? '?'} to ${target ?? '?'}: ${node} is not online`,
             causedBy: [{ check: 'PVE-Q02', node }],
+            ...lostSourceAdvice(r.job, nodes),
           }),
         );
       }),

@@ -41,6 +41,11 @@ const NOT_ACTIVATED: StateAdvice = {
   remark: "read in the node's journal why it can't be activated, and don't remove or recreate its pool",
 };
 
+const NOT_IMPORTED: StateAdvice = {
+  remark:
+    "connect the pool's disks, and Proxmox VE imports it or logs why it can't; don't create it anew, or force an import while another host uses it; if this node shouldn't have it, restrict or disable the storage",
+};
+
 const THIN_POOL_INACTIVE: StateAdvice = {
   ...NOT_ACTIVATED,
   remark:
@@ -318,7 +323,8 @@ function baseOf(
   const byNode = isZfs ? map?.zfsPools : map?.volumeGroups;
   const listed = nodes.map((node) => byNode?.get(node)?.some(({ name }) => name === pool.name));
   const named = `${pool.kind} ${pool.name}`;
-  if (listed.every((isListed) => isListed === false)) return { lacks: `${named} isn't ${isZfs ? 'imported' : 'there'}` };
+  if (listed.every((isListed) => isListed === false))
+    return isZfs ? { ...NOT_IMPORTED, lacks: `${named} isn't imported` } : { lacks: `${named} isn't there` };
   if (!listed.every((isListed) => isListed === true)) return {};
   if (plugin !== 'lvmthin') return { ...NOT_ACTIVATED, lacks: `although ${named} is there` };
   return { ...THIN_POOL_INACTIVE, lacks: `${named} is there, but its thin pool can't be activated` };

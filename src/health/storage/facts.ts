@@ -86,6 +86,7 @@ export const storageFacts = {
     },
   }),
   definitions,
+  storageSettings: detailOnly(definitions),
   /** Only set if the token is known to see every storage. */
   allStorages: completeOnly(definitions),
   /** Shared storages that have stopped answering since the inventory last heard of them. The forecasts reuse the responses. */

@@ -13,6 +13,8 @@ const GROW_METADATA: Change = {
 };
 
 export const ALL_ALLOCATED: StateAdvice = {
+  happened: 'Storage space reserved by guest disks',
+  headline: 'Storage <label> has little room for snapshots, as guest disks have reserved its space',
   why: 'its guests have their space already, but there is little left for new disks and snapshots',
 };
 
@@ -21,11 +23,6 @@ export const THIN_POOL_FULL: StateAdvice = {
   remark:
     'extend the pool, or delete snapshots and disks that you no longer need; then resume paused guests, and check their file systems',
   stopsWrites: 'all',
-};
-
-export const DATASTORE_FILLING: StateAdvice = {
-  remark:
-    'prune on the backup server, which deletes older backups for good, then run its garbage collection, which frees the space',
 };
 
 /** @param groupFree the free bytes of the pool's volume group */

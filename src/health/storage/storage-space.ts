@@ -1,6 +1,7 @@
 /** Whether storages and thin pools have room, and what wastes it. */
 
-import { formatBytes, shareOf, wholePercent } from '../../answer/units.ts';
+import { formatBytes, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { overSsh } from '../../findings/advice.ts';
 import type { CheckContext } from '../../findings/check.ts';
 import {
   type Cause,
@@ -13,6 +14,7 @@ import {
   sameFault,
 } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import { DATASTORE_FILLING, FREE_ZFS_SPACE, POOL_HAS_ROOM, RELEASE_RESERVATION } from '../../findings/space-advice.ts';
 import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { provisionedSize, storagesOn } from '../../models/metrics/read-thin-pool-use.ts';
 import { isOrphan, useText, volumeJudge } from '../../models/placement/volume-use.ts';
@@ -21,7 +23,7 @@ import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { fullnessOf, isThick, zfsPoolOf } from '../../pve/storage/storage-health.ts';
+import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { poolUnder } from '../../pve/storage-map/storage-map.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -30,16 +32,13 @@ import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, whenFull } from '../engine/define-check.ts';
 import { disksOf } from '../guests/each-guest.ts';
 import { withAmpleRoom } from './ample-room.ts';
-import { ALL_ALLOCATED, DATASTORE_FILLING, metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
+import { ALL_ALLOCATED, metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 import { wasteOn } from './storage-waste.ts';
 
 const GIB = 2 ** 30;
 /** Leftover disks are worth the trouble on a tight storage if they take up this share of it. */
 const WORTH_DELETING = 0.05;
-
-/** A ZFS pool's own slack makes its storage look a little fuller than the pool. */
-const MIN_RESERVED = 0.1;
 
 /** Guests can fill a thin pool that is far overcommitted at any time, so it warns this many percentage points earlier. */
 const EARLIER_BY = 5;
@@ -59,12 +58,12 @@ export const storageSpaceChecks: readonly Check[] = [
     what: 'Storage full or nearly full',
     headline: 'Storage <label> is running out of space',
     why: 'guests on a full storage stop at their next write, and backups fail',
-    remark: 'delete backups, snapshots or disks that you no longer need, move some elsewhere, or enlarge the storage',
+    remark: 'enlarge the storage, move something elsewhere, or delete backups, snapshots or disks that you no longer need',
     command: 'ssh <node> pvesm list <storage>',
     needs: ['storages', 'nodes'],
-    uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems'],
+    uses: ['fillings', 'storageMap', 'allGuests', 'fileSystems', 'replicationJobs'],
     thresholds: ['storage-warning', 'storage-critical', 'forecast-warning', 'forecast-critical'],
-    judge: ({ storages, nodes, fillings, fileSystems, ...facts }, by) =>
+    judge: ({ storages, nodes, fillings, fileSystems, replicationJobs, ...facts }, by) =>
       storages.flatMap((s): Finding[] => {
         const outlook = outlookOf(s, fillings);
         const severity = fullnessOf(s, outlook?.free, by.threshold);
@@ -73,16 +72,22 @@ export const storageSpaceChecks: readonly Check[] = [
         const on = targetOf(s, nodes);
         const users = usersOf(s.storage, s.nodes, facts);
         const usage = `${wholePercent(shareOf(s.used, s.total))} of ${formatBytes(s.total ?? 0)}`;
-        const isReserved = isMostlyReserved(s, users, facts.storageMap);
-        if (isThick(s) || (isReserved && hasOnlyVmDisks(users)))
-          return [
-            {
-              on,
-              severity: 'info',
-              evidence: `${usage} allocated; that stops new disks and snapshots, but no guest`,
-              ...ALL_ALLOCATED,
-            },
-          ];
+        const pool = facts.storageMap?.zfsPools?.get(s.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(s));
+        const poolHasRoom = isFullerThanPool(s, pool);
+        const isReserved = poolHasRoom && reservesDisks(s, users);
+        const advice = zfsAdvice(s, isReserved, poolHasRoom);
+        if (isThick(s) || (isReserved && hasOnlyVmDisks(users))) {
+          const replicated = severity === 'critical' ? replicatedAmong(users, replicationJobs) : [];
+          const taken = isReserved
+            ? `reserved, with ${wholePercent(shareOf(pool?.used, pool?.size))} of the pool written`
+            : 'allocated';
+          const effect =
+            replicated.length > 0
+              ? `replication of ${shortList(replicated)} needs room for snapshots`
+              : 'that stops new disks and snapshots, but no guest';
+          const evidence = `${usage} ${taken}; ${effect}`;
+          return [{ on, severity: replicated.length > 0 ? 'warning' : 'info', evidence, ...ALL_ALLOCATED, ...advice }];
+        }
         const filling = [isReserved ? `${usage}, much of it reserved for VM disks` : usage, ...whenFull(outlook, by)].join(', ');
         const waste = wasteOn(s, users, fileSystems);
         return [
@@ -90,7 +95,8 @@ export const storageSpaceChecks: readonly Check[] = [
             on,
             severity: gradeFullness(s, severity, outlook, users, by),
             evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
-            remark: waste?.remark,
+            ...advice,
+            remark: waste?.remark ?? advice.remark,
             ...fullStorageAdvice(s, outlook?.free, isReserved),
             causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
           },
@@ -224,7 +230,8 @@ export const storageSpaceChecks: readonly Check[] = [
     what: 'Disks that no guest uses',
     why: 'they take up space, and a leftover copy makes a migration to its node fail',
     next: see('list_storage_content', 'storage=<storage>'),
-    remark: "delete those that you don't need, after making sure that no snapshot and no other cluster uses them",
+    remark:
+      "make sure that no snapshot or other cluster uses them, and that none holds a guest's newest data; then delete those that you don't need",
     stake: 'other',
     needs: ['volumes', 'details', 'fullScan', 'allGuests', 'definitions', 'storages'],
     also: ['replicas'],
@@ -288,11 +295,21 @@ function gradeFullness(
 }
 
 /** Unless it is sparse, a ZFS storage reserves a VM's disk in full, so it can be full while its pool has room. */
-function isMostlyReserved(s: Storage, { known }: StorageUsers, map: FactData['storageMap'] | undefined): boolean {
-  if (s.sparse === true || !known.some(({ guest }) => guest.type === 'qemu')) return false;
-  const pool = map?.zfsPools?.get(s.nodes[0] ?? '')?.find(({ name }) => name === zfsPoolOf(s));
-  const written = shareOf(pool?.used, pool?.size);
-  return written !== undefined && (shareOf(s.used, s.total) ?? 0) - written >= MIN_RESERVED;
+function reservesDisks({ sparse }: Storage, { known }: StorageUsers): boolean {
+  return sparse !== true && known.some(({ guest }) => guest.type === 'qemu');
+}
+
+function zfsAdvice(s: Storage, isReserved: boolean, poolHasRoom: boolean): StateAdvice {
+  const pool = zfsPoolOf(s);
+  if (pool === undefined) return {};
+  const command = overSsh(s.nodes[0] ?? '', 'zfs', 'list', '-o', 'space', '-r', pool);
+  if (isReserved) return { command, remark: RELEASE_RESERVATION };
+  return { command, remark: poolHasRoom ? POOL_HAS_ROOM : FREE_ZFS_SPACE };
+}
+
+function replicatedAmong({ known }: StorageUsers, jobs: FactData['replicationJobs'] = []): readonly number[] {
+  const copied = known.filter(({ disks }) => disks.some(({ options }) => !options.includes('replicate=0')));
+  return copied.map(({ guest }) => guest.vmid).filter((vmid) => jobs.some((job) => job.vmid === vmid && !job.disabled));
 }
 
 /** Nothing is reserved for a container, so it gets only what is left. */

@@ -1,6 +1,7 @@
 /** Explains a thin storage that holds far more than its guests use. */
 
 import { formatBytes, shortList, sum } from '../../answer/units.ts';
+import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import type { GuestUse } from '../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
@@ -15,18 +16,26 @@ export function wasteOn(
   { known, isWhole }: StorageUsers,
   inside: FactData['fileSystems'] | undefined,
 ): { readonly evidence: string; readonly remark: string } | undefined {
-  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true;
+  // On ZFS, a container has a dataset, which reserves nothing and frees deleted data without a trim.
+  const onVolumes = known.filter(({ guest }) => plugin !== 'zfspool' || guest.type === 'qemu');
+  const isThin = plugin === 'lvmthin' || plugin === 'rbd' || sparse === true || onVolumes.length === 0;
   if (!isThin || !isWhole || known.length === 0) return undefined;
   const needed = sum(known.map((use) => mostUsedBy(use, inside)));
   if (needed > used * (1 - MIN_WASTE)) return undefined;
+  const inUse = `its guests use at most ${formatBytes(needed)}`;
+  if (onVolumes.length === 0) return { evidence: `${inUse}: the rest is snapshots or other volumes`, remark: FREE_ZFS_SPACE };
   const withoutDiscard = known.flatMap(({ guest, disks }) =>
     disks.some(({ kind, options }) => kind === 'disk' && !options.includes('discard=on')) ? [guest.vmid] : [],
   );
-  const trim =
-    "trim the guests' disks, so that freed blocks return to the storage: inside a VM, or from the node for a container";
+  const where = plugin === 'zfspool' ? 'inside each VM' : 'inside a VM, or from the node for a container';
+  const steps = [
+    `trim the guests' disks, so that freed blocks return to the storage: ${where}`,
+    ...(withoutDiscard.length === 0 ? [] : [`first switch on Discard for the disks of ${shortList(withoutDiscard)}`]),
+    'if that frees too little, delete snapshots that you no longer need',
+  ];
   return {
-    evidence: `its guests use at most ${formatBytes(needed)}: the rest is untrimmed free space, snapshots or other volumes`,
-    remark: withoutDiscard.length === 0 ? trim : `${trim}; first switch on Discard for the disks of ${shortList(withoutDiscard)}`,
+    evidence: `${inUse}: the rest is untrimmed free space, snapshots or other volumes`,
+    remark: steps.join('; '),
   };
 }
 

@@ -61,8 +61,8 @@ export async function readReplication(
   inventory: Inventory,
   onlyNode: string | undefined,
 ): Promise<Reading<ReplicationReading>> {
-  const configured = await attempt({}, async () => parseReplicationJobs((await call.get('/cluster/replication', {})).data));
-  const jobs = configured.data?.map((job) => withSource(job, inventory));
+  const configured = await attempt({}, () => readReplicationJobs(call, inventory));
+  const jobs = configured.data;
   const sources = sourceNodes(jobs, inventory).filter((node) => onlyNode === undefined || node === onlyNode);
   const asked = await readStates(call, sources, jobs ?? []);
   // The nodes' responses take precedence, because the configuration still lists the old source for a while after a guest has moved.
@@ -83,6 +83,12 @@ export async function readReplication(
     asked,
     offlineGaps(inventory, new Set(wanted.flatMap(({ job }) => job.source ?? []))),
   );
+}
+
+/** The jobs without their state, for which no node is asked. */
+export async function readReplicationJobs(call: Call, inventory: Inventory): Promise<readonly ReplicationJob[]> {
+  const { data } = await call.get('/cluster/replication', {});
+  return parseReplicationJobs(data).map((job) => withSource(job, inventory));
 }
 
 interface NodeStates {

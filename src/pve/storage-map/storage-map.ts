@@ -222,7 +222,7 @@ function isDevice(volume: string): boolean {
   return volume.startsWith('/dev/');
 }
 
-function isSystemPool(pool: DiskPool): boolean {
+export function isSystemPool(pool: DiskPool): boolean {
   return SYSTEM_POOLS.some((system) => isSamePool(system, pool));
 }
 

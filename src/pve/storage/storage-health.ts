@@ -37,6 +37,18 @@ export function zfsPoolOf({ plugin, place }: Pick<Storage, 'plugin' | 'place'>):
   return plugin === 'zfspool' ? place?.split('/')[0] : undefined;
 }
 
+/** A ZFS pool's own slack makes its storage look a little fuller than the pool. */
+const MIN_UNWRITTEN = 0.1;
+
+/** Reservations and quotas count against a storage, but not against its pool. */
+export function isFullerThanPool(
+  storage: Pick<Storage, 'used' | 'total'>,
+  pool: Readonly<Record<'used' | 'size', number | undefined>> | undefined,
+): boolean {
+  const written = shareOf(pool?.used, pool?.size);
+  return written !== undefined && (shareOf(storage.used, storage.total) ?? 0) - written >= MIN_UNWRITTEN;
+}
+
 /** The nodes on which a directory storage has the figures of the root file system, although nothing says that it should. */
 export function nodesWithItOnRoot(storage: Storage, nodes: readonly Node[]): readonly string[] {
   return (storage.reports ?? []).filter((report) => liesOnRoot(storage, report, nodes)).map(({ node }) => node);

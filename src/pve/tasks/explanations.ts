@@ -32,7 +32,10 @@ const BY_WORDS: readonly Explanation[] = [
   [/quota exceeded/i, "A quota, or the size of the container's disk, was reached"],
   [
     /cannot create snapshots?\b.*out of space/i,
-    shownBy('list_storage', 'The pool had too little room: on ZFS, a snapshot of a thick disk reserves its size again'),
+    shownBy(
+      'list_storage',
+      "The pool on the guest's own node had too little room. A thick VM disk needs room for its data again: free some space, or release what it reserves with zfs set refreservation=none, at the risk of overfilling the pool",
+    ),
   ],
   [NO_SPACE, shownBy('list_storage', 'It needed more space than was free at the time')],
   [/cannot mknod: operation not permitted/i, "The archive holds device files, which an unprivileged container can't have"],

@@ -86,7 +86,9 @@ systemctl status ...
 timedatectl
 vmstat -d
 vmstat 1 5
+zfs list -o space
 zfs list -o space -r *
+zfs list -t snapshot -o name,creation
 zpool list *
 zpool status *
 zpool status -v ...

@@ -18,22 +18,27 @@ const LOST = { state: 'UNAVAIL' };
 const resilver = (name: string) => ({ ...DEGRADED, scan: `${name} in progress since Mon Nov 30 11:00:00 2026` });
 
 test.each([
-  ['suspended', 'D03', zfsPool([vdev('a', LOST)], { state: 'SUSPENDED' }), /resume the pool; don't replace/],
+  ['suspended', 'D03', zfsPool([vdev('a', LOST)], { state: 'SUSPENDED' }), /resume the pool with zpool clear.*don't replace/],
   ['faulted', 'D03', zfsPool([vdev('a', LOST)], { state: 'FAULTED' }), /don't replace or wipe/],
-  ['without a disk', 'D03', zfsPool([mirror(LOST)], DEGRADED), /reconnect or replace/],
-  ['with an offline disk', 'D03', zfsPool([mirror({ state: 'OFFLINE' })], DEGRADED), /back online/],
+  ['without a disk', 'D03', zfsPool([mirror(LOST)], DEGRADED), /reconnect.*replace it only if it is dead/],
+  ['with an offline disk', 'D03', zfsPool([mirror({ state: 'OFFLINE' })], DEGRADED), /zpool online/],
   ['whose only disk has errors', 'D03', zfsPool([vdev('a', DEGRADED)], DEGRADED), /leave it connected/],
   ['resilvering', 'D03', zfsPool([mirror(LOST)], resilver('resilver')), /let the resilver finish/],
   ['resilvering sequentially', 'D03', zfsPool([mirror(LOST)], resilver('resilver (mirror-0)')), /let the resilver finish/],
   ['without its log', 'D03', zfsPool([mirror()], DEGRADED, { logs: [vdev('c', LOST)] }), /remove it from the pool/],
-  ['without a special disk', 'D03', zfsPool([mirror()], DEGRADED, { special: [mirror(LOST)] }), /reconnect or replace/],
+  [
+    'without a special disk',
+    'D03',
+    zfsPool([mirror()], DEGRADED, { special: [mirror(LOST)] }),
+    /reconnect.*replace it only if it is dead/,
+  ],
   ['without its cache', 'D10', zfsPool([mirror()], {}, { cache: [vdev('c', LOST)] }), /remove it from the pool/],
   ['with errors on no one disk', 'D10', zfsPool([mirror({}, { cksum: 2 })]), /before you replace any disk/],
   ['with a spare in use', 'D10', zfsPool([mirror()], {}, { spares: [vdev('c', { state: 'INUSE' })] }), /detach/],
 ])('a ZFS pool %s', (state, id, given, remark) => {
   const [finding] = found(id, pool(given));
   expect(finding.remark).toMatch(remark);
-  expect(finding.change !== undefined).toBe(state === 'suspended');
+  expect(finding.change !== undefined).toBe(['suspended', 'with errors on no one disk'].includes(state));
   expect(finding.stopsWrites).toBe(['suspended', 'faulted'].includes(state) ? 'all' : undefined);
 });
 
@@ -98,7 +103,7 @@ test.each([
 
 test.each([
   ['a full thin pool', 'lvmthin', 100, /no space is left/, /^extend the pool/],
-  ['a file system with only its reserve left', 'dir', 96, /is reserved/, /^delete backups/],
+  ['a file system with only its reserve left', 'dir', 96, /is reserved/, /^enlarge.*delete backups/],
   ['a full datastore', 'pbs', 100, /no space is left/, /garbage collection/],
 ])('the storage of %s', (_, plugin, used, evidence, remark) => {
   const full = storage('s', { plugin, used: used * GIB, total: 100 * GIB });
@@ -111,7 +116,7 @@ test("a backup server's pool that has stopped gets the same advice as a node's",
   const check = hostChecks.find(({ id }) => id === 'PBS-H01');
   const zfsPools = ['SUSPENDED', 'DEGRADED'].map((health) => ({ name: health, health }));
   const [onNode] = found('D03', pool(zfsPool([vdev('a', LOST)], { state: 'SUSPENDED' })));
-  expect(check.judge({ host: { zfsPools } }, by).map(({ remark }) => remark)).toEqual([onNode.remark, undefined]);
+  expect(check.judge({ host: { zfsPools } }, by).map(({ remark }) => remark)).toEqual([onNode.remark, check.remark]);
 });
 
 test('a datastore without any room needs some before its garbage collection', () => {
@@ -120,5 +125,8 @@ test('a datastore without any room needs some before its garbage collection', ()
     const datastores = [{ datastore: 'main', space: { used: 100 - free, free, total: 100 } }];
     return check.judge({ survey: { rights: { has: () => false } }, datastores }, by)[0].remark ?? check.remark;
   };
-  expect([0, 2].map(remarkWith)).toEqual([expect.stringMatching(/first enlarge/), expect.stringMatching(/^prune/)]);
+  expect([0, 2].map(remarkWith)).toEqual([
+    expect.stringMatching(/first enlarge/),
+    expect.stringMatching(/garbage collection.*too little, prune/),
+  ]);
 });
