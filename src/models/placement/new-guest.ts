@@ -5,6 +5,7 @@ import type { Storage } from '../../pve/storage/read-storage.ts';
 import { type FailoverVerdict, failoverOf } from './capacity.ts';
 import { type CephRoom, cephRoom } from './ceph-room.ts';
 import { type Host, type Model, modelOf } from './model.ts';
+import { withZfsMargin } from './zfs-margin.ts';
 
 /** In bytes. At least one is given. */
 export interface Wish {
@@ -16,6 +17,8 @@ export interface Wish {
 export interface Space {
   readonly storage: Storage;
   readonly fits: boolean | undefined;
+  /** True if there is room for the disk, but perhaps not for what ZFS adds to it. */
+  readonly isTight: boolean;
   /** In bytes; negative if the disk doesn't fit. */
   readonly freeAfter: number | undefined;
   readonly ceph: CephRoom | undefined;
@@ -61,9 +64,10 @@ export function spacesFor(
       const ceph = cephRoom(model, storage);
       const limits = [free.get(storage), ...(ceph === undefined ? [] : [ceph.bytes])];
       const bytes = Math.min(...limits.filter((limit) => limit !== undefined));
-      return bytes >= disk && limits.includes(undefined)
-        ? { storage, fits: undefined, freeAfter: undefined, ceph }
-        : { storage, fits: bytes >= disk, freeAfter: bytes - disk, ceph };
+      const isTight = bytes >= disk && bytes < withZfsMargin(disk, model.storages.get(storage.storage));
+      if (isTight || (bytes >= disk && limits.includes(undefined)))
+        return { storage, fits: undefined, isTight, freeAfter: undefined, ceph };
+      return { storage, fits: bytes >= disk, isTight, freeAfter: bytes - disk, ceph };
     })
     .sort((a, b) => Number(isSafe(model, b)) - Number(isSafe(model, a)) || roomIn(b) - roomIn(a));
 }

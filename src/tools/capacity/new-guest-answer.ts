@@ -29,6 +29,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { stoppedNotes } from './capacity-text.ts';
 
 const MAX_SPACES = 12;
+const ZFS_OVERHEAD = 'ZFS needs room for overhead too, a few per cent on a mirror and more on RAIDZ';
 
 export const newGuestOutput = {
   candidates: table(
@@ -86,7 +87,9 @@ export async function newGuestAnswer(
   });
   const { model } = data;
   const { free, silent } = data.live;
-  const roomy = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits }) => (fits ? [storage] : []));
+  const roomy = spacesFor(model, disk ?? 0, storages, free).flatMap(({ storage, fits, isTight }) =>
+    fits || isTight ? [storage] : [],
+  );
   const stops = await readWriteStops(call, inventory, { storages: roomy, silent, node: onNode });
   const writable = new Map(free);
   const zfsPools = merged.flatMap((storage) => zfsPoolOf(storage) ?? []);
@@ -131,15 +134,19 @@ export async function newGuestAnswer(
   };
 }
 
-function spaceRow({ storage: { storage, shared, nodes, plugin, used, total }, fits, freeAfter, ceph }: Space, disk: number) {
+function spaceRow(
+  { storage: { storage, shared, nodes, plugin, used, total }, fits, isTight, freeAfter, ceph }: Space,
+  disk: number,
+) {
   const after = fits === true ? { free_after: freeAfter, used_after: shareOf((used ?? 0) + disk, total) } : {};
+  const ofCeph = fits === true ? ceph?.risk : ceph?.why;
   return {
     storage,
     node: shared ? undefined : nodes[0],
     type: plugin,
     fits,
     ...after,
-    problem: fits === true ? ceph?.risk : ceph?.why,
+    problem: isTight ? `may not fit: ${ZFS_OVERHEAD}` : ofCeph,
   };
 }
 
@@ -150,6 +157,9 @@ function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly C
   ];
   const guest = `A guest with ${sizes.join(' and ')}`;
   const [best, ...others] = candidates.filter(({ fits }) => fits === 'yes');
+  const tight = candidates.find(({ fits, space }) => fits === 'unknown' && space?.isTight)?.space;
+  if (best === undefined && tight !== undefined)
+    return `${guest} may not fit on ${storageLabel(tight.storage)}, as ZFS needs room for overhead too`;
   if (best === undefined)
     return candidates.some(({ fits }) => fits === 'unknown')
       ? `${guest}: can't tell where it fits`

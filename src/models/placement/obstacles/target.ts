@@ -7,6 +7,7 @@ import { stopOf, stopText } from '../../../pve/storage/write-stop.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import type { Replica } from '../model.ts';
 import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
+import { withZfsMargin } from '../zfs-margin.ts';
 import { copiedVolumes, type GuestOnTarget, isReplicable, totalSize, type Volume } from './parsed-guest.ts';
 import { entriesOf } from './settings.ts';
 import { transferOf } from './transfer.ts';
@@ -49,7 +50,7 @@ export const REPLICA_RULES: readonly Rule<GuestOnTarget>[] = [
   ['replication target', 'no', 'yes', 'yes', notReplicationTarget, ['migration', 'evacuation']],
   ['snapshots', 'no', 'yes', 'yes', snapshotsNeedReplica],
   ['replication', 'no', 'no', 'yes', (t) => failingJob(t, true)],
-  ['replication', 'risky', 'risky', 'yes', (t) => failingJob(t, false)],
+  ['replication', 'risky', 'risky', 'yes', (t) => failingJob(t, false) ?? noRoomForSnapshot(t)],
   ['replication', 'yes', 'yes', 'yes', (t) => (isInSync(jobTo(t)) ? 'replicated there: only changes are copied' : undefined)],
   ['local disks', 'yes', 'yes', 'no', noReplica],
   ['replica', 'yes', 'yes', 'unknown', unknownReplica],
@@ -104,8 +105,25 @@ function tooLittleSpace(onTarget: GuestOnTarget): string | undefined {
   const copied = copiedVolumes(parsed).filter((volume) => !hasReplica || !isReplicable(volume));
   for (const [storage = '', volumes] of groupBy(copied, (volume) => volume.storage)) {
     const free = parsed.model.facts.freeSpace?.get(host.node)?.get(storage);
-    if (free !== undefined && totalSize(volumes) > free)
-      return `${formatBytes(totalSize(volumes))} to copy, but ${storage} on ${host.node} has only ${formatBytes(free)} free`;
+    const size = totalSize(volumes);
+    if (free === undefined || withZfsMargin(size, volumes[0].on) <= free) continue;
+    const overhead = size <= free ? " plus ZFS's overhead" : '';
+    return `${formatBytes(size)}${overhead} to copy, but ${storage} on ${host.node} has only ${formatBytes(free)} free`;
+  }
+  return undefined;
+}
+
+/** A snapshot of a thick disk needs room for what was written since the last one, which is easily this share of the disk. */
+const SNAPSHOT_ROOM = 0.05;
+
+function noRoomForSnapshot(onTarget: GuestOnTarget): string | undefined {
+  const { parsed } = onTarget;
+  const source = jobTo(onTarget)?.job.source;
+  if (source === undefined || parsed.config.type !== 'qemu') return undefined;
+  for (const { storage = '', size = 0, on } of copiedVolumes(parsed).filter(isReplicable)) {
+    const free = parsed.model.facts.freeSpace?.get(source)?.get(storage);
+    if (on?.sparse !== true && free !== undefined && free < size * SNAPSHOT_ROOM)
+      return `a migration first takes a snapshot, but ${storage} on ${source} has only ${formatBytes(free)} free`;
   }
   return undefined;
 }
