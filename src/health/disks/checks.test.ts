@@ -11,7 +11,7 @@ import { checkContext } from '../../findings/check.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseSmart } from '../../pve/nodes/read-smart.ts';
 import { parseZfsDetail, parseZfsPools } from '../../pve/nodes/read-zfs.ts';
-import { type IsOver, nodeHeadline } from '../../tools/nodes/disk-headline.ts';
+import { diskLines, type IsOver } from '../../tools/nodes/disk-headline.ts';
 import { healthChecks } from '../all-checks.ts';
 
 /** Opens a single node that has only the given disks and pools. */
@@ -31,18 +31,18 @@ const withSpare = (left: number, limit: number) => ({
 });
 const group = (...devices: string[]) => ({ children: [{ name: 'vg', children: devices.map((name) => ({ name })) }] });
 
-/** Each row: the trouble, its findings, and what the headline of list_node_disks adds to the number of disks. */
+/** Each row: the trouble, its findings, and the headline of list_node_disks. */
 test.each<[string, Partial<NodeDisks>, string[], string?]>([
   ['healthy disks', { disks: [sataDisk([[5, 'Reallocated_Sector_Ct', '0']]), nvmeDisk()], zfs: [zfsPool([mirror()])] }, []],
   [
     'unreadable sectors',
     { disks: [sataDisk([[197, 'Current_Pending_Sector', '624']])] },
     ['D06 critical'],
-    '/dev/sda has SMART errors',
+    '/dev/sda on pve1 has SMART errors',
   ],
   ['a bridge that reports no spare blocks', { disks: [withSpare(0, 0)] }, []],
   ['all spare blocks left, with a threshold of 100%', { disks: [withSpare(100, 100)] }, []],
-  ['spare blocks running out', { disks: [withSpare(4, 10)] }, ['D06 critical'], '/dev/nvme0n1 has SMART errors'],
+  ['spare blocks running out', { disks: [withSpare(4, 10)] }, ['D06 critical'], '/dev/nvme0n1 on pve1 has SMART errors'],
   ['one reallocated sector', { disks: [sataDisk([[5, 'Reallocated_Sector_Ct', '1']])] }, ['D06 info']],
   [
     'the phantom sector of an MX500',
@@ -53,14 +53,19 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     'an attribute failing now',
     { disks: [sataDisk([[184, 'End-to-End_Error', '14', 86, 'NOW']])] },
     ['D06 warning'],
-    '/dev/sda has SMART errors',
+    '/dev/sda on pve1 has SMART errors',
   ],
   ['a disk that was hot once', { disks: [sataDisk([[190, 'Airflow_Temperature_Cel', '36', 64, 'Past']])] }, []],
-  ['a hot NVMe disk', { disks: [nvmeDisk({ warning: 2, celsius: 84 })] }, ['D07 warning'], '/dev/nvme0n1 too hot'],
-  ['a read-only NVMe disk', { disks: [nvmeDisk({ warning: 8 })] }, ['D01 critical'], '/dev/nvme0n1 failing'],
-  ['a disk past its endurance', { disks: [nvmeDisk({ percentUsed: 112 })] }, ['D02 critical'], '/dev/nvme0n1 100% worn'],
+  ['a hot NVMe disk', { disks: [nvmeDisk({ warning: 2, celsius: 84 })] }, ['D07 warning'], '/dev/nvme0n1 on pve1 is too hot'],
+  ['a read-only NVMe disk', { disks: [nvmeDisk({ warning: 8 })] }, ['D01 critical'], '/dev/nvme0n1 on pve1 is failing'],
+  [
+    'a disk past its endurance',
+    { disks: [nvmeDisk({ percentUsed: 112 })] },
+    ['D02 critical'],
+    '/dev/nvme0n1 on pve1 is 100% worn',
+  ],
   ['a new WD Blue', { disks: [wdBlue(1, '0x012200140122')] }, []],
-  ['a worn WD Blue', { disks: [wdBlue(97, '0x612200146122')] }, ['D02 critical'], '/dev/sda 97% worn'],
+  ['a worn WD Blue', { disks: [wdBlue(97, '0x612200146122')] }, ['D02 critical'], '/dev/sda on pve1 is 97% worn'],
   [
     'wear figures that contradict each other',
     { disks: [sataDisk([[231, 'SSD_Life_Left', '99', 1]], { wearout: 1 })] },
@@ -70,7 +75,7 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     'wear figures that agree',
     { disks: [sataDisk([[231, 'SSD_Life_Left', '1', 1]], { wearout: 1 })] },
     ['D02 critical'],
-    '/dev/sda 99% worn',
+    '/dev/sda on pve1 is 99% worn',
   ],
   ['SMART switched off', { disks: [sataDisk([], { health: 'SMART Disabled' })] }, ['D08 info']],
   ['a USB enclosure', { disks: [sataDisk([], { health: 'UNKNOWN!', type: 'usb' })] }, ['D08 info']],
@@ -78,19 +83,19 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     'a bad cable',
     { disks: [sataDisk([[199, 'UDMA_CRC_Error_Count', '4312']])], zfs: [zfsPool([mirror({ write: 31 })])] },
     ['D06 warning', 'D10 warning'],
-    'ZFS pool tank has faults on /dev/sda1',
+    'ZFS pool tank on pve1 has faults on /dev/sda1',
   ],
   [
     'data errors in an ONLINE pool',
     { zfs: [zfsPool([mirror({ cksum: 4 })], { errors: "2 data errors, use '-v' for a list" })] },
     ['D09 critical'],
-    'ZFS pool tank has data errors and has faults on /dev/sda1',
+    'ZFS pool tank on pve1 has data errors and has faults on /dev/sda1',
   ],
   [
     'a lost cache device',
     { zfs: [zfsPool([mirror()], {}, { cache: [vdev('/dev/sdc1', { state: 'UNAVAIL' })] })] },
     ['D10 warning'],
-    'ZFS pool tank has faults on /dev/sdc1',
+    'ZFS pool tank on pve1 has faults on /dev/sdc1',
   ],
   [
     'an idle spare and a single log',
@@ -101,13 +106,13 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     'a disk added beside a mirror',
     { zfs: [zfsPool([mirror(), vdev('/dev/sdc1')])] },
     ['D12 critical'],
-    'ZFS pool tank has no redundancy on /dev/sdc1',
+    'ZFS pool tank on pve1 has no redundancy on /dev/sdc1',
   ],
   [
     'a single special device',
     { zfs: [zfsPool([mirror()], {}, { special: [vdev('a')] })] },
     ['D12 critical'],
-    'ZFS pool tank has no redundancy on a',
+    'ZFS pool tank on pve1 has no redundancy on a',
   ],
   ['a stripe on purpose', { zfs: [zfsPool([vdev('a'), vdev('b')])] }, []],
   ['a scrub that is running', { zfs: [zfsPool([mirror()], { scan: 'scrub in progress since Mon Nov 30 11:00:00 2026' })] }, []],
@@ -115,7 +120,7 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
     'a volume group without one disk',
     { lvm: group('/dev/sdc', '[unknown]') },
     ['D13 critical'],
-    'volume group vg has lost a disk',
+    'Volume group vg on pve1 has lost a disk',
   ],
 ])('%s', async (_, given, findings, trouble) => {
   const h = await nodeWith(given);
@@ -123,7 +128,7 @@ test.each<[string, Partial<NodeDisks>, string[], string?]>([
   const rows = (structured?.['findings'] ?? []) as { id: string; severity: string }[];
   expect(rows.map(({ id, severity }) => `${id.slice(4)} ${severity}`).sort()).toEqual(findings);
   const listed = await h.call('list_node_disks', { node: 'pve1', health: true }, { form: 'structured' });
-  expect(/; (.*)/.exec(String(listed.structured?.['summary']))?.[1]).toBe(trouble);
+  expect(/^(.* on pve1 [^.]*)\./.exec(String(listed.structured?.['summary']))?.[1]).toBe(trouble);
 });
 
 test('the headline of list_node_disks names a trouble exactly if check_health has a warning or worse', () => {
@@ -160,10 +165,18 @@ test('the headline of list_node_disks names a trouble exactly if check_health ha
       const warned = healthChecks
         .filter(({ area }) => area === 'disks')
         .flatMap((check) => (check.judge(facts, by) ?? []).filter(({ severity = check.severity }) => severity !== 'info'));
-      const part = { node: 'n1', disks, zfs, groups: undefined, thin: undefined, directories: undefined };
-      const headline = nodeHeadline('n1', part, NO_GAPS, isOver);
-      expect(headline !== 'Node n1: 2 disks').toBe(warned.length > 0);
-      for (const { on } of warned) expect(headline).toContain(on.object);
+      const part = {
+        node: 'n1',
+        asked: new Set(['disks', 'zfs']),
+        disks,
+        zfs,
+        groups: undefined,
+        thin: undefined,
+        directories: undefined,
+      };
+      const { headline, subline } = diskLines([part], NO_GAPS, isOver, true);
+      expect(!headline.startsWith('No problems')).toBe(warned.length > 0);
+      for (const { on } of warned) expect(`${headline} ${subline}`).toContain(on.object);
     }),
     { seed: 25, numRuns: 300 },
   );
@@ -172,6 +185,8 @@ test('the headline of list_node_disks names a trouble exactly if check_health ha
 test.each([
   ["Make sure the affected devices are connected, then run 'zpool clear'.", true],
   ["Enable all features using 'zpool upgrade'.", false],
+  ['Restore the file in question if possible.', false],
+  ['Destroy and re-create the pool from a backup source.', false],
 ])('list_node_disks and the action "%s"', async (action, isShown) => {
   const expand = 'expansion of raidz1-0 in progress since Mon Nov 30 11:00:00 2026';
   const h = await nodeWith({ zfs: [zfsPool([mirror()], { action, expand })] });

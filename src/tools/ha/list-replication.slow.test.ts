@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, tableOf } from '../../../test/support/read-answer.ts';
+import { tableOf } from '../../../test/support/read-answer.ts';
 import { nextForJobs } from './list-replication.ts';
 
 describe('list_replication', () => {
@@ -22,7 +22,9 @@ describe('list_replication', () => {
 
   test('sorts by severity: failing, unknown, late, never ran, then the others', () => {
     expect(rows.map((r) => r['state'])).toEqual(['failing', 'unknown', 'late', 'never ran', 'ok', 'ok', 'disabled']);
-    expect(text).toMatch(/^7 replication jobs: 1 failing, 1 unknown, 1 late, 1 never ran, 2 ok, 1 disabled/);
+    expect(text).toMatch(
+      /^Replication of guest 112 is failing.*\n.*7 jobs: 1 failing, 1 unknown, 1 late, 1 never ran, 2 ok, 1 disabled/,
+    );
   });
 
   test('failing jobs show their error, and lateness depends on the schedule', () => {
@@ -102,7 +104,7 @@ describe('list_replication', () => {
 
   test('T5 hidden jobs are reported as hidden, never as "none"', async () => {
     const answer = await callAs(h.demo, 'noacl', 'list_replication');
-    expect(answer.text).toMatch(/^No visible replication jobs/);
+    expect(answer.text).toMatch(/^There are no visible replication jobs/);
     expect(answer.text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
@@ -110,7 +112,7 @@ describe('list_replication', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /replication$/ });
     const answer = await h.call('list_replication');
     off();
-    expect(answer.text).toMatch(/^No replication job seen, but not everything could be read/);
+    expect(answer.text).toMatch(/^Can't tell whether there are replication jobs/);
   });
 
   test('T3 a node name in the wrong case gets a suggestion', async () => {
@@ -134,9 +136,9 @@ test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {
   await h.close();
 });
 
-test('says "No replication jobs" if that is certain', async () => {
+test('says that there are no jobs if that is certain', async () => {
   const h = await openHarness({ standalone: true });
-  expect((await h.call('list_replication')).text).toBe('No replication jobs');
+  expect((await h.call('list_replication')).text).toBe('There are no replication jobs.');
   await h.close();
 });
 
@@ -152,15 +154,21 @@ test.each([
   await h.close();
 });
 
-test('a failing job leads to its log and from there to the timeline, a late one to the timeline, and a good one nowhere', () => {
+test('a failing job leads to its log and from there to the advice, a late one to the timeline, and a good one nowhere', () => {
   const toolAfter = (state: 'failing' | 'late' | 'ok', showsLog: boolean) =>
     nextForJobs([{ job: '140-0', state, source: 'a' }], showsLog).map((step) => String(step).split(' ')[0]);
   expect(toolAfter('failing', false)).toEqual(['list_replication']);
-  expect([...toolAfter('failing', true), ...toolAfter('late', false)]).toEqual(Array(2).fill('get_incident_timeline'));
+  expect([...toolAfter('failing', true), ...toolAfter('late', false)]).toEqual([
+    'check_health',
+    'get_incident_timeline',
+    'get_incident_timeline',
+  ]);
   expect(toolAfter('ok', false)).toEqual([]);
 });
 
 describe('a run in progress', () => {
+  const summaryOf = (text: string) => text.split(/^(?:## |job\t)/m)[0];
+
   /** Serves pve1's jobs, each as [seconds since its last sync, seconds that its run has lasted, schedule]. */
   async function answersWith(...jobs) {
     const h = await openHarness({ frozenClock: true, coarseHistory: true });
@@ -179,30 +187,30 @@ describe('a run in progress', () => {
   test('that makes its job late is named', async () => {
     const { h, text } = await answersWith([3 * 3600, 2 * 3600]);
     expect(tableOf(text, 'jobs')).toMatchObject([{ state: 'late', running_for: '2 h' }]);
-    expect(headlineOf(text)).toMatch(/100-0.*2 h/);
+    expect(summaryOf(text)).toMatch(/100-0.*2 h/);
     expect((await h.call('check_health', { check: ['R02'] })).text).toContain('running for 2 h');
   });
 
   test('of a first copy is named only if another job of its node waits for it', async () => {
     const [alone, beside] = [await answersWith([0, 7200]), await answersWith([0, 7200], [7800])];
-    expect([alone, beside].map(({ text }) => headlineOf(text).includes('100-0'))).toEqual([false, true]);
+    expect([alone, beside].map(({ text }) => summaryOf(text).includes('100-0'))).toEqual([false, true]);
   });
 
   test('is measured against the schedule of the job that waits, not against its own', async () => {
     const daily = await answersWith([26 * 3600, 7200, '02:00'], [7800]);
     const brief = await answersWith([0, 1200], [9 * 86_400, undefined, '02:00']);
-    expect([daily, brief].map(({ text }) => headlineOf(text).includes('100-0'))).toEqual([true, false]);
+    expect([daily, brief].map(({ text }) => summaryOf(text).includes('100-0'))).toEqual([true, false]);
   });
 
   test('is not made up for a job that rests', async () => {
     const { h, text } = await answersWith([3 * 3600]);
-    expect(headlineOf(text)).not.toContain('100-0');
+    expect(summaryOf(text)).not.toContain('100-0');
     expect((await h.call('check_health', { check: ['R02'] })).text).toMatch(/100-0.*every 15 min\t/);
   });
 
   test("that has only just begun doesn't explain why its job is late", async () => {
     const { text } = await answersWith([3 * 3600, 60]);
-    expect(headlineOf(text)).not.toContain('100-0');
+    expect(summaryOf(text)).not.toContain('100-0');
   });
 });
 

@@ -4,6 +4,7 @@ import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import { neverSynced, type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
@@ -12,9 +13,10 @@ import { guestCoverage, type Inventory, readInventory } from '../../pve/inventor
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { firstLine, only } from '../common/first-line.ts';
+import { asSentence } from '../common/first-line.ts';
 import { node } from '../common/params.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
+import { jobCounts, replicationVerdict } from './replication-headline.ts';
 
 export const listReplication = defineTool({
   name: 'list_replication',
@@ -71,12 +73,20 @@ export const listReplication = defineTool({
     const log = args.job === undefined ? undefined : logs.data.get(args.job);
     const operations = rows.flatMap((row) => operationsOf(row, inventory));
     const examined = await examineOperations(call, inventory, operations);
-    const fault = urgentFault(examined.data);
+    const cramped = rows.find(({ state, error }) => state === 'failing' && lacksRoomOnSource(error));
+    const full = examined.data.findings.find(
+      ({ check, finding }) => check.gauge === 'space' && finding.on.node === cramped?.source,
+    );
+    const fault = (cramped && full) ?? urgentFault(examined.data);
     const gaps = mergeGaps(reading, coverage, logs, examined);
-    const counts = headline(rows, visiblePrefix(coverage), args.node, reading.problems.length > 0);
-    const line = firstLine(counts, [only(overrunClause(rows)), findingClauses(fault, examined.data)], gaps);
+    const visible = visiblePrefix(coverage);
+    // depends_on has the evidence of a warning or worse.
+    const cause = findingClauses(fault, examined.data).at(fault?.severity === 'info' ? 0 : -1);
+    const details = [overrunClause(rows) ?? cause, jobCounts(rows, visible)];
     return {
-      headline: line.headline,
+      headline:
+        rows.length === 0 ? noJobs(visible, args.node, reading.problems.length > 0) : replicationVerdict(rows, inventory.nodes),
+      subline: details.flatMap((clause) => (clause === undefined ? [] : asSentence(clause))).join(' ') || undefined,
       sections: {
         jobs: {
           rows,
@@ -88,12 +98,9 @@ export const listReplication = defineTool({
       gaps,
       next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
       notes: [
-        ...line.notes,
+        ...lostSourceNotes(rows, inventory.nodes),
         ...(log?.lines.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No replica has been created yet for ${never.join(', ')}.`]),
-        ...(rows.some((r) => r.state === 'late')
-          ? [`A job is late if it hasn't synced for ${intervals} scheduled intervals (allowing extra time for the sync itself).`]
-          : []),
       ],
     };
   },
@@ -149,14 +156,16 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
   }
   const source = (failing ?? rows.find(({ state }) => state === 'late'))?.source;
   if (source === undefined) return [];
-  return [see('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`)];
+  const toTimeline = see('get_incident_timeline', `node=${source} since=24h shows what else happened on the source.`);
+  return failing === undefined ? [toTimeline] : [see('check_health', `check=R01 node=${source} says what to do.`), toTimeline];
 }
 
 /** A job that is behind needs its guest's ZFS storages at both ends. */
-function operationsOf({ state, vmid, target }: JobRow, { guests }: Inventory): readonly Operation[] {
+function operationsOf({ state, vmid, target, error }: JobRow, { guests }: Inventory): readonly Operation[] {
   const guest = guests.find((one) => one.vmid === vmid);
   if (guest === undefined || !['failing', 'late', 'never ran'].includes(state)) return [];
-  return [target, guest.node].flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
+  const ends = lacksRoomOnSource(error) ? [guest.node] : [target, guest.node];
+  return ends.flatMap((name) => (name === undefined ? [] : [{ node: name, guest, isZfsOnly: true }]));
 }
 
 function toRow({ job, state, interval }: Replication, inventory: Inventory, now: number, intervals: number) {
@@ -178,13 +187,7 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
   };
 }
 
-function headline(rows: readonly JobRow[], visible: string, source: string | undefined, failed: boolean): string {
+function noJobs(visible: string, source: string | undefined, failed: boolean): string {
   const where = source === undefined ? '' : ` from ${source}`;
-  if (rows.length === 0)
-    return failed ? `No replication job${where} seen, but not everything could be read` : `No ${visible}replication jobs${where}`;
-  const counts = REPLICATION_STATUSES.flatMap((state) => {
-    const count = rows.filter((row) => row.state === state).length;
-    return count === 0 ? [] : [`${count} ${state}`];
-  });
-  return `${rows.length} ${visible}replication ${rows.length === 1 ? 'job' : 'jobs'}${where}: ${counts.join(', ')}`;
+  return failed ? `Can't tell whether there are replication jobs${where}.` : `There are no ${visible}replication jobs${where}.`;
 }

@@ -1,36 +1,74 @@
 /** The headlines of list_node_disks. They name what check_health would report as a warning or worse. */
 
-import { counted, formatPercent, shareOf } from '../../answer/units.ts';
+import { counted, formatPercent, inSentence, shareOf } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { ThresholdName } from '../../config/health-thresholds.ts';
+import { hasStopped } from '../../findings/zfs-advice.ts';
 import { failedAttributes, hasErrors, judgeDisk, oddCounters } from '../../health/disks/disk-health.ts';
-import { deviceName, judgePool } from '../../health/disks/zfs-health.ts';
+import { deviceName, judgePool, stateInWords } from '../../health/disks/zfs-health.ts';
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import { missingDevices, type ThinPool } from '../../pve/nodes/read-lvm.ts';
 import type { NodeDisks } from '../../pve/nodes/read-node-disks.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
 
 /** Whether a share has reached a threshold of the health checks. */
 export type IsOver = (share: number | undefined, limit: ThresholdName) => share is number;
 
-/** For example, `Node pve1: 6 disks; ZFS pool tank DEGRADED`. */
-export function nodeHeadline(node: string, part: NodeDisks | undefined, gaps: Gaps, isOver: IsOver): string {
-  const parts = part === undefined ? [] : [amounts([part]), ...troubles(part, isOver)].filter((text) => text !== '');
-  if (parts.length > 0) return `Node ${node}: ${parts.join('; ')}${unreadClause(gaps)}${hiddenClause(gaps)}`;
-  return `Node ${node}: ${gaps.hidden.length > 0 ? "this token can't see its disks" : "its disks can't be read right now"}`;
+interface Problem {
+  readonly text: string;
+  /** True if a part has failed, and isn't just worn, hot or filling up. */
+  readonly isFailure: boolean;
 }
 
-/** For example, `11 disks on 2 nodes; pve1: /dev/sdb failing, ZFS pool tank DEGRADED`. */
-export function clusterHeadline(parts: readonly NodeDisks[], gaps: Gaps, isOver: IsOver): string {
-  const scope = `${amounts(parts) || 'No disks could be read'} on ${counted(parts.length, 'node')}`;
-  const byNode = parts.flatMap((part) => {
-    const found = troubles(part, isOver);
-    return found.length === 0 ? [] : [`${part.node}: ${found.join(', ')}`];
-  });
-  return `${[scope, ...byNode].join('; ')}${unreadClause(gaps)}${hiddenClause(gaps)}`;
+const MAX_FURTHER = 4;
+
+/** For example, `ZFS pool tank on pve1 is degraded.`, followed by the other problems and the counts. */
+export function diskLines(
+  parts: readonly NodeDisks[],
+  gaps: Gaps,
+  isOver: IsOver,
+  hasSmart: boolean,
+): { readonly headline: string; readonly subline?: string } {
+  const amount = amounts(parts);
+  if (amount === '')
+    return { headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now." };
+  const place = parts.length === 1 ? `${parts[0]?.node}` : counted(parts.length, 'node');
+  const count = `${place} ${parts.length === 1 ? 'has' : 'have'} ${amount}.`;
+  const disks = parts.flatMap((part) => part.disks ?? []);
+  const caveat = smartCaveat(disks, hasSmart);
+  const [worst, ...others] = parts
+    .flatMap((part) => problemsOn(part, isOver))
+    .sort((a, b) => Number(b.isFailure) - Number(a.isFailure))
+    .map(({ text }) => text);
+  if (worst !== undefined) {
+    const further = others.length === 0 ? '' : `Also, ${inSentence(others, 'and', MAX_FURTHER)}. `;
+    return { headline: `${capitalise(worst)}.`, subline: `${further}${count}${caveat}` };
+  }
+  const seen = {
+    disks: disks.filter(({ health }) => health !== undefined),
+    'ZFS pools': parts.flatMap(({ zfs = [] }) => zfs),
+    'volume groups': parts.flatMap(({ groups = [] }) => groups),
+    'thin pools': parts.flatMap(({ thin = [] }) => thin),
+  };
+  const judged = Object.entries(seen).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
+  if (judged.length === 0 || !parts.every(isWhole)) return { headline: `${count}${caveat}` };
+  return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: count };
 }
 
-/** For example, `/dev/sda on pve1: PASSED, but 37 reallocated sectors`. */
+function isWhole({ asked, disks, groups, thin, zfs, directories }: NodeDisks): boolean {
+  const read = { disks, lvm: groups, lvmthin: thin, zfs, directories };
+  return [...asked].every((section) => read[section] !== undefined) && (zfs ?? []).every(({ detail }) => detail !== undefined);
+}
+
+function smartCaveat(disks: readonly Disk[], hasSmart: boolean): string {
+  const unknown = disks.filter(({ health }) => health === undefined).length;
+  if (unknown === 0) return '';
+  if (hasSmart) return ` The health of ${counted(unknown, 'disk')} is unknown.`;
+  return " SMART wasn't read: health=true does that, and may wake disks.";
+}
+
+/** For example, `/dev/sda on pve1 is failing: 37 reallocated sectors.`. */
 export function smartHeadline(node: string, disk: Disk, isOver: IsOver): string {
   const { failing, heat, lifeLeft, signs } = judgeDisk(disk);
   const failed = failedAttributes(disk.smart?.attributes ?? []).length;
@@ -41,8 +79,11 @@ export function smartHeadline(node: string, disk: Disk, isOver: IsOver): string 
     ...oddCounters(disk),
     ...wear(lifeLeft, isOver),
   ];
-  const state = `${disk.path} on ${node}: ${disk.health ?? 'health unknown'}`;
-  return found.length === 0 ? state : `${state}, ${failing ? '' : 'but '}${found.join(', ')}`;
+  const subject = `${disk.path} on ${node}`;
+  const signsText = found.length === 0 ? '' : `: ${found.join(', ')}`;
+  if (failing) return `${subject} is failing${signsText}.`;
+  const verdict = disk.health === undefined ? 'gives no SMART verdict' : 'passes its SMART check';
+  return found.length === 0 ? `${subject} ${verdict}.` : `${subject} ${verdict}, but reports${signsText}.`;
 }
 
 /** Counts the disks or, if they weren't read, whatever else was. Empty if nothing was read. */
@@ -61,38 +102,31 @@ function amounts(parts: readonly NodeDisks[]): string {
   );
 }
 
-/** A headline that names no fault would otherwise vouch for the parts that gave no answer. An outage is named before it anyway. */
-function unreadClause({ problems }: Gaps): string {
-  const isPartial = problems.some(
-    ({ broken, kind }) => broken === undefined && kind !== 'forbidden' && kind !== 'node-unreachable',
-  );
-  return isPartial ? "; some parts couldn't be read" : '';
-}
-
-function hiddenClause({ hidden }: Gaps): string {
-  return hidden.length === 0 ? '' : `; hidden from this token: ${[...new Set(hidden.map((h) => h.what))].join(', ')}`;
-}
-
-function troubles({ disks = [], groups = [], thin = [], zfs = [] }: NodeDisks, isOver: IsOver): readonly string[] {
+function problemsOn({ node, disks = [], groups = [], thin = [], zfs = [] }: NodeDisks, isOver: IsOver): readonly Problem[] {
+  const about = (subject: string, found: readonly string[], isFailure: boolean): readonly Problem[] =>
+    found.length === 0 ? [] : [{ text: `${subject} on ${node} ${inSentence(found)}`, isFailure }];
   return [
-    ...disks.flatMap((disk) => about(disk.path, diskTroubles(disk, isOver))),
-    ...groups.filter((group) => missingDevices(group) > 0).map(({ name }) => `volume group ${name} has lost a disk`),
-    ...thin.flatMap((pool) => about(`thin pool ${pool.name}`, thinTroubles(pool, isOver))),
-    ...zfs.flatMap((pool) => about(`ZFS pool ${pool.name}`, poolTroubles(pool, disks, isOver))),
+    ...zfs
+      .toSorted((a, b) => Number(hasStopped(b.health)) - Number(hasStopped(a.health)))
+      .flatMap((pool) => about(`ZFS pool ${pool.name}`, poolTroubles(pool, disks, isOver), hasFailed(pool))),
+    ...groups.flatMap((group) => about(`volume group ${group.name}`, missingDevices(group) > 0 ? ['has lost a disk'] : [], true)),
+    ...disks.flatMap((disk) => about(disk.path, diskTroubles(disk, isOver), judgeDisk(disk).failing)),
+    ...thin.flatMap((pool) => about(`thin pool ${pool.name}`, thinTroubles(pool, isOver), false)),
   ];
 }
 
-function about(subject: string, found: readonly string[]): readonly string[] {
-  return found.length === 0 ? [] : [`${subject} ${found.join(' and ')}`];
+function hasFailed(pool: ZfsPool): boolean {
+  const { badState, dataErrors } = judgePool(pool);
+  return badState !== undefined || dataErrors !== undefined;
 }
 
 function diskTroubles(disk: Disk, isOver: IsOver): readonly string[] {
   const verdict = judgeDisk(disk);
-  if (verdict.failing) return ['failing'];
+  if (verdict.failing) return ['is failing'];
   return [
     ...(hasErrors(verdict) ? ['has SMART errors'] : []),
-    ...(verdict.heat === undefined ? [] : ['too hot']),
-    ...wear(verdict.lifeLeft, isOver),
+    ...(verdict.heat === undefined ? [] : ['is too hot']),
+    ...wear(verdict.lifeLeft, isOver).map((worn) => `is ${worn}`),
   ];
 }
 
@@ -105,8 +139,8 @@ function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] {
   const data = shareOf(pool.used, pool.size);
   const metadata = shareOf(pool.metadataUsed, pool.metadataSize);
   return [
-    ...(isOver(data, 'storage-warning') ? [`${formatPercent(data)} full`] : []),
-    ...(isOver(metadata, 'metadata-warning') ? [`${formatPercent(metadata)} full (metadata)`] : []),
+    ...(isOver(data, 'storage-warning') ? [`is ${formatPercent(data)} full`] : []),
+    ...(isOver(metadata, 'metadata-warning') ? [`has used ${formatPercent(metadata)} of its metadata`] : []),
   ];
 }
 
@@ -115,10 +149,10 @@ function poolTroubles(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): re
   const names = (devices: typeof faults): string => devices.map((device) => deviceName(device, disks)).join(' and ');
   const used = shareOf(pool.used, pool.size);
   return [
-    ...(badState === undefined ? [] : [badState]),
+    ...(badState === undefined ? [] : [`is ${stateInWords(badState)}`]),
     ...(dataErrors === undefined ? [] : ['has data errors']),
     ...(badState !== undefined || faults.length === 0 ? [] : [`has faults on ${names(faults)}`]),
     ...(unprotected.length === 0 ? [] : [`has no redundancy on ${names(unprotected)}`]),
-    ...(isOver(used, 'zfs-warning') ? [`${formatPercent(used)} full`] : []),
+    ...(isOver(used, 'zfs-warning') ? [`is ${formatPercent(used)} full`] : []),
   ];
 }

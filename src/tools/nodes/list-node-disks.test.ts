@@ -23,8 +23,13 @@ describe('list_node_disks', () => {
     expect(tableOf(text, 'zfs')[0]).toMatchObject({ pool: 'tank', health: 'DEGRADED' });
     expect(tableOf(text, 'zfs_faults')[0]).toMatchObject({ pool: 'tank', state: 'FAULTED', checksum_errors: '217' });
     expect(tableOf(text, 'directories')[0]?.['path']).toBe('/mnt/backup');
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Node pve1: 6 disks; thin pool pve/data 96% full (metadata); ZFS pool tank DEGRADED"`,
+    expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
+      `
+      [
+        "ZFS pool tank on pve1 is degraded.",
+        "Also, thin pool pve/data on pve1 has used 96% of its metadata. pve1 has 6 disks. SMART wasn't read: health=true does that, and may wake disks.",
+      ]
+    `,
     );
     // The inventory, the node's status, five lists, the ZFS pool's details, the storages and the token's rights, then one for each guest.
     const configs = h.demo.requests.filter((r) => r.path.endsWith('/config'));
@@ -43,7 +48,7 @@ describe('list_node_disks', () => {
   test('sleeping disks are not woken unless health=true', async () => {
     const before = h.demo.requests.length;
     const quiet = await h.call('list_node_disks', { node: 'pve2', sections: ['disks'] });
-    expect(quiet.text).toContain('SMART health and wear were not checked');
+    expect(quiet.text).toContain('health=true');
     expect(tableOf(quiet.text)[0]).not.toHaveProperty('health');
     const health = await h.call('list_node_disks', { node: 'pve2', sections: ['disks'], health: true });
     expect(tableOf(health.text)[0]).toMatchObject({ health: 'PASSED', life_left: '38%' });
@@ -53,8 +58,13 @@ describe('list_node_disks', () => {
 
   test('without node=, health=true checks the disks of all nodes, worst first', async () => {
     const { text } = await h.call('list_node_disks', { health: true });
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"8 disks on 2 nodes; pve1: /dev/sdb failing, /dev/sdd 96% worn, ZFS pool tank DEGRADED"`,
+    expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
+      `
+      [
+        "ZFS pool tank on pve1 is degraded.",
+        "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. 2 nodes have 8 disks. The health of 1 disk is unknown.",
+      ]
+    `,
     );
     const rows = tableOf(text, 'disks');
     expect(rows.slice(0, 3).map((r) => [r['node'], r['disk'], r['life_left']])).toEqual([
@@ -74,13 +84,16 @@ describe('list_node_disks', () => {
 
   test('a failing disk is reported in the first line', async () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['disks'], health: true });
-    expect(text.split('\n')[0]).toBe('Node pve1: 6 disks; /dev/sdb failing; /dev/sdd 96% worn');
+    expect(text.split('\n').slice(0, 2)).toEqual([
+      '/dev/sdb on pve1 is failing.',
+      'Also, /dev/sdd on pve1 is 96% worn. pve1 has 6 disks.',
+    ]);
   });
 
   test('smart= shows the SMART values of one disk, as a table or as text', async () => {
     const sata = await h.call('list_node_disks', { node: 'pve1', smart: 'sdb' });
     expect(sata.text.split('\n')[0]).toMatchInlineSnapshot(
-      `"/dev/sdb on pve1: FAILED!, 1 failed attribute, 2216 reallocated sectors, 144 pending sectors, 96 uncorrectable errors"`,
+      `"/dev/sdb on pve1 is failing: 1 failed attribute, 2216 reallocated sectors, 144 pending sectors, 96 uncorrectable errors."`,
     );
     expect(tableOf(sata.text, 'smart_attributes')[0]).toMatchObject({
       attribute: 'Reallocated_Sector_Ct',
@@ -105,14 +118,14 @@ describe('list_node_disks', () => {
 
   test('without privileges, disks are reported as hidden, not absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_node_disks', { node: 'pve1' });
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Node pve1: this token can't see its disks"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"This token can't see the disks."`);
     expect(text).toContain('needs Sys.Audit on /');
     expect(text).not.toContain('## disks');
   });
 
-  test('without the disks section, the first line summarises the other sections', async () => {
+  test('without the disks section, the second line counts the other sections', async () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['lvm', 'directories'] });
-    expect(text.split('\n')[0]).toMatch(/^Node pve1: \d+ volume groups?, \d+ mounted director(?:y|ies)$/);
+    expect(text.split('\n')[1]).toMatch(/^pve1 has \d+ volume groups?, \d+ mounted director(?:y|ies)\.$/);
   });
 
   test('a failed request affects only one section', async () => {
@@ -121,7 +134,7 @@ describe('list_node_disks', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/disks/zfs' });
     const { text } = await fresh.call('list_node_disks', { node: 'pve1' });
     const alone = await fresh.call('list_node_disks', { node: 'pve1', sections: ['zfs'] });
-    expect(alone.text.split('\n')[0]).toMatchInlineSnapshot(`"Node pve1: its disks can't be read right now"`);
+    expect(alone.text.split('\n')[0]).toMatchInlineSnapshot(`"The disks can't be read right now."`);
     off();
     expect(tableOf(text, 'disks')).toHaveLength(6);
     expect(text).toContain('Problem: pve1 (upstream)');
@@ -137,6 +150,9 @@ test('if a token can see disks but not pools, the pools are reported as hidden',
       ? []
       : new ApiError('forbidden', 'Not allowed.', { needs: { privilege: 'Sys.Audit', path: '/' } });
   });
-  const { headline } = await listNodeDisks.prepare({ node: 'n1', sections: ['disks', 'zfs', 'lvmthin'] }).run(call, FIRST_PAGE);
-  expect(headline).toMatchInlineSnapshot(`"Node n1: 0 disks; hidden from this token: thin pools, ZFS pools"`);
+  const { headline, gaps } = await listNodeDisks
+    .prepare({ node: 'n1', sections: ['disks', 'zfs', 'lvmthin'] })
+    .run(call, FIRST_PAGE);
+  expect(gaps.hidden.map(({ what }) => what)).toEqual(['thin pools', 'ZFS pools']);
+  expect(headline).toMatchInlineSnapshot(`"n1 has 0 disks."`);
 });

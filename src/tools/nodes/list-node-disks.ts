@@ -1,12 +1,13 @@
 import { z } from 'zod';
-import { bytes, int, list, number, percent, prose, record, table, text } from '../../answer/spec.ts';
-import { shareOf } from '../../answer/units.ts';
+import { bytes, int, list, long, number, percent, prose, record, table, text } from '../../answer/spec.ts';
+import { shareOf, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt, complete, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hasErrors, judgeDisk, oddCounters, temperatureOf } from '../../health/disks/disk-health.ts';
 import { judgePool, layoutOf } from '../../health/disks/zfs-health.ts';
+import { poolAdvice } from '../../health/disks/zfs-states.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
@@ -17,14 +18,16 @@ import { DISK_SECTIONS, type DiskSection, type NodeDisks, readNodeDisks } from '
 import { BEHIND_CONTROLLER, devicePath, isBlank, readSmart } from '../../pve/nodes/read-smart.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { isFullerThanPool, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { readStorageMap } from '../../pve/storage-map/read-storage-map.ts';
 import { loadOnDisk, type StorageMap } from '../../pve/storage-map/storage-map.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
-import { clusterHeadline, type IsOver, nodeHeadline, smartHeadline } from './disk-headline.ts';
+import { diskLines, type IsOver, smartHeadline } from './disk-headline.ts';
 
 /** Default sections when the answer covers all nodes: those that show whether a disk or its data is at risk. */
 const DEFAULT_CLUSTER_SECTIONS: readonly DiskSection[] = ['disks', 'zfs'];
@@ -80,7 +83,7 @@ export const listNodeDisks = defineTool({
       layout: list(),
       size: bytes(),
       used: percent(),
-      free: bytes(),
+      free: bytes('raw: with parity, and without reservations'),
       fragmentation: percent(),
       dedup: number('ratio, 1 = none'),
       scan: text('last scrub or resilver'),
@@ -89,6 +92,7 @@ export const listNodeDisks = defineTool({
       action: text('what ZFS advises'),
       expansion: text(),
       removal: text(),
+      remark: long(text('what to do')),
     }),
     zfs_faults: table({
       node: text(),
@@ -168,16 +172,12 @@ export const listNodeDisks = defineTool({
       ...out.results.map(({ data }) => data),
     );
     const disks = rows((part) => part.disks?.map((disk) => diskRow(disk, part.node, map.data)));
-    const notes = [...smartNotes(smart.data)];
-    if (listed.length > 0 && !health)
-      notes.push(
-        'SMART health and wear were not checked, because that can wake sleeping disks. health=true includes them, and smart= shows all counters of one disk.',
-      );
+    const notes = [...smartNotes(smart.data), ...spaceNotes(parts, map.data)];
     if (withGuests.length < listed.length)
       notes.push(`With more than ${MANY_GUESTS} guests, only those of nodes with a fault are named.`);
     const steps = toSmart(parts, path);
     return {
-      headline: args.node === undefined ? clusterHeadline(parts, gaps, isOver) : nodeHeadline(args.node, parts[0], gaps, isOver),
+      ...diskLines(parts, gaps, isOver, health),
       sections: {
         disks: args.node === undefined ? disks?.sort(worstFirst) : disks,
         lvm: rows((part) => part.groups?.map(groupRow)),
@@ -220,6 +220,24 @@ async function readDiskLines(call: Call, ailing: readonly NodeDisks[]): Promise<
   const nodes = ailing.map((part) => part.node);
   const lines = await readLinesAbout(call, nodes, { hardware: 'disk', programs: DISK_DAEMONS });
   return withGaps(pickedText(lines.data, call.now()), lines);
+}
+
+/** Says why a pool shows more room than its storages have. */
+function spaceNotes(parts: readonly NodeDisks[], map: StorageMap | undefined): readonly string[] {
+  const pools = parts.flatMap(({ node, zfs = [] }) => zfs.map((pool) => ({ ...pool, node })));
+  const withParity = pools.filter(({ detail }) => detail?.tree[0]?.children.some(({ name }) => /^(?:raidz|draid)/.test(name)));
+  const reserved = pools.filter((pool) => {
+    const onPool = map?.definitions.filter((one) => zfsPoolOf(one) === pool.name).map(({ storage }) => storage) ?? [];
+    return map?.inventory.storages.some(
+      (row) => row.node === pool.node && onPool.includes(row.storage) && isFullerThanPool(row, pool),
+    );
+  });
+  const note = (some: readonly ZfsPool[], words: string): readonly string[] =>
+    some.length === 0 ? [] : [`The figures of ${shortList(unique(some.map(({ name }) => name)))} ${words}.`];
+  return [
+    ...note(withParity, 'include parity, so less is usable, and padding on RAIDZ can make a VM disk take more than its size'),
+    ...note(reserved, 'leave out reservations and quotas, so the storages there are fuller'),
+  ];
 }
 
 function smartNotes(disk: Disk | undefined): readonly string[] {
@@ -303,14 +321,17 @@ function thinRow(p: ThinPool) {
   };
 }
 
+/** ZFS advises a restore after any failed read, and an upgrade for sound pools, which can keep a node from booting. */
+const RASH_ACTION = /zpool upgrade|\b(?:restore|destroy)\b/i;
+
 function zfsRow(p: ZfsPool) {
   return {
     ...p,
     ...p.detail,
     pool: p.name,
     scan: p.detail?.scan ?? p.detail?.errorScrub,
-    // ZFS suggests an upgrade for sound pools. That can't be undone, and can keep a node from booting.
-    action: p.detail?.action?.includes('zpool upgrade') === true ? undefined : p.detail?.action,
+    action: RASH_ACTION.test(p.detail?.action ?? '') ? undefined : p.detail?.action,
+    remark: poolAdvice(p).remark?.toString(),
     layout: nonEmpty(layoutOf(p)),
     used: shareOf(p.used, p.size),
     dedup: p.dedup === 1 ? undefined : p.dedup,

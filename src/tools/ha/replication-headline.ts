@@ -1,0 +1,67 @@
+/** The first lines of list_replication. */
+
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { hasLostSource, lacksRoomOnSource } from '../../health/ha/replication-states.ts';
+import type { ReplicationJob } from '../../pve/ha/read-replication.ts';
+import { REPLICATION_STATUSES, type ReplicationStatus } from '../../pve/ha/replication-status.ts';
+import type { Node } from '../../pve/inventory/read-inventory.ts';
+import { unique } from '../../util/collections/unique.ts';
+
+interface Job extends ReplicationJob {
+  readonly state: ReplicationStatus;
+  readonly lag: number | undefined;
+  readonly error: string | undefined;
+}
+
+const MAX_NAMED = 3;
+
+/** The worst first. */
+const VERDICTS: readonly (readonly [applies: (job: Job) => boolean, verdict: string])[] = [
+  [({ state }) => state === 'failing', 'is failing'],
+  [({ state }) => state === 'unknown', "can't be checked"],
+  [({ state }) => state === 'late', 'is behind schedule'],
+  [({ state }) => state === 'never ran', 'has never run'],
+  [({ state, lag }) => state === 'running' && lag === undefined, 'is still making its first copy'],
+];
+
+/** @param jobs at least one */
+export function replicationVerdict(jobs: readonly Job[], nodes: readonly Node[]): string {
+  const lost = jobs.filter((job) => hasLostSource(job, nodes));
+  if (lost.length > 0 && jobs.every(({ state }) => state !== 'failing'))
+    return `With ${named(lost, 'source')} offline, ${guestsOf(lost)} should have a replica on ${named(lost, 'target', 'or')}, of unknown age.`;
+  for (const [applies, verdict] of VERDICTS) {
+    const found = jobs.filter(applies);
+    if (found.length > 0) return `Replication of ${guestsOf(found)} ${verdict}.${detailOf(found)}`;
+  }
+  const active = jobs.filter(({ disabled }) => !disabled);
+  const off = jobs.filter(({ disabled }) => disabled);
+  if (active.length === 0) return `Replication of ${guestsOf(off)} is disabled.${detailOf(off)}`;
+  const exception = off.length === 0 ? '' : `, but disabled for ${guestsOf(off)}`;
+  return `Replication is on schedule${exception}.${detailOf(jobs)}`;
+}
+
+function detailOf(jobs: readonly Job[]): string {
+  const cramped = jobs.find(({ error }) => lacksRoomOnSource(error));
+  if (cramped !== undefined) return ` The source, ${cramped.source}, has no room for a snapshot of ${cramped.vmid}.`;
+  const lags = jobs.flatMap(({ lag }) => lag ?? []);
+  if (lags.length < jobs.length) return '';
+  return ` The ${jobs.length === 1 ? 'replica' : 'oldest replica'} is ${formatDuration(Math.max(...lags))} old.`;
+}
+
+function named(jobs: readonly Job[], key: 'source' | 'target' | 'vmid', word: 'and' | 'or' = 'and'): string {
+  return inSentence(unique(jobs.flatMap((job) => job[key] ?? [])), word, MAX_NAMED);
+}
+
+function guestsOf(jobs: readonly Job[]): string {
+  return `${unique(jobs.map(({ vmid }) => vmid)).length === 1 ? 'guest' : 'guests'} ${named(jobs, 'vmid')}`;
+}
+
+/** Undefined for a single job, of which the verdict says all. */
+export function jobCounts(jobs: readonly Job[], visible: string): string | undefined {
+  if (jobs.length < 2) return undefined;
+  const counts = REPLICATION_STATUSES.flatMap((state) => {
+    const count = jobs.filter((job) => job.state === state).length;
+    return count === 0 ? [] : [`${count} ${state}`];
+  });
+  return `${counted(jobs.length, `${visible}job`)}: ${counts.join(', ')}`;
+}
