@@ -2,7 +2,7 @@
 
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
-import { byDomain, type CephMap, holdsData, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
+import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
 import { type CephPart, liesOn } from '../../pve/ceph-map/check-parts.ts';
 import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
@@ -90,7 +90,7 @@ export function cephCauses(storage: string, definitions: FactData['definitions']
 /** Says so if a pool's rule has too few places for its copies. */
 export function shortRule(map: CephMap, pool: CephPool | undefined): string | undefined {
   const domain = pool && ruleOf(map, pool)?.domain;
-  const osds = pool && osdsUnder(map, pool)?.filter(holdsData);
+  const osds = pool && osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.up !== false);
   if (pool === undefined || osds === undefined || domain === undefined) return undefined;
   const places = byDomain(map, pool, osds).length;
   if (places >= (pool.size ?? 0)) return undefined;

@@ -41,7 +41,7 @@ export function cephWithout(
     const already = out.length === 0 ? '' : `, with ${out.join(', ')} down`;
     return stall(true, `${left} of ${counted(status.monitors.length, 'Ceph monitor')} would be left${already}`);
   }
-  const hasData = ceph.osds?.some((osd) => osd.host === node && holdsData(osd)) !== false;
+  const hasData = mayServeData(ceph, node);
   if (hasData && pools === undefined) return stall(false, "Ceph's pools weren't read");
   const stalls = (hasData ? (pools ?? []) : []).flatMap((pool) => {
     const storages = storagesOnPools(own, [pool]);
@@ -54,6 +54,19 @@ export function cephWithout(
   const certain = stalls.filter(({ isCertain }) => isCertain);
   const worst = certain.length > 0 ? certain : stalls;
   return worst[0] && { ...worst[0], storages: unique(worst.flatMap(({ storages }) => storages)) };
+}
+
+export function mayServeData({ osds }: CephMap, node: string): boolean {
+  return osds?.some((osd) => osd.host === node && holdsData(osd)) !== false;
+}
+
+const DAMAGE_CODES = ['PG_DAMAGED', 'OBJECT_UNFOUND', 'OSD_SCRUB_ERRORS'];
+
+/** What Ceph says of copies that are bad or can't be found, even if muted. It doesn't say which OSDs have the good ones. */
+export function damageIn({ status }: CephMap): string | undefined {
+  const group = status.groupStates.find(({ state }) => /inconsistent|unfound|incomplete|down/.test(state));
+  if (group !== undefined) return `${counted(group.count, 'PG')} ${group.state}`;
+  return status.checks.find(({ check }) => DAMAGE_CODES.includes(check))?.summary;
 }
 
 /** Of a storage whose definition is hidden, only the type is known. */
@@ -86,7 +99,7 @@ function copiesLeft(ceph: CephMap, pool: CephPool, node: string): number | undef
   const isUndersized = mayHaveState(ceph, pool, 'undersized');
   if (size === undefined) return undefined;
   if (osds === undefined) return isUndersized ? undefined : size - 1;
-  const members = osds.filter((osd) => osd.in !== false);
+  const members = osds.filter((osd) => osd.in !== false || holdsData(osd));
   const lost = members.filter((osd) => osd.host === node || isDown(osd));
   const domains = byDomain(ceph, pool, members).length;
   // If there are more copies than domains and none is missing, a custom rule puts several in each.

@@ -18,10 +18,15 @@ export function quorumWithout(model: Model, node: string): QuorumOutcome {
   return keeps === undefined ? 'unknown' : keeps ? 'kept' : 'lost';
 }
 
-/** The other nodes that would reset themselves because the cluster loses quorum without this one. */
-export function fencedWith(model: Model, node: string): readonly string[] {
+/**
+ * The other nodes that would reset themselves because the cluster loses quorum without this one.
+ *
+ * @param receiving the nodes that HA guests move to first, which arms their watchdogs
+ */
+export function fencedWith(model: Model, node: string, receiving: readonly string[] = []): readonly string[] {
   if (quorumWithout(model, node) !== 'lost') return [];
-  return otherHosts(model, node).flatMap((host) => (hasWatchdog(model, host) ? [host.node] : []));
+  const arming = isArmed(model.ha?.status) ? receiving : [];
+  return otherHosts(model, node).flatMap((host) => (hasWatchdog(model, host) || arming.includes(host.node) ? [host.node] : []));
 }
 
 /**

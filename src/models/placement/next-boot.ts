@@ -16,6 +16,8 @@ import { startObstacles } from './start-obstacles.ts';
 export interface BootChecks {
   /** The node's findings, of the checks that matter at boot. */
   readonly findings: readonly Found[];
+  /** Its ZFS pools that have damaged data, lack a disk or have stopped. */
+  readonly poolFaults?: readonly Found[];
   /** Set if a read failed, or time or requests ran out. */
   readonly isCutShort?: boolean;
 }

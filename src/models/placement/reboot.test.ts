@@ -82,8 +82,7 @@ test('the tool reads the policy, the pending changes and the inserted images', a
     { node: 'n1', sections: ['reboot'] },
   );
   expect(structured).toMatchObject({
-    summary:
-      "Reboot n1? NO: 101 won't come back; HA moves 1 guest elsewhere; 1 guest would stop, of which you can migrate 1 first",
+    summary: "It is not safe to reboot n1: 101 won't come back. 1 guest on n1 would stop. HA moves 1 guest elsewhere.",
     reboot: { safe: 'no', quorum: 'kept', shutdown_policy: 'migrate' },
     reboot_guests: [
       { vmid: 101, action: 'migrate live', stays_off: 'ide2 nas:iso/gone.iso does not exist', pending: ['memory'] },
@@ -142,4 +141,13 @@ test('a node in maintenance mode shows the shutdown policy that is set, and says
   const { structured } = await askSmall(cluster, 'get_node_status', { node: 'n1', sections: ['reboot'] });
   expect(structured).toMatchObject({ reboot: { shutdown_policy: 'conditional' } });
   expect(structured?.['notes']).toContainEqual(expect.stringMatching(/^Maintenance mode/));
+});
+
+test.each<[string, ShutdownPolicy, SmallGuest, string[]]>([
+  ['an HA guest that you move', 'conditional', ha(), ['n2']],
+  ['an HA guest that HA moves', 'migrate', ha(), ['n2']],
+  ['an HA guest that has to stay', 'conditional', ha({ config: { usb0: 'host=1-2' } }), []],
+  ['a guest outside HA', 'conditional', {}, []],
+])('with two nodes, fencing is judged after the moves: %s', (_name, policy, guest, fenced) => {
+  expect(reboot({ nodes: { n1: {}, n2: {} }, guests: { 100: guest } }, policy).fenced).toEqual(fenced);
 });

@@ -1,10 +1,12 @@
 /** What a reboot of a node does to its guests and to the cluster. */
 
+import type { Found } from '../../findings/check.ts';
 import type { PendingChange } from '../../pve/guests/read-pending.ts';
 import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
+import { damageIn, mayServeData } from './ceph-loss.ts';
 import { fencedWith } from './fencing.ts';
 import { isNeeded } from './guest-dependencies.ts';
 import { possibleUsers, usersAmong } from './lost-storages.ts';
@@ -70,7 +72,13 @@ export interface RebootFacts extends BootFacts {
 export interface Reboot extends ClusterWithoutNode {
   readonly verdict: Exclude<MoveVerdict, 'risky'>;
   readonly policy: ShutdownPolicy | undefined;
+  /** Once the guests have moved as planned. */
   readonly fenced: readonly string[];
+  /** Also true if Ceph's OSDs weren't read. */
+  readonly hasOsds: boolean;
+  /** Set if the node's OSDs may hold the good copies of damaged data. */
+  readonly cephDamage: string | undefined;
+  readonly poolFaults: readonly Found[];
   readonly steps: readonly Step[];
   /** The running guests of other nodes that have a disk on one of `lostStorages`. */
   readonly stalled: readonly Guest[];
@@ -96,12 +104,18 @@ export function rebootOf(facts: RebootFacts): Reboot {
   const others = possibleUsers(model, node, lostStorages).filter(isActive);
   const starting = steps.filter((step) => !step.isHaActing && step.staysOff === undefined).map(({ guest }) => guest);
   const running = [...steps.map(({ guest }) => guest).filter(isActive), ...others];
+  const receiving = steps.filter(({ guest }) => model.ha?.resources.has(guest.vmid)).flatMap(({ to }) => to ?? []);
+  const { ceph = 'absent' } = model.facts;
+  const hasOsds = ceph !== 'absent' && mayServeData(ceph, node);
   const reboot = {
     ...cluster,
     lostStorages,
     policy,
     steps,
-    fenced: fencedWith(model, node),
+    fenced: fencedWith(model, node, receiving),
+    hasOsds,
+    cephDamage: hasOsds ? damageIn(ceph) : undefined,
+    poolFaults: facts.poolFaults ?? [],
     stalled: guestsWithDisksOn(model, others, lostStorages),
     unread: running.filter(({ vmid }) => model.facts.configs?.has(vmid) !== true),
     findings: bootFindings(model, node, starting, facts),
@@ -116,13 +130,13 @@ function verdictFor(reboot: Omit<Reboot, 'verdict'>): Reboot['verdict'] {
   const { model, quorum, ceph, steps, stalled, unread, findings } = reboot;
   const surelyLost = reboot.lostStorages.filter(({ isCertain }) => isCertain);
   if (quorum === 'lost') return 'no';
-  if (ceph?.isCertain === true) return 'no';
+  if (ceph?.isCertain === true || reboot.cephDamage !== undefined) return 'no';
   if (guestsWithDisksOn(model, stalled, surelyLost).length > 0) return 'no';
   if (steps.some(({ action }) => action === 'stop it first')) return 'no';
   if (steps.some(({ staysOff }) => staysOff !== undefined)) return 'no';
   if (findings.some(({ isHarmful }) => isHarmful)) return 'no';
   if (quorum === 'unknown' || ceph !== undefined || stalled.length > 0) return 'unknown';
-  if (reboot.writeStops.length > 0) return 'unknown';
+  if (reboot.writeStops.length > 0 || reboot.poolFaults.length > 0) return 'unknown';
   if (!model.facts.allGuests || unread.length > 0 || reboot.isCutShort) return 'unknown';
   if (steps.some(({ action, isHaActing }) => isHaActing && action === "can't tell")) return 'unknown';
   return 'yes';

@@ -69,6 +69,7 @@ export function osdsUnder(map: CephMap, pool: CephPool): readonly CephOsd[] | un
   return map.osds?.filter(({ id }) => mayUseOsd(map, pool, id));
 }
 
+/** An OSD that is out goes on serving its PGs until they have moved. */
 export function holdsData(osd: CephOsd): boolean {
-  return osd.in !== false && osd.up !== false;
+  return osd.up !== false && (osd.in !== false || osd.groups !== 0);
 }

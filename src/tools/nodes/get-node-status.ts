@@ -12,7 +12,6 @@ import { hasZfs } from '../../pve/nodes/node-memory.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { firstLineOfList } from '../common/first-line.ts';
 import { node } from '../common/params.ts';
 import { findingSections, infoNotes } from '../common/show-findings.ts';
 import { nodeHeadline, usageText } from './node-headline.ts';
@@ -25,7 +24,8 @@ import { readBootFindings } from './read-boot-findings.ts';
 import { lastBootText, pastNotes, pastSections } from './read-node-past.ts';
 import { readNodeSections, SECTIONS, wantedSections } from './read-node-sections.ts';
 import { type NodeState, readNodeState } from './read-node-state.ts';
-import { describeReboot, readReboot, rebootNotes, rebootSections } from './reboot-answer.ts';
+import { readReboot, rebootNotes, rebootSections } from './reboot-answer.ts';
+import { describeReboot } from './reboot-headline.ts';
 
 type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
 
@@ -68,7 +68,7 @@ export const getNodeStatus = defineTool({
     const gaps = mergeGaps(told, uncheckedGaps(state?.examination.unchecked ?? [], told));
     const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
     const verdict = reboot.data && describeReboot(reboot.data);
-    const line = verdict ? firstLineOfList(verdict.answer, verdict.reasons, gaps, ': ') : nodeHeadline(facts, call.now());
+    const line = verdict ? { ...verdict, said: undefined, notes: [] } : nodeHeadline(facts, call.now());
     const found = state && stateSections(state, call.now());
     const record = {
       ...statusRecord(status, known, inventory, seen),
@@ -83,6 +83,7 @@ export const getNodeStatus = defineTool({
     return {
       broken: outagesBeside(inventory, args.node, gaps),
       headline: line.headline,
+      subline: verdict?.subline,
       sections: {
         ...(reboot.data && rebootSections(reboot.data)),
         ...found?.sections,

@@ -11,13 +11,17 @@ import type { BootChecks } from '../../models/placement/next-boot.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 
+const POOL_CHECKS = ['PVE-D03', 'PVE-D09'];
+
 /** Runs the health checks whose findings bite when a node starts. An accepted finding bites all the same. */
 export async function readBootFindings(call: Call, node: string): Promise<Reading<BootChecks>> {
   const base = await readHealthBase(call);
   const checks = healthChecks.filter(({ atBoot }) => atBoot !== undefined);
   const comparing = checks.filter(({ needs }) => needs.includes('peers'));
   const local = checks.filter((check) => !comparing.includes(check));
-  const own = await examine(call, base, { checks: local, node, host: node, isAboutAll: false });
+  // The names of a pool's disks and guests would cost slow requests, and change no verdict.
+  const ofPools = healthChecks.filter(({ id }) => POOL_CHECKS.includes(id)).map((check) => ({ ...check, uses: [] }));
+  const own = await examine(call, base, { checks: [...local, ...ofPools], node, host: node, isAboutAll: false });
   const verdicts = [own.verdict];
   // Only a guest that is off now can bring a new clash, but that may be with a guest of any node.
   if ([...(own.facts.details.data?.values() ?? [])].some(startsAnew))
@@ -27,7 +31,8 @@ export async function readBootFindings(call: Call, node: string): Promise<Readin
   const skipped = unchecked.filter((one) => !isReportedElsewhere(one));
   const unexplained = unreadGaps(skipped.length > 0, `not checked: ${inSentence(missingData(skipped))}`);
   const findings = verdicts.flatMap((verdict) => [...verdict.findings, ...verdict.accepted]);
-  return withGaps({ findings, isCutShort: unchecked.some(isAccidental) }, gaps, unexplained);
+  const poolFaults = findings.filter(({ check }) => POOL_CHECKS.includes(check.id));
+  return withGaps({ findings, poolFaults, isCutShort: unchecked.some(isAccidental) }, gaps, unexplained);
 }
 
 /** What the token or the settings rule out is missing from every plan, and is only reported. */

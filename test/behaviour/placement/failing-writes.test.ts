@@ -10,9 +10,11 @@ const THIN = { type: 'lvmthin', vgname: 'pve', thinpool: 'data' };
 
 test.each([
   [ZFS, 'SUSPENDED', 1, 'no', 'unknown'],
-  [ZFS, 'DEGRADED', 100, 'yes', 'yes'],
+  [ZFS, 'DEGRADED', 100, 'yes', 'unknown'],
+  [ZFS, 'ONLINE', 100, 'yes', 'yes'],
   [THIN, 'ONLINE', 100, 'no', 'unknown'],
-  [THIN, 'SUSPENDED', 90, 'yes', 'yes'],
+  [THIN, 'SUSPENDED', 90, 'yes', 'unknown'],
+  [THIN, 'ONLINE', 90, 'yes', 'yes'],
 ])('on %j, with ZFS %s and metadata at %d: fits %s, safe %s', async (definition, health, metadata_used, fits, safe) => {
   const storage = { storage: 'guests', content: 'images' };
   const responses = {

@@ -1,0 +1,115 @@
+/** The first two lines of a reboot plan. */
+
+import { counted, inSentence } from '../../answer/units.ts';
+import type { Found } from '../../findings/check.ts';
+import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
+import type { Action, Reboot, Step } from '../../models/placement/reboot.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { STOP_WORDS } from '../../pve/storage/write-stop.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { asSentence } from '../common/first-line.ts';
+
+export const SET_NOOUT = 'run `ceph osd set noout`';
+export const UNSET_NOOUT = 'afterwards run `ceph osd unset noout`: until then, Ceph replaces no lost copies';
+
+const MAX_NAMED = 4;
+const BY_HAND: readonly Action[] = ['migrate live', 'migrate offline'];
+
+interface Plan extends Reboot {
+  readonly tasks: readonly Task[];
+}
+
+export function describeReboot(plan: Plan): { readonly headline: string; readonly subline: string | undefined } {
+  const { node, verdict, hasOsds } = plan;
+  const sentences = (clauses: readonly string[]) => clauses.map(asSentence).join(' ') || undefined;
+  if (verdict === 'yes')
+    return { headline: goAhead(plan), subline: sentences([...effectsOf(plan), ...(hasOsds ? [UNSET_NOOUT] : [])]) };
+  const [worst, ...others] = [...dangersOf(plan), ...doubtsOf(plan)];
+  const stopping = guestsThat(plan, stops).length;
+  const downtime = stopping === 0 ? [] : [`${counted(stopping, 'guest')} on ${node} would stop`];
+  return {
+    headline: `It ${verdict === 'no' ? 'is not' : 'may not be'} safe to reboot ${node}: ${worst}.`,
+    subline: sentences([...others, ...downtime, ...effectsOf(plan)]),
+  };
+}
+
+function goAhead(plan: Plan): string {
+  const movable = guestsThat(plan, ({ action }) => BY_HAND.includes(action));
+  const staying = guestsThat(plan, stops).length - movable.length;
+  const downtime = staying === 0 ? '' : `, but ${counted(staying, 'guest')} will be down until it is back`;
+  const first: string[] = [];
+  if (movable.length > 0) first.push(`migrate ${vmidsOf(movable)}, or ${movable.length === 1 ? 'it stops' : 'they stop'}`);
+  if (plan.hasOsds) first.push(SET_NOOUT);
+  const answer = `You can reboot ${plan.node}${downtime}.`;
+  return first.length === 0 ? answer : `${answer} First ${first.join(', and ')}.`;
+}
+
+/** The reasons for a no. */
+function dangersOf(plan: Plan): readonly string[] {
+  const { quorum, fenced, ceph, cephDamage, lostStorages, stalled, findings, policy } = plan;
+  const stuck = guestsThat(plan, ({ action }) => action === 'stop it first');
+  const stayingOff = guestsThat(plan, ({ staysOff }) => staysOff !== undefined);
+  const harms = findings.filter(({ isHarmful }) => isHarmful);
+  const parts: string[] = [];
+  if (quorum === 'lost') parts.push(describeQuorumLoss(fenced));
+  if (ceph?.isCertain === true) parts.push(describeStall(ceph));
+  if (cephDamage !== undefined) parts.push('Ceph has damaged or missing data, and may need the copies on this node');
+  if (stalled.length > 0) parts.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
+  if (stuck.length > 0) parts.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuck)} safely`);
+  if (stayingOff.length > 0) parts.push(`${vmidsOf(stayingOff)} won't come back`);
+  if (harms.length > 0) parts.push(`its next boot would go wrong (${titlesOf(harms)})`);
+  return parts;
+}
+
+/** The reasons why a yes isn't certain. */
+function doubtsOf(plan: Plan): readonly string[] {
+  const { model, quorum, ceph, unread } = plan;
+  const undecided = guestsThat(plan, ({ action, isHaActing }) => action === "can't tell" && isHaActing);
+  const parts = [...unique(plan.poolFaults.map(describePoolFault))];
+  if (quorum === 'unknown') parts.push("the cluster's votes are unknown");
+  if (ceph?.isCertain === false) parts.push(describeStall(ceph));
+  for (const { storage, extent } of plan.writeStops)
+    parts.push(`storage ${storage} ${STOP_WORDS[extent]}, so its guests may not come back`);
+  if (undecided.length > 0) parts.push(`what HA would do with ${vmidsOf(undecided)} is unknown`);
+  if (unread.length > 0) parts.push(`${vmidsOf(unread)} couldn't be checked`);
+  if (plan.isCutShort) parts.push('some checks for the next start are incomplete');
+  if (!model.facts.allGuests) parts.push('some guests may be hidden');
+  return parts;
+}
+
+function describePoolFault({ check, finding }: Found): string {
+  const state = check.id === 'PVE-D09' ? 'lists damaged data' : "isn't healthy";
+  return `ZFS pool ${finding.on.object} ${state}, so check your backups first`;
+}
+
+function effectsOf(plan: Plan): readonly string[] {
+  const { policy, tasks, lostStorages, stalled, findings } = plan;
+  const moved = guestsThat(plan, ({ action }) => action === 'HA moves it' || action === 'HA restarts it elsewhere').length;
+  const starting = guestsThat(plan, ({ action }) => action === 'starts at boot');
+  const doubts = findings.filter(({ isHarmful }) => !isHarmful);
+  const parts: string[] = [];
+  if (doubts.length > 0) parts.push(`check first: ${titlesOf(doubts)}`);
+  if (tasks.length > 0) parts.push(`${counted(tasks.length, 'running task')} would be aborted`);
+  if (moved > 0) parts.push(`HA ${policy === 'migrate' ? 'moves' : 'restarts'} ${counted(moved, 'guest')} elsewhere`);
+  if (lostStorages.length > 0 && stalled.length === 0) parts.push(describeLostStorages(lostStorages));
+  if (starting.length > 0) parts.push(`${vmidsOf(starting)} (off now) would start`);
+  return parts;
+}
+
+function guestsThat({ steps }: Reboot, applies: (step: Step) => boolean): readonly Guest[] {
+  return steps.filter(applies).map(({ guest }) => guest);
+}
+
+function stops({ isHaActing, action }: Step): boolean {
+  return !isHaActing && action !== 'starts at boot';
+}
+
+export function vmidsOf(guests: readonly Guest[]): string {
+  const vmids = guests.map(({ vmid }) => vmid);
+  return inSentence(vmids, 'and', MAX_NAMED);
+}
+
+function titlesOf(findings: readonly Found[]): string {
+  return unique(findings.map(({ check }) => check.what)).join(', ');
+}
