@@ -213,7 +213,7 @@ export function renderStructured(sections: readonly Section[], answer: OutsideSe
   const { maxChars } = options;
   const rowMax = portion(maxChars, 0.2, 60, 4000);
   const footerMax = portion(maxChars, 0.12, 60, 400);
-  const headline = oneLine(summaryOf(answer), portion(maxChars, 0.15, 60, 450));
+  const headline = oneLine(summaryOf(answer), portion(maxChars, 0.15, 60, 900));
   const paged = pagedTable(sections);
   const continued = sections.filter((section) => section.form === 'table').find(({ skipped }) => skipped !== undefined);
   const why = coverageReason(answer.gaps);

@@ -39,9 +39,7 @@ export interface CheckInfo extends Advice {
   readonly severity: Severity;
   /** The finding's title, e.g. `Node offline`. It must make sense whether one object is affected or several. */
   readonly what: string;
-  /** Replaces a title that doesn't read well before a list of objects. */
-  readonly shortTitle?: string;
-  /** A finding as a sentence, for a mail's first line. It has the placeholders of `Advice`, and `<label>` for the object. */
+  /** A finding as a sentence, for a first line. It has the placeholders of `Advice`, and `<label>` for the object. */
   readonly headline?: string;
   readonly why: Words;
   readonly stake: Stake;

@@ -5,7 +5,7 @@ import { oneLine } from '../redact/plain-text.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import { entryText, skippedText } from './accept-text.ts';
 import { type EntryStates, entryKey } from './accepted-entries.ts';
-import { adviceFor, withNames } from './advice.ts';
+import { adviceFor } from './advice.ts';
 import { explains, findingsOf, type Problem, pointersTo } from './causes.ts';
 import type { Found } from './check.ts';
 import type { FindingTarget } from './finding.ts';
@@ -13,6 +13,7 @@ import { problemGroups } from './groups.ts';
 import type { CurrentFinding, Notice, Pointer, SavedEntry } from './health-run.ts';
 import type { Judgement } from './judge.ts';
 import { mentions } from './pair-findings.ts';
+import { headlineOf } from './titles.ts';
 
 /** As in the view, from which earlier releases took the names that they saved. */
 const MAX_NAME = 1_000;
@@ -63,10 +64,11 @@ function pointerTo({ check, finding: { on, fault } }: Found): Pointer {
 
 function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
   const { check, finding, severity } = found;
-  const { on, fault, faultTitle, happened, headline = check.headline } = finding;
+  const { on, fault, faultTitle, happened } = finding;
   const figures = figuresOf(found);
   const { command, remark } = adviceFor(check, finding);
   const label = oneLine(labelOf(on), MAX_NAME);
+  const headline = headlineOf(found, label);
   return {
     check: check.id,
     on: oneLine(on.name, MAX_NAME),
@@ -75,7 +77,7 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     severity,
     what: check.what,
     title: happened && oneLine(happened, MAX_NAME),
-    headline: headline && oneLine(withNames(headline, on, label), MAX_NAME),
+    headline: headline && oneLine(headline, MAX_NAME),
     remark: remark && oneLine(String(remark), MAX_NAME),
     label,
     node: on.node,

@@ -13,7 +13,7 @@ interface PromptDefinition {
   text(args: Readonly<Record<string, string>>): string;
 }
 
-const HONESTY = `Say in your own words what each relevant "Problem:" and "Hidden:" line means for the result: what could not be seen may still exist. Give commands as text for a person to run; these tools can't change anything.`;
+const HONESTY = `Say in your own words what each relevant "Problem:", "Hidden:" and "Not checked:" line means for the result: what could not be seen may still exist. Give commands as text for a person to run; these tools can't change anything.`;
 
 const PROMPTS: readonly PromptDefinition[] = [
   {

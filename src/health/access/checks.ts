@@ -147,6 +147,7 @@ export const accessChecks: readonly Check[] = [
     area: 'access',
     severity: 'warning',
     what: 'Administrator without a second factor',
+    headline: 'Administrator <label> has no second factor',
     why: 'one stolen password gives full control of the cluster',
     command: 'pveum acl list',
     remark: 'add a second factor for the user under Datacenter > Permissions > Two Factor',
@@ -248,13 +249,14 @@ const TOKEN_FAULTS: ReadonlyMap<string, CheckId> = new Map([
 ]);
 
 function found(finding: AccessFinding, all: readonly AccessFinding[]): Finding {
-  const { code, subject, fault, severity, evidence, command, change } = finding;
+  const { code, subject, fault, severity, evidence, command, change, happened } = finding;
   const faults = TOKEN_FAULTS.has(code) ? all.filter((f) => f.subject === subject && TOKEN_FAULTS.has(f.code)) : [];
   const head = faults.find((f) => f.severity === 'warning') ?? faults[0];
   const check = head === finding ? undefined : TOKEN_FAULTS.get(head?.code ?? '');
   return {
     on: onObject(subject),
     fault,
+    happened,
     evidence,
     severity,
     command,

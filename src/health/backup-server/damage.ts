@@ -79,12 +79,15 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
     // A snapshot's time is its name on the server.
     fault: snapshot === lacking ? 'missing-chunk' : isoTime(snapshot.time),
     faultTitle: snapshot === lacking ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
+    happened: DAMAGES[damageOf(snapshot) ?? ''] ?? 'Backup failed verification',
     severity,
     remark: snapshot.hasDamagedManifest
       ? "check the permissions of its index.json.blob; if the file itself is broken, remove the snapshot, which deletes it for good, and back up again; check the backup server's disks"
       : undefined,
   }));
 }
+
+const DAMAGES: Readonly<Record<string, string>> = { chunk: 'Backup data is missing', manifest: "Backup's manifest is damaged" };
 
 function lacksChunk(snapshot: Snapshot): boolean {
   return damageOf(snapshot) === 'chunk';

@@ -89,9 +89,22 @@ const SILENT = 'it did not respond in time';
 
 function accessFindings(store: DatastoreReport, report: ServerReport): readonly ServerFinding[] {
   const { datastore: on, state, isSilent, reason = state } = store;
-  if (state === 'error') return [{ on, fault: 'error', evidence: reason, figures: 'the server reports an error', reason }];
+  if (state === 'error')
+    return [
+      {
+        on,
+        fault: 'error',
+        happened: "Datastore can't be opened",
+        evidence: reason,
+        figures: 'the server reports an error',
+        reason,
+      },
+    ];
   // Disks that have to spin up look the same as a dead mount.
-  if (isSilent) return [{ on, fault: 'silent', evidence: SILENT, figures: SILENT, severity: 'warning' }];
+  if (isSilent)
+    return [
+      { on, fault: 'silent', happened: "Datastore doesn't respond", evidence: SILENT, figures: SILENT, severity: 'warning' },
+    ];
   const loss = lossIn(store, report);
   return loss === undefined ? [] : [lossFinding(store, loss)];
 }
@@ -109,6 +122,7 @@ function lossFinding({ datastore, space, isS3, collection }: DatastoreReport, lo
   return {
     on: datastore,
     fault: 'emptied',
+    happened: 'Datastore has lost backups',
     evidence,
     figures: evidence,
     severity: isElsewhere ? 'critical' : 'warning',

@@ -97,7 +97,8 @@ export const hostChecks: readonly ServerCheck[] = [
     judge: ({ host }, by) => {
       const left = (host?.certificateExpires ?? Number.POSITIVE_INFINITY) - by.now;
       if (left > by.threshold('certificate-warning') * DAY) return [];
-      return [{ on: '', evidence: left < 0 ? `expired ${formatDuration(-left)} ago` : `expires in ${formatDuration(left)}` }];
+      if (left >= 0) return [{ on: '', evidence: `expires in ${formatDuration(left)}` }];
+      return [{ on: '', happened: "Backup server's certificate has expired", evidence: `expired ${formatDuration(-left)} ago` }];
     },
   },
 ];

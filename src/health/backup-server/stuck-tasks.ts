@@ -28,7 +28,14 @@ function stuckJobs(report: ServerReport): readonly ServerFinding[] {
     const hang = hangOfJob(job, report.survey);
     return hang === undefined
       ? []
-      : [{ ...findingOf(hang, job.datastore), ...onJob(job), next: seeTask(job.last?.upid, report) }];
+      : [
+          {
+            ...findingOf(hang, job.datastore),
+            ...onJob(job),
+            happened: 'Job hangs on the backup server',
+            next: seeTask(job.last?.upid, report),
+          },
+        ];
   });
 }
 
@@ -41,7 +48,8 @@ function stuckTasks(report: ServerReport): readonly ServerFinding[] {
     const { hang, type, upid } = task;
     const datastore = datastoreOf(task) ?? '';
     if (hang === undefined || type === 'backup' || ofJobs.has(upid) || unselected.includes(datastore)) return [];
-    return [{ ...findingOf(hang, datastore), on: taskName(task), next: seeTask(upid, report) }];
+    const happened = `${type === 'reader' ? 'Restore' : 'Task'} hangs on the backup server`;
+    return [{ ...findingOf(hang, datastore), on: taskName(task), happened, next: seeTask(upid, report) }];
   });
   // A guest's restore reads each disk in a task of its own.
   return [...groupBy(findings, ({ on }) => on).values()].map(([first]) => first);

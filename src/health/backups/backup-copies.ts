@@ -26,6 +26,7 @@ export const backupCopyChecks: readonly Check[] = [
     isTransient: true,
     gauge: 'backup',
     what: "Guest's newest backup failed verification",
+    headline: 'The newest backup of <label> failed verification',
     why: "Proxmox VE made it without an error, but it is damaged and can't be restored",
     next: see('check_backup_coverage', 'vmid=<vmid>'),
     remark:

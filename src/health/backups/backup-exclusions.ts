@@ -23,6 +23,7 @@ export const excludedVolumesCheck = defineCheck({
   hasSeveralFaults: true,
   gauge: 'backup',
   what: 'Disk excluded from backups',
+  headline: 'The backups of <label> leave out a disk',
   why: 'a restored guest comes back without it',
   remark: 'if that data matters, include the disk in backups or save it by other means',
   command: 'ssh <node> <qm> config <vmid>',

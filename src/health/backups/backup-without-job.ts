@@ -22,6 +22,7 @@ export const withoutJobChecks: readonly Check[] = [
     severity: 'warning',
     gauge: 'backup',
     what: 'Guest not in any backup job',
+    headline: 'Guest <label> is in no backup job',
     why: 'nothing backs it up, unless another program does',
     command: 'pvesh get /cluster/backup --output-format yaml',
     remark: "under Datacenter > Backup, add it to a job or its pool, or take it off a job's exclusions",

@@ -29,6 +29,15 @@ import { leftJobFindings, stillLeft } from './left-jobs.ts';
 const MAX_WAIT_FOR_FIRST = UNKNOWN_SCHEDULE;
 
 /** The health checks that cover backup jobs and the backups themselves. */
+const FLAWS = {
+  verification: 'Backup failed verification',
+  manifest: "Backup's manifest is damaged",
+  unfinished: 'Backup did not finish',
+  empty: 'Backup is too small to hold anything',
+  future: 'Backup dated in the future',
+  shrunk: 'Backup is far smaller than the one before',
+} as const;
+
 export const backupChecks: readonly Check[] = [
   ...withoutJobChecks,
   ...backupJobChecks,
@@ -67,6 +76,7 @@ export const backupChecks: readonly Check[] = [
     isTransient: true,
     gauge: 'backup',
     what: 'No usable backup found for a guest in a backup job',
+    headline: 'No usable backup of <label> was found',
     why: 'there may be nothing to restore the guest from',
     remark: 'back the guest up now, and find out why its job has left no usable backup',
     command: 'ssh <node> pvenode task list --typefilter vzdump --errors 1',
@@ -112,6 +122,7 @@ export const backupChecks: readonly Check[] = [
           const finding: Finding = {
             on,
             fault: `${copy.storage} ${kind}`,
+            happened: FLAWS[kind],
             evidence: text,
             causedBy: sameFault({ check: 'PBS-J01', vmid }),
           };

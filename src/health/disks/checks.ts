@@ -60,6 +60,7 @@ export const diskChecks: readonly Check[] = [
     area: 'disks',
     severity: 'critical',
     what: 'Disk worn out',
+    headline: 'Disk <name> on <node> is worn out',
     why: 'it has used up most or all of its rated write endurance',
     remark: REPLACE,
     command: 'ssh <node> smartctl -a <name>',

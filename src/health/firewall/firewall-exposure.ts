@@ -74,7 +74,11 @@ export const exposureChecks: readonly Check[] = [
         // SSH is made to face the internet, and on a private network the guest is no more open than without a firewall.
         const isAlarming = ({ ports, undoesLimit }: Opening): boolean =>
           undoesLimit || (mayBePublic(reach) && ports.some((port) => port !== SSH_PORT));
-        return faultsIn(openings).map(({ same, ...fault }) => ({ ...fault, isChoice: !same.some(isAlarming) }));
+        return faultsIn(openings).map(({ same, ...fault }) => ({
+          ...fault,
+          happened: `Guest exposes ${same[0].what} to any source`,
+          isChoice: !same.some(isAlarming),
+        }));
       }),
   }),
 ];

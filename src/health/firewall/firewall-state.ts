@@ -23,7 +23,7 @@ function isInEffect(guest: Guest, datacenter: LevelRules | undefined): boolean {
   return !isOff(guest) && (datacenter === undefined || levelEnabled('cluster', datacenter.options));
 }
 
-interface GuestFault extends Pick<Finding, 'fault' | 'evidence'> {
+interface GuestFault extends Pick<Finding, 'fault' | 'evidence' | 'happened'> {
   /** True if the evidence shows that it is meant, or that nothing relies on the rules. */
   readonly isChoice: boolean;
 }

@@ -19,6 +19,14 @@ import { isInBackupJob, startsByItself } from './guest-intent.ts';
 /** States in which a VM waits to be resumed, as opposed to having crashed. */
 const WAITING: ReadonlySet<string> = new Set(['paused', 'prelaunch']);
 
+const HALTS: Readonly<Record<string, Pick<Finding, 'happened' | 'headline'>>> = {
+  paused: { happened: 'VM paused', headline: 'VM <label> is paused' },
+  prelaunch: { happened: 'VM halted before its boot', headline: 'VM <label> was started, but has not begun to boot' },
+  'io-error': { happened: 'VM paused by an I/O error', headline: 'VM <label> is paused by an I/O error' },
+  'internal-error': { happened: 'VM crashed in QEMU', headline: 'VM <label> has crashed with an internal error in QEMU' },
+  'guest-panicked': { happened: "VM's operating system crashed", headline: 'The operating system of VM <label> has crashed' },
+};
+
 /** The checks whose findings name the guests on a broken disk or pool. */
 const BROKEN_BELOW: readonly CheckId[] = ['PVE-D09', 'PVE-D13', 'PVE-D01', 'PVE-D03'];
 
@@ -91,7 +99,7 @@ export const guestChecks: readonly Check[] = [
       guestStates.flatMap((guest): Finding[] => {
         const { status } = guest;
         if (!HALTED.has(status) || status === 'suspended') return [];
-        const found = { on: onGuest(guest), fault: status, evidence: `its state is ${status}` };
+        const found = { on: onGuest(guest), fault: status, evidence: `its state is ${status}`, ...HALTS[status] };
         const detail = details?.get(guest.vmid);
         if (status === 'io-error') return [{ ...found, ...ioError(guest, detail, storageMap), change: RESUME_AFTER_ERROR }];
         if (!WAITING.has(status)) return [{ ...found, ...resetting(guest) }];

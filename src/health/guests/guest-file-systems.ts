@@ -54,6 +54,7 @@ export const guestFileSystemChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     what: 'File system inside a VM filling up',
+    headline: 'VM <label> is running out of disk space',
     why: 'services in the guest fail when it is full',
     remark: "delete what isn't needed inside the VM, or enlarge the disk and then its file system",
     next: see('get_guest', 'vmid=<vmid>'),

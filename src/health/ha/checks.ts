@@ -43,6 +43,7 @@ export const haChecks: readonly Check[] = [
     severity: 'critical',
     isTransient: true,
     what: 'HA resource in error state',
+    headline: 'HA resource <label> is in the error state',
     why: 'HA has given up on it',
     remark:
       'fix what made it fail, then set the resource to disabled, which clears the error but stops the guest if it still runs, and start it again',
@@ -65,7 +66,8 @@ export const haChecks: readonly Check[] = [
     uses: ['nodes'],
     judge: ({ ha, nodes }) =>
       inStates(ha.status, ['fence', 'recovery']).map((r) => {
-        const finding = { ...stateOf(r), causedBy: ifOffline([r.node]) };
+        const happened = `HA resource waiting for ${r.state === 'fence' ? 'its node to be fenced' : 'a node to recover on'}`;
+        const finding = { ...stateOf(r), happened, causedBy: ifOffline([r.node]) };
         const [unmet] = nodes === undefined ? [] : unmetRules(rulesOf(r, ha), nodes);
         if (unmet === undefined) return finding;
         const evidence = `${finding.evidence}; HA's ${unmet.on.name} can't be satisfied: ${unmet.evidence}`;
@@ -94,6 +96,7 @@ export const haChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'HA LRM dead on a running node',
+    headline: "HA's LRM is dead on <label>",
     why: 'HA can neither start nor stop anything there, and may fence the node',
     command: 'ssh <node> systemctl status pve-ha-lrm',
     remark: 'read the log of pve-ha-lrm before you restart it, because a node whose LRM hangs can reset itself',
@@ -113,6 +116,7 @@ export const haChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'No working HA master',
+    headline: 'HA has no working master',
     why: 'if a node fails, HA recovers nothing',
     command: 'ha-manager status; systemctl status pve-ha-crm',
     remark: 'make sure that the cluster has quorum, and check the service pve-ha-crm on every node',

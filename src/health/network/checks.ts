@@ -176,6 +176,8 @@ function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault
         return fault.lost.map((nic) => ({
           on: onPart(node, fault.iface.name),
           fault: nic.name,
+          happened: `${kind === 'members' ? 'Bond with a member' : 'Bridge with a port'} ${nic.trouble}`,
+          headline: `<name> on <node> has lost ${fault.isCutOff ? 'its connection' : nic.name}`,
           severity: lossSeverity(fault, isInUse, isSpare === true),
           stake: fault.isCutOff ? 'service' : 'redundancy',
           evidence: lossText(fault, nic, network, vmids),

@@ -113,7 +113,16 @@ function expiryFindings(node: string, certificate: Certificate, by: CheckContext
   const left = notAfter - by.now;
   if (left > by.threshold('certificate-warning') * DAY || (isBuiltIn(certificate) && left > RENEWED_BY)) return [];
   const evidence = `${file} ${expiryText(notAfter, by)}`;
-  return [{ on: onNode(node), fault: file, severity: severityOf(certificate, left, by), evidence }];
+  const expired = `${certificate.use === 'web' ? 'Web interface and API' : 'Built-in node'} certificate has expired`;
+  return [
+    {
+      on: onNode(node),
+      fault: file,
+      happened: left < 0 ? expired : undefined,
+      severity: severityOf(certificate, left, by),
+      evidence,
+    },
+  ];
 }
 
 /** @param left seconds until it expires */

@@ -33,6 +33,7 @@ export const nodeChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'critical',
     what: 'Root file system nearly full',
+    headline: 'The root file system of <label> is running out of space',
     why: 'once it is full, logins, tasks and the cluster file system fail',
     command: 'ssh <node> du -xh --max-depth=2 /',
     remark: 'delete old backups, ISO images, logs and kernels; du, which finds them, hangs if a mounted share is dead',

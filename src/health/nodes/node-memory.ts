@@ -17,6 +17,7 @@ export const nodeMemoryChecks: readonly Check[] = [
     gauge: 'memory',
     mayPass: true,
     what: 'Node low on memory',
+    headline: 'Node <label> is low on memory',
     why: 'guests start swapping, or the kernel kills one',
     remark: 'shut down, shrink or move some guests and, on a node with ZFS, limit its cache',
     command: 'ssh <node> free -h',

@@ -59,7 +59,6 @@ export const storageChecks: readonly Check[] = [
     severity: 'critical',
     isTransient: true,
     mayPass: true,
-    shortTitle: "Can't be reached",
     what: 'Storage not reachable',
     headline: "Storage <label> can't be reached",
     why: 'guests and jobs that use it stop or fail',

@@ -54,7 +54,6 @@ export const storageSpaceChecks: readonly Check[] = [
     area: 'storage',
     severity: 'critical',
     gauge: 'space',
-    shortTitle: 'Nearly full',
     what: 'Storage full or nearly full',
     headline: 'Storage <label> is running out of space',
     why: 'guests on a full storage stop at their next write, and backups fail',

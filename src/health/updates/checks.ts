@@ -98,7 +98,7 @@ export const updateChecks: readonly Check[] = [
         const sources = repositories?.get(node)?.repositories;
         const hasMovedOn = sources !== undefined && enterpriseSources(sources).length === 0;
         const evidence = message === undefined ? status : `${status}: ${message}`;
-        return [{ on: onNode(node), evidence, severity: hasMovedOn ? 'info' : 'warning' }];
+        return [{ on: onNode(node), happened: `Subscription ${status}`, evidence, severity: hasMovedOn ? 'info' : 'warning' }];
       }),
   }),
   defineCheck({
@@ -118,6 +118,7 @@ export const updateChecks: readonly Check[] = [
           on: onNode(node),
           fault,
           evidence: [...new Set(same.map(({ remark }) => remark))].join('; '),
+          happened: serious.length > 0 ? 'Package repositories misconfigured' : 'Package repositories with warnings',
           severity: serious.length > 0 ? 'warning' : 'info',
         }));
       }),

@@ -1,7 +1,7 @@
-import type { Advice } from '../../findings/finding.ts';
+import type { Finding } from '../../findings/finding.ts';
 
 /** A problem with users, tokens or permissions that should be corrected. */
-export interface AccessFinding extends Pick<Advice, 'command' | 'change'> {
+export interface AccessFinding extends Pick<Finding, 'command' | 'change' | 'happened'> {
   /** Uses the severity levels of check_health, which shows the same findings. */
   readonly severity: 'warning' | 'info';
   /** Stable name of the rule. */

@@ -190,6 +190,7 @@ function userFindings(facts: AccessFacts, resolution: Resolution): readonly Acce
       findings.push({
         severity: 'info',
         code: 'unused-user',
+        happened: `${user.enabled ? 'Expired' : 'Disabled'} user without permissions`,
         subject: user.user,
         what: `${blocked}, and has no permissions`,
         evidence: blocked,
