@@ -57,8 +57,8 @@ function configuredName(cluster: string | undefined, hosts: HealthSettings['host
 async function uselessEntries(ignore: readonly Acceptance[], { clusters }: Settings): Promise<readonly string[]> {
   if (ignore.length === 0) return [];
   // Imported only here, because loading every check would slow the start for everybody else.
-  const { healthChecks } = await import('../health/all-checks.ts');
-  const known = new Set(healthChecks.map(({ id }) => id));
+  const { knownChecks } = await import('../health/all-checks.ts');
+  const known = new Set(knownChecks.map(({ id }) => id));
   return ignore.flatMap(({ id, cluster }, index) => {
     const warning = (missing: string): string => `health.ignore[${index}]: there is no ${missing}, so this entry has no effect`;
     if (!known.has(id)) return [warning(`check ${id}`)];

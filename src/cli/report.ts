@@ -1,13 +1,14 @@
 import { ConfigErrors } from '../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../config/settings.ts';
 import { mayPass } from '../findings/compare-findings.ts';
-import { hasAlarm, hasPassed } from '../findings/news.ts';
+import { hasAlarm } from '../findings/news.ts';
 import { closeOnSignal } from '../server/close-on-signal.ts';
 import { readForReport } from '../server/read-for-report.ts';
 import { createRuntime } from '../server/runtime.ts';
 import { subjectOf } from '../server/serve-view.ts';
 import { VERSION } from '../server/version.ts';
 import { systemClock } from '../util/time/clock.ts';
+import { hasPassed } from '../util/time/has-passed.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import type { Failure } from '../view/answers.ts';
 import { makeReport, type Report, type ReportOptions } from '../view/report.ts';

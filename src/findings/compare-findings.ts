@@ -15,6 +15,7 @@ import {
 import { statusesFrom } from './finding-status.ts';
 import type { CarriedFinding, CurrentFinding, HealthRun, SavedEntry, SavedFinding } from './health-run.ts';
 import { holdsAfter } from './hold-back.ts';
+import { UNREAD_CHECK } from './lasting-gaps.ts';
 import { isState } from './lasting-states.ts';
 import { emptiedPlaces, lostBackups } from './lost-backups.ts';
 import { type EarlierRelease, type KeyOf, pairFindings } from './pair-findings.ts';
@@ -125,6 +126,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
 
   function kindOfAppeared(finding: CurrentFinding): ChangeKind | undefined {
     if (finding.accepted === true) return isByNewEntry(finding) ? 'accepted' : undefined;
+    if (finding.check === UNREAD_CHECK) return 'new';
     const wasOverlooked = !isSameRelease && mayPredate(finding, before.asOf);
     const wasUnlisted = isListBack && now.logged?.finds.includes(finding.check) === true;
     return wasOverlooked || wasUnlisted || then.missed(finding.check, nodeOf(finding)) ? 'first_seen' : 'new';

@@ -7,6 +7,7 @@ import { resultsFrom } from './check-result.ts';
 import { sureness, visibilityOf, withheldFor } from './compare-visibility.ts';
 import { codeOf } from './finding.ts';
 import { type CarriedFinding, type HealthRun, objectKey, type SavedFinding } from './health-run.ts';
+import { isStillUnread, UNREAD_CHECK } from './lasting-gaps.ts';
 import { courseOf, isState } from './lasting-states.ts';
 import { newestBackupsIn, outweighsLogsUntil } from './logged-backups.ts';
 
@@ -34,7 +35,10 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   const denied = (run.denied ?? []).map(requirementText);
   const resultOf = resultsFrom(run.readings ?? [], checks);
   const placeOf = ({ check, vmid, node, on }: SavedFinding): string => `${checks.get(check)?.area} ${vmid ?? node ?? on}`;
-  const alarmsAt = groupBy(today.alarms, placeOf);
+  const alarmsAt = groupBy(
+    today.alarms.filter(({ check }) => check !== UNREAD_CHECK),
+    placeOf,
+  );
   const open = run.findings.filter(({ accepted }) => accepted !== true);
   const objects = new Set(run.findings.map(objectKey));
   const openObjects = new Set(open.map(objectKey));
@@ -51,6 +55,8 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   }
 
   return (old) => {
+    if (old.check === UNREAD_CHECK)
+      return isStillUnread(old, run) ? { state: 'not checked', why: 'data unread' } : { state: 'resolved', why: 'passed' };
     // Doubt comes first, because it also holds back bad news of the same object.
     if (!sure.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'in doubt' };
     if (lacksNewerBackup(old)) return { state: 'not checked', why: 'only logs' };

@@ -111,6 +111,24 @@ export interface IncompleteCheck {
   readonly reasons: readonly GapReason[];
 }
 
+/** Data that today's run couldn't read, with the finding that it becomes if that lasts. */
+export interface UnreadData {
+  readonly finding: CurrentFinding;
+  /**
+   * - `alarm`: another open alarm says that it can't be read
+   * - `explained`: it is switched off, judged by logs, or the effect of a known fault
+   */
+  readonly cover: 'none' | 'alarm' | 'explained';
+  /** The checks that lack a privilege for it. Without `needs`, the privilege is a backup server's. */
+  readonly refusals: readonly { readonly check: string; readonly needs: Requirement | undefined }[];
+}
+
+export interface UnreadSince {
+  readonly key: string;
+  /** In seconds since the epoch. */
+  readonly since: number;
+}
+
 export interface WithheldData {
   /** Which data, and the privilege that it needs. It names no path, so that a new guest or a migration changes nothing. */
   readonly id: string;
@@ -177,6 +195,9 @@ export interface HealthRun {
   readonly readings?: readonly FactReadings[] | undefined;
   /** The evidence for the end of a state. It isn't saved either. */
   readonly watches?: readonly Watch[] | undefined;
+  /** Only `unreadSince` is saved of it. */
+  readonly unread?: readonly UnreadData[] | undefined;
+  readonly unreadSince?: readonly UnreadSince[] | undefined;
   /** The nodes that are down, or whose pvestatd doesn't report. */
   readonly notReporting?: readonly string[] | undefined;
   /** Names of the nodes, storages, guests and servers that couldn't be seen. */

@@ -1,8 +1,9 @@
 /** Decides what a report has to tell, and what the next one must know of that. */
 
-import { MINUTE } from '../util/time/durations.ts';
+import { hasPassed } from '../util/time/has-passed.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
+import { lastingGaps } from './lasting-gaps.ts';
 import { statesThatLast } from './lasting-states.ts';
 import { newestBackupsIn, newestToKeep, unlistedToKeep } from './logged-backups.ts';
 import { backupsToKeep } from './lost-backups.ts';
@@ -35,6 +36,8 @@ export interface News {
   readonly reminders: readonly CurrentFinding[];
   /** The nodes that still don't answer, if a reminder is due. */
   readonly stillUnanswered: readonly string[];
+  /** What has been unreadable for a day or more, and isn't accepted. */
+  readonly stillUnread: readonly CurrentFinding[];
   /** Those that haven't been announced yet. */
   readonly notices: readonly Notice[];
   /** What to save for the next report. */
@@ -45,8 +48,9 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const { previous, failedSince, remindAfter, others = [] } = newsOptions;
   const isOther = previous !== undefined && isOtherCluster(previous, found, others);
   const before = isOther ? undefined : previous;
-  const findings = [...found.findings, ...(before === undefined ? [] : statesThatLast(before, found))];
-  const run = { ...found, findings, unlisted: unlistedToKeep(found, before) };
+  const { findings: unread, stillUnread, unreadSince } = lastingGaps(before, found);
+  const findings = [...found.findings, ...unread, ...(before === undefined ? [] : statesThatLast(before, found))];
+  const run = { ...found, findings, unreadSince, unlisted: unlistedToKeep(found, before) };
   const newestBackupOf = newestBackupsIn(run.logged);
   const comparison = before && compareFindings(before, run, context);
   const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();
@@ -66,6 +70,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
     failedSince,
     reminders: isDue ? [...unannounced.keys()] : [],
     stillUnanswered: isDue ? stillUnanswered : [],
+    stillUnread,
     notices: notices.filter(({ key }) => !announced.has(key)),
     saved: {
       ...run,
@@ -82,11 +87,6 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
       told: [...new Set([...stillAnnounced, ...notices.map(({ key }) => key)])],
     },
   };
-}
-
-/** A job that runs every morning doesn't end at the same second, and a reminder shouldn't slip by a day for that. */
-export function hasPassed(period: number, age: number): boolean {
-  return age >= period - Math.min(period / 20, 30 * MINUTE);
 }
 
 /** The entries of a file that is broken today aren't new when it has been fixed. */

@@ -1,3 +1,4 @@
+import type { CheckInfo } from '../findings/check.ts';
 import { accessChecks } from './access/checks.ts';
 import { backupChecks } from './backups/checks.ts';
 import { backupServerChecks } from './backups/server-checks.ts';
@@ -25,6 +26,7 @@ import { hangChecks } from './nodes/hangs.ts';
 import { nodeMemoryChecks } from './nodes/node-memory.ts';
 import { nodeServiceChecks } from './nodes/node-services.ts';
 import { notificationChecks } from './notifications/checks.ts';
+import { unreadCheck } from './run/unread-check.ts';
 import { storageChecks } from './storage/checks.ts';
 import { silentStorageChecks } from './storage/silent-storage.ts';
 import { storageSpaceChecks } from './storage/storage-space.ts';
@@ -67,3 +69,6 @@ export const healthChecks: readonly Check[] = [
   ...cephChecks,
   ...networkChecks,
 ];
+
+/** With the one that only a report can complete. */
+export const knownChecks: readonly CheckInfo[] = [...healthChecks, unreadCheck];

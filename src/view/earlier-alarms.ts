@@ -1,6 +1,7 @@
 /** Adds what earlier reports have found to the health check, which knows nothing of them. */
 
 import type { CurrentFinding } from '../findings/health-run.ts';
+import { UNREAD_CHECK } from '../findings/lasting-gaps.ts';
 import { isState } from '../findings/lasting-states.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf } from '../findings/severity.ts';
@@ -15,7 +16,7 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
   const today = answerOf(replies['Health']);
   if (today === undefined || comparison === undefined) return replies;
   const { changes, lostBackups } = comparison;
-  const remembered = saved.findings.filter(({ isRemembered }) => isRemembered === true);
+  const remembered = saved.findings.filter(isKnownOnlyToReport);
   const unchecked = changes.flatMap(({ kind, finding }) => (kind === 'unchecked' && finding.severity !== 'info' ? finding : []));
   if (unchecked.length + lostBackups.length + remembered.length === 0) return replies;
   const critical = unchecked.filter(({ severity }) => severity === 'critical').length;
@@ -33,12 +34,18 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
   return { ...replies, Health: { answer } };
 }
 
-/** Each of the findings is listed and counted as a problem of its own. */
+function isKnownOnlyToReport({ check, isRemembered, accepted }: CurrentFinding): boolean {
+  return isRemembered === true || (check === UNREAD_CHECK && accepted !== true);
+}
+
+/** Each state is listed and counted as a problem of its own, and all that can't be read as one. */
 function withProblems(health: Answer, findings: readonly CurrentFinding[]): Answer {
   const added = findings.map(({ check, severity, what, title = what, on, label, figures }) => {
-    return { trouble: `${check} ${on}`, id: check, check, severity, what: title, on, label, evidence: figures };
+    const trouble = check === UNREAD_CHECK ? check : `${check} ${on}`;
+    return { trouble, id: check, check, severity, what: title, on, label, evidence: figures };
   });
-  const problems = [...rows(health, 'troubles'), ...added].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
+  const heads = new Map(added.map((row) => [row.trouble, row])).values();
+  const problems = [...rows(health, 'troubles'), ...heads].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
   return { ...health, troubles: inColumns(problems), details: inColumns([...rows(health, 'details'), ...added]) };
 }
 

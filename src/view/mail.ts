@@ -5,6 +5,7 @@
 import { isoTime } from '../answer/units.ts';
 import type { Comparison } from '../findings/compare-findings.ts';
 import { hasLostVisibility } from '../findings/compare-visibility.ts';
+import { UNREAD_CHECK, unreadText } from '../findings/lasting-gaps.ts';
 import type { News } from '../findings/news.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { groupBy } from '../util/collections/group-by.ts';
@@ -35,9 +36,11 @@ export function mailOf(
 ): string {
   const { comparison } = news;
   const open = openAlarms(news);
-  const told = comparison === undefined ? open : alarmsToTell(news);
+  const told = comparison === undefined ? open : [...alarmsToTell(news), ...(isSignOfLife ? unreadAlarms(news) : [])];
   const briefs = noticeTexts(comparison === undefined ? [] : news.notices, configured).map(({ brief }) => brief);
-  const happened = isSignOfLife ? 'Sign of life, nothing new to report' : worstNews(news, told, briefs);
+  const happened = isSignOfLife
+    ? `Sign of life, ${unreadClause(news) ?? 'nothing new to report'}`
+    : worstNews(news, told, briefs);
   const headline = happened ?? worstAlarm(open, true) ?? verdict(replies);
   // Without news, the mail tells what is open.
   const alarms = happened === undefined ? [...open, ...told.filter(isInfo)] : told;
@@ -66,6 +69,16 @@ export function mailOf(
   ];
   const subject = oneLine(`${cluster}: ${headline}`, Number.POSITIVE_INFINITY);
   return [[subject], body, footer].flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
+}
+
+function unreadAlarms(news: News): readonly Alarm[] {
+  const findings = news.saved.findings.filter(({ check }) => check === UNREAD_CHECK);
+  return openAlarms({ ...news, saved: { ...news.saved, findings, unanswered: [] } });
+}
+
+/** "Nothing new" would claim too much. */
+function unreadClause({ stillUnread }: News): string | undefined {
+  return stillUnread.length === 0 ? undefined : `but still can't read ${unreadText(stillUnread)}`;
 }
 
 function isInfo({ severity }: Alarm): boolean {

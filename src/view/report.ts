@@ -7,7 +7,7 @@ import type { RunResults, SavedFinding } from '../findings/health-run.ts';
 import { hasBadNews, hasNews, type News, type NewsOptions, newsOf } from '../findings/news.ts';
 import { SEVERITIES, type Severity } from '../findings/severity.ts';
 import type { NamedRun } from '../findings/subject.ts';
-import { healthChecks } from '../health/all-checks.ts';
+import { knownChecks } from '../health/all-checks.ts';
 import { type TimeZone, toLocal, UTC } from '../util/time/zone.ts';
 import {
   answerOf,
@@ -108,7 +108,7 @@ export function makeReport(
     unseen: unseenNames(read),
     permissions,
   };
-  const news = newsOf(run, newsOptions, { checks: healthChecks, nodeOf: nodeFinder(read, nodes) });
+  const news = newsOf(run, newsOptions, { checks: knownChecks, nodeOf: nodeFinder(read, nodes) });
   const replies = withEarlierAlarms(read, news);
   const configured = hasCluster(replies) && name !== '' ? name : undefined;
   const place: ViewContext = { cluster, card: false, live: false };

@@ -1,6 +1,6 @@
 import { currentCheckId } from '../../answer/earlier-releases.ts';
 import { acceptanceSchema } from '../../config/config-schema.ts';
-import { checkOf } from '../../health/run/select-checks.ts';
+import { knownCheckOf } from '../../health/run/select-checks.ts';
 import { isoDay } from '../../util/time/typed-times.ts';
 import { UsageError } from '../shell/tool-words.ts';
 import { endIn, TRANSIENT_DAYS } from '../typed-end.ts';
@@ -52,7 +52,7 @@ function acceptingIn(flags: AcceptFlags, nowMs: number): Accepting {
 function wantedIn([check, ...names]: readonly string[], { tag }: AcceptFlags): Wanted {
   if (check === undefined) throw new UsageError('which finding? Give its id and object, such as B13 101, or --all-warnings');
   if (tag !== undefined && names.length > 0) throw new UsageError("--tag can't be combined with names");
-  return { id: checkOf(currentCheckId(check.toUpperCase())).id, names, tag };
+  return { id: knownCheckOf(currentCheckId(check.toUpperCase())).id, names, tag };
 }
 
 function lastDay(typed: string, nowMs: number): string {

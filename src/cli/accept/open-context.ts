@@ -8,6 +8,7 @@ import { healthChecks } from '../../health/all-checks.ts';
 import { backupServerChecks } from '../../health/backups/server-checks.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { examine } from '../../health/run/examine.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
 import { readClusterMatch } from '../../health/run/read-accepted.ts';
 import { readClusterMarks } from '../../health/run/read-cluster-marks.ts';
 import { clusterCallIn } from '../../pve/api/call.ts';
@@ -57,9 +58,11 @@ export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options)
     // A finding's consequences can be of any check.
     async readVerdict() {
       say('running the health check');
-      if (cluster === undefined) return (await examineServers(newCall(), backupServerChecks)).verdict;
+      if (cluster === undefined) return withUnreadData(await examineServers(newCall(), backupServerChecks));
       const call = clusterCallIn(newCall());
-      return (await examine(call, await readHealthBase(call), { checks: healthChecks, deep: true, isAboutAll: true })).verdict;
+      return withUnreadData(
+        await examine(call, await readHealthBase(call), { checks: healthChecks, deep: true, isAboutAll: true }),
+      );
     },
     // Every cluster that variables define is called `default`, so its host and its own identity stand for it.
     async readCluster() {
@@ -75,5 +78,16 @@ export function contextOn(runtime: Runtime, { file, say, isConfirmed }: Options)
     confirm: async (question) => isConfirmed || confirmed(question),
     show,
     say,
+  };
+}
+
+/** This command has no earlier report, so whatever can't be read now can be accepted. */
+function withUnreadData({ verdict }: { readonly verdict: HealthVerdict }): HealthVerdict {
+  const { findings, accepted, lapsed } = verdict.judgeGaps();
+  return {
+    ...verdict,
+    findings: [...verdict.findings, ...findings],
+    accepted: [...verdict.accepted, ...accepted],
+    lapsed: [...verdict.lapsed, ...lapsed],
   };
 }

@@ -129,12 +129,16 @@ function partOf({ reports, gaps, spared }: ServerReading, part: ReportPart): Fac
 export function serverOmissions(gaps: Gaps): readonly Omission[] {
   const { problems, hidden, why = [], whyAt } = gaps;
   return [
-    ...problems.map(({ where, kind, message }) => ({
+    ...problems.map(({ where, kind, message, needs }) => ({
       why: `backup server ${where.server}${where.datastore === undefined ? '' : `, datastore ${where.datastore}`}: ${asClause(message)}`,
       kind,
+      needsOnServer: needs,
       places: [where],
     })),
-    ...hidden.map(({ what, ...needs }) => ({ why: `reading ${what} needs ${requirementText(needs)} there` })),
+    ...hidden.map(({ what, ...needs }) => ({
+      why: `reading ${what} needs ${requirementText(needs)} there`,
+      needsOnServer: needs,
+    })),
     ...why.map((clause) => ({ why: clause, places: whyAt, isByDesign: isLimit(gaps, clause) || undefined })),
   ];
 }

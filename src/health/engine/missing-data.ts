@@ -29,6 +29,8 @@ export interface Omission {
   readonly problem?: ReadProblem | undefined;
   /** The missing privilege, if any. */
   readonly needs?: Requirement | undefined;
+  /** The same for a backup server's token. */
+  readonly needsOnServer?: Requirement | undefined;
   /** The kind of error, if the read failed for a reason other than a missing privilege. */
   readonly kind?: ErrorKind | undefined;
   readonly broken?: Outage | undefined;

@@ -7,16 +7,18 @@ import type { HealthRun } from '../../findings/health-run.ts';
 import { type Judgement, type JudgeOptions, runChecks } from '../../findings/judge.ts';
 import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { healthChecks } from '../all-checks.ts';
+import { healthChecks, knownChecks } from '../all-checks.ts';
 import type { FactName, HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import { usageOf } from '../guests/guest-intent.ts';
 import { watchOf } from '../journal/journal-states.ts';
+import { type BlindSpot, blindSpotsOf } from './blind-spots.ts';
 import { type InSight, inSightOf } from './in-sight.ts';
 import { loggedBackupsOf } from './logged-backups.ts';
 import { readingsOf } from './readings.ts';
 import { uncheckedOf, undecidedOf, unsureOf, withheldFrom } from './unchecked.ts';
+import { unreadCheck, unreadDataOf } from './unread-check.ts';
 
 /** What the findings are limited to. */
 export interface Focus {
@@ -28,10 +30,12 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** Only a report needs these. */
-  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged'> & {
+  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged' | 'unread'> & {
     readonly inSight: InSight;
     readonly unsure: readonly Unchecked[];
   };
+  /** The findings that a report makes of today's gaps if they last. */
+  judgeGaps(): Pick<Judgement<unknown>, 'findings' | 'accepted' | 'lapsed'>;
   /** Number of checks that should have run. */
   readonly total: number;
 }
@@ -67,7 +71,7 @@ export function judgeHealth(
     facts,
     {
       ...options,
-      allChecks: healthChecks,
+      allChecks: knownChecks,
       around,
       idle,
       isInFocus: (on) => isInFocus(on, focus),
@@ -93,7 +97,16 @@ export function judgeHealth(
   const cutShort = new Set(unchecked.filter(({ skipped }) => skipped === 'budget').map(({ check }) => check.id));
   const isWhole = focus.node === undefined && focus.vmid === undefined;
   const certain = lapsed.filter(({ entry, lapse }) => isWhole && (lapse !== 'unmatched' || !cutShort.has(entry.id)));
+  const blindSpots = (): readonly BlindSpot[] =>
+    blindSpotsOf({ ...judgement, unchecked, logged: loggedBackupsOf(checks, facts, options.by) }, facts);
+  const judgeGaps = () =>
+    runChecks(
+      [unreadCheck],
+      blindSpots().filter(({ cover }) => cover !== 'explained'),
+      options,
+    );
   const forReport = () => ({
+    unread: blindSpots().flatMap((spot) => unreadDataOf(spot, options)),
     inSight: inSightOf(facts, guests),
     readings: readingsOf(judgement.run, { facts, guests }, options.by),
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),
@@ -101,7 +114,7 @@ export function judgeHealth(
     logged: loggedBackupsOf(checks, facts, options.by),
     withheld: withheldFrom(judgement.run, facts),
   });
-  return { ...judgement, lapsed: certain, around, forReport, unchecked, total: checks.length };
+  return { ...judgement, lapsed: certain, around, forReport, judgeGaps, unchecked, total: checks.length };
 }
 
 function objectsIn({ details, nodes, storages }: HealthFacts, guests: readonly Guest[]): ClusterObjects {

@@ -1,9 +1,9 @@
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { closest } from '../../config/suggest.ts';
-import type { Area } from '../../findings/check.ts';
+import type { Area, CheckInfo } from '../../findings/check.ts';
 import { shortId } from '../../findings/check.ts';
-import { healthChecks } from '../all-checks.ts';
+import { healthChecks, knownChecks } from '../all-checks.ts';
 import { requestsPerGuest } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { HealthScope } from '../engine/define-fact.ts';
@@ -40,10 +40,20 @@ function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly
   return vmid === undefined ? healthChecks : healthChecks.filter((c) => c.about === 'guest');
 }
 
-/** Finds a check by id, with or without the `PVE-` prefix. */
+/** Finds a check that one call can run. */
 export function checkOf(given: string): Check {
+  const { id } = knownCheckOf(given);
+  const found = healthChecks.find((check) => check.id === id);
+  if (found !== undefined) return found;
+  throw new ApiError('bad-argument', `check: ${shortId({ id })} compares two runs, so only a report has it.`, {
+    hint: "check_health without check= shows what can't be read now, and why.",
+  });
+}
+
+/** Finds a check by id, with or without the `PVE-` prefix. */
+export function knownCheckOf(given: string): CheckInfo {
   const id = given.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
-  const found = healthChecks.find((c) => c.id === id);
+  const found = knownChecks.find((c) => c.id === id);
   if (found !== undefined) return found;
   const ids = healthChecks.map((c) => c.id);
   throw new ApiError('bad-argument', `check: ${JSON.stringify(given)} is not a check.`, {

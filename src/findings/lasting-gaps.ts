@@ -1,0 +1,76 @@
+/** Only a report knows how long something has been unreadable. So it decides which of today's gaps are findings. */
+
+import { inSentence, isoTime } from '../answer/units.ts';
+import { DAY } from '../util/time/durations.ts';
+import { hasPassed } from '../util/time/has-passed.ts';
+import { hadPrivilege, visibilityOf } from './compare-visibility.ts';
+import { CLUSTER } from './finding.ts';
+import type { CarriedFinding, CurrentFinding, HealthRun, UnreadData, UnreadSince } from './health-run.ts';
+
+export const UNREAD_CHECK = 'PVE-N20';
+
+/** The fault of a node from which nothing can be read. */
+export const WHOLE_NODE = 'node';
+
+const MAX_NAMED = 3;
+
+interface LastingGaps {
+  readonly findings: readonly CurrentFinding[];
+  /** What a sign of life must name. */
+  readonly stillUnread: readonly CurrentFinding[];
+  readonly unreadSince: readonly UnreadSince[];
+}
+
+export function lastingGaps(before: HealthRun | undefined, { unread = [], asOf }: HealthRun): LastingGaps {
+  const known = new Map(before?.unreadSince?.map(({ key, since }) => [key, since]));
+  const unexplained = unread.filter(({ cover }) => cover !== 'explained');
+  const timed = unexplained.flatMap((gap) => {
+    const key = keyOf(gap.finding);
+    if (!known.has(key) && wasNeverGranted(gap, before)) return [];
+    // A clock that was set back mustn't put off the alarm.
+    return { ...gap, key, since: Math.min(known.get(key) ?? asOf, asOf) };
+  });
+  const lasting = timed.filter(({ finding, since }) => finding.accepted !== true && hasPassed(DAY, asOf - since));
+  const stillUnread = lasting.map(({ finding }) => finding);
+  const headline = `Still can't read ${unreadText(stillUnread)}`;
+  const open = lasting
+    .filter(({ cover }) => cover === 'none')
+    .map(({ finding, since }) => ({ ...finding, headline, figures: `${finding.figures}, since ${isoTime(since)}` }));
+  const accepted = unexplained.map(({ finding }) => finding).filter(({ accepted }) => accepted === true);
+  return {
+    findings: [...open, ...accepted],
+    stillUnread,
+    unreadSince: timed.map(({ key, since }) => ({ key, since })),
+  };
+}
+
+export function unreadText(findings: readonly CurrentFinding[]): string {
+  const names = findings.map(({ label, faultTitle = label }) => faultTitle);
+  return inSentence(names, 'and', MAX_NAMED);
+}
+
+function keyOf({ on, fault }: CurrentFinding): string {
+  return `${on}:${fault}`;
+}
+
+/** A token that was limited from the start isn't meant to read the rest. */
+function wasNeverGranted({ refusals }: UnreadData, before: HealthRun | undefined): boolean {
+  if (refusals.length === 0) return false;
+  if (before === undefined) return true;
+  const then = visibilityOf(before);
+  // A report doesn't save the privileges of a backup server's token, only what its checks could see.
+  const sawAll = (check: string): boolean => then.ran(check) && then.gapOf(check) === undefined;
+  return !refusals.some(({ check, needs }) => (needs === undefined ? sawAll(check) : hadPrivilege(before, needs)));
+}
+
+/** Whether the data of an earlier finding is still missing, for whatever reason. */
+export function isStillUnread(old: CarriedFinding, { unread = [], unreadSince = [] }: HealthRun): boolean {
+  const newer = unreadSince.filter(({ since }) => since > old.seenAt).map(({ key }) => key);
+  return unread.some(({ finding, refusals }) => {
+    const { on, fault } = finding;
+    if (fault === WHOLE_NODE) return on === old.node;
+    if (fault === old.fault) return on === old.on || on === CLUSTER.name || old.on === CLUSTER.name;
+    // A privilege that was taken away since may hide it.
+    return refusals.length > 0 && newer.includes(keyOf(finding));
+  });
+}

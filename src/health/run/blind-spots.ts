@@ -1,0 +1,170 @@
+/** Sorts what the checks couldn't read by its place and its kind, and finds out what accounts for it. */
+
+import type { Where } from '../../api/reading.ts';
+import { isStanding } from '../../api/standing.ts';
+import type { Found } from '../../findings/check.ts';
+import { CLUSTER, type FindingTarget, onNode, onStorage } from '../../findings/finding.ts';
+import type { LoggedBackups, UnreadData } from '../../findings/health-run.ts';
+import type { Judgement } from '../../findings/judge.ts';
+import { WHOLE_NODE } from '../../findings/lasting-gaps.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
+import { findingName } from '../backup-server/check.ts';
+import { hasFailed, type Unchecked } from '../engine/missing-data.ts';
+
+interface PlacedGap extends Unchecked {
+  readonly where: Where;
+}
+
+export interface BlindSpot {
+  readonly on: FindingTarget;
+  /** The kind of data, or the privilege that it needs. Saved reports and accepted findings have it. */
+  readonly fault: string;
+  /** For example `disks on pve1`. */
+  readonly title: string;
+  readonly gaps: readonly [PlacedGap, ...PlacedGap[]];
+  readonly cover: UnreadData['cover'];
+  /** Set if a lost request holds it back. */
+  readonly clearingStep: string | undefined;
+}
+
+interface Verdict extends Pick<Judgement<unknown>, 'findings' | 'accepted'> {
+  readonly unchecked: readonly Unchecked[];
+  readonly logged: LoggedBackups | undefined;
+}
+
+/** The data that matters most, and is named first. Any other goes by the area of the first check that misses it. */
+const VITAL: Readonly<Record<string, readonly FactName[]>> = {
+  disks: ['disks', 'smart'],
+  pools: ['zfsPools', 'thinPools', 'volumeGroups'],
+  backups: ['backups', 'backupDetails', 'serverBackups', 'serverDatastores', 'serverSnapshots'],
+};
+
+/** The checks whose alarm says itself that something can't be read. */
+const SAME_ALARM: ReadonlySet<string> = new Set(['PVE-N19', 'PBS-H05']);
+
+export function blindSpotsOf(verdict: Verdict, facts: HealthFacts): readonly BlindSpot[] {
+  const isVital = (gap: Unchecked): number => Number(vitalKindOf(gap) !== undefined);
+  const gaps = verdict.unchecked.filter(isUnread).sort((a, b) => isVital(b) - isVital(a));
+  const spots = [...groupBy(gaps, ({ what }) => what).values()].flatMap((same) =>
+    same.flatMap(placed).map((gap) => ({ gap, ...identityOf(gap, same[0].check.area, facts) })),
+  );
+  // Data of the whole cluster is gathered from its nodes, so a silent one accounts for gaps that name no place.
+  const hasSilentNode = spots.some(({ gap, fault }) => fault === WHOLE_NODE && gap.isDown !== true);
+  return [...groupBy(spots, ({ on, fault }) => `${on.name}:${fault}`).values()].map((same): BlindSpot => {
+    const [{ gap, ...identity }, ...others] = same;
+    const byCause = [...groupBy(same, ({ gap: { kind, where } }) => [kind, where.node, where.storage].join()).values()];
+    const isOfSilentNode = hasSilentNode && identity.on === CLUSTER && gap.needs === undefined;
+    const covers = isOfSilentNode ? [] : byCause.map(([first]) => coverOf(first.gap, first.fault, verdict));
+    return {
+      ...identity,
+      gaps: [gap, ...others.map((other) => other.gap)],
+      cover: (['none', 'alarm'] as const).find((cover) => covers.includes(cover)) ?? 'explained',
+      clearingStep: clearingStepFor(gap, facts),
+    };
+  });
+}
+
+function vitalKindOf({ what }: Unchecked): string | undefined {
+  return Object.keys(VITAL).find((kind) => VITAL[kind]?.some((name) => isOf(name, what)));
+}
+
+function isOf(name: FactName, what: string | undefined): boolean {
+  return entryOf(name).what === what;
+}
+
+function isUnread(gap: Unchecked): boolean {
+  const { skipped, kind, isDown, isLate, nodes, what, needs = gap.needsOnServer } = gap;
+  // It hides no alarm.
+  if (gap.check.severity === 'info') return false;
+  if (skipped !== undefined) return skipped === 'off';
+  if (needs !== undefined) return !isStanding({ needs });
+  // Those are other guests on each day.
+  if (isLate === true && nodes === undefined) return false;
+  // Whether an agent answers is up to its guest.
+  if (isOf('agents', what) || isOf('fileSystems', what)) return false;
+  return hasFailed(gap) || kind === 'forbidden' || isDown === true;
+}
+
+function placed(gap: Unchecked): readonly PlacedGap[] {
+  const places = gap.places ?? gap.nodes?.map((node) => ({ node })) ?? [{}];
+  return places.map((where) => ({ ...gap, where }));
+}
+
+function identityOf(gap: PlacedGap, area: string, { storages }: HealthFacts): Pick<BlindSpot, 'on' | 'fault' | 'title'> {
+  const { node, storage, server, datastore } = gap.where;
+  const { needs = gap.needsOnServer } = gap;
+  const vital = vitalKindOf(gap);
+  const data = vital ?? gap.what ?? 'some data';
+  if (needs !== undefined) {
+    const on = gap.needs === undefined ? { name: 'backup server' } : CLUSTER;
+    return { on, fault: needs.privilege, title: `${data} without ${needs.privilege}` };
+  }
+  const silent = gap.isDown === true || gap.kind === 'node-unreachable' ? node : gap.broken?.node;
+  if (silent !== undefined) return { on: onNode(silent), fault: WHOLE_NODE, title: `node ${silent}` };
+  const fault = vital ?? `other-${area}`;
+  const at = (on: FindingTarget) => ({ on, fault, title: `${data} on ${on.name}` });
+  if (server !== undefined) return at({ name: findingName(server, datastore ?? ''), server });
+  if (storage === undefined || vital === undefined)
+    return node === undefined ? { on: CLUSTER, fault, title: data } : at(onNode(node));
+  // A shared storage can be read through another node tomorrow.
+  const isShared = storages.data?.some((one) => one.storage === storage && one.shared);
+  return at(onStorage(storage, isShared ? undefined : node));
+}
+
+function coverOf(gap: PlacedGap, fault: string, { findings, accepted, logged }: Verdict): BlindSpot['cover'] {
+  if (gap.skipped === 'off' || gap.isDown === true) return 'explained';
+  if (gap.needs !== undefined) return 'none';
+  if (fault === 'backups' && isJudgedByLogs(gap.where, logged)) return 'explained';
+  if (accepted.some((found) => explains(found, gap))) return 'explained';
+  const causes = findings.filter((found) => explains(found, gap));
+  if (causes.length === 0) return 'none';
+  return causes.every(({ check }) => SAME_ALARM.has(check.id)) ? 'alarm' : 'explained';
+}
+
+function isJudgedByLogs({ storage }: Where, logged: LoggedBackups | undefined): boolean {
+  if (logged?.places.some((place) => place.storage === storage) !== true) return false;
+  return logged.guests.some(({ isByLogs, hasVerdict }) => isByLogs && hasVerdict);
+}
+
+function explains({ check, finding: { on, fault, stopsWrites }, severity }: Found, gap: PlacedGap): boolean {
+  const { node, storage, server, datastore } = gap.where;
+  const mayBeOnNode = server === undefined && (node === undefined || on.node === node || on.nodes?.includes(node) === true);
+  const mayHang = mayBeOnNode && gap.kind === 'timeout';
+  switch (check.id) {
+    case 'PVE-Q01':
+      return server === undefined;
+    case 'PVE-N08':
+    case 'PVE-N09':
+      return mayBeOnNode && ['pveproxy', 'pvedaemon', 'pve-cluster'].includes(fault ?? '');
+    case 'PVE-N19':
+      return mayHang && severity !== 'info';
+    case 'PVE-S01':
+    case 'PVE-S02':
+      return mayBeOnNode && on.storage === storage;
+    case 'PVE-S20':
+      return storage === undefined ? mayHang && gap.check.area === 'storage' : (on.storage ?? storage) === storage;
+    case 'PVE-D03':
+      return mayBeOnNode && stopsWrites === 'all' && (mayHang || storage !== undefined || isOf('zfsPools', gap.what));
+    case 'PVE-G40':
+      return isOf('liveStatus', gap.what);
+    case 'PVE-E12':
+      return gap.check.area === 'ceph' || (mayHang && gap.check.area !== 'disks');
+    case 'PBS-H05':
+      return on.server === server || gap.needsOnServer !== undefined;
+    case 'PBS-D01':
+    case 'PBS-D02':
+      return on.server === server && on.object === datastore?.split('/')[0];
+    default:
+      return false;
+  }
+}
+
+function clearingStepFor({ kind, where }: PlacedGap, { hangs }: HealthFacts): string | undefined {
+  if (kind !== 'timeout' || where.server !== undefined) return undefined;
+  // A shared storage is held back on all nodes, whichever of them lost the request.
+  const nodes = [...(hangs.data ?? [])].filter(([node]) => where.storage !== undefined || node === (where.node ?? node));
+  const blocked = nodes.filter(([, { requests }]) => requests.some(({ state }) => state !== 'pending'));
+  const [, own] = blocked.find(([node]) => node === where.node) ?? blocked[0] ?? [];
+  return own?.clearingStep;
+}

@@ -1,0 +1,67 @@
+/** The one check that judges what the others couldn't read. findings/lasting-gaps.ts decides when that has lasted long enough. */
+
+import { requirementText } from '../../api/requirement.ts';
+import { unblockCommand } from '../../api/workers/unblocking.ts';
+import type { CheckOn } from '../../findings/check.ts';
+import { currentFindingsOf } from '../../findings/current-findings.ts';
+import type { Finding } from '../../findings/finding.ts';
+import type { UnreadData } from '../../findings/health-run.ts';
+import { type JudgeOptions, runChecks } from '../../findings/judge.ts';
+import { UNREAD_CHECK, WHOLE_NODE } from '../../findings/lasting-gaps.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
+import type { BlindSpot } from './blind-spots.ts';
+
+export const unreadCheck: CheckOn<readonly BlindSpot[]> = {
+  id: UNREAD_CHECK,
+  area: 'nodes',
+  about: 'cluster',
+  thresholds: [],
+  severity: 'warning',
+  stake: 'data',
+  hasSeveralFaults: true,
+  isTransient: true,
+  quotesNothing: true,
+  what: 'Data unreadable for a day or more',
+  why: 'a failing disk or a missing backup would go unnoticed; only a report can tell how long this has lasted',
+  judge: (spots) => spots.map(findingOn),
+};
+
+export function unreadDataOf(spot: BlindSpot, options: JudgeOptions): readonly UnreadData[] {
+  const refused = spot.gaps.filter(({ needs, needsOnServer }) => (needs ?? needsOnServer) !== undefined);
+  const refusals = refused.map(({ check, needs }) => ({ check: check.id, needs }));
+  return currentFindingsOf(runChecks([unreadCheck], [spot], options)).map((finding) => ({
+    finding,
+    cover: spot.cover,
+    refusals,
+  }));
+}
+
+function findingOn(spot: BlindSpot): Finding {
+  const { on, fault, title } = spot;
+  const { cause, step } = adviceOn(spot);
+  return {
+    on,
+    fault,
+    faultTitle: title,
+    evidence: `${title}: ${cause}`,
+    remark: `${step}; if it is meant to stay so, run ${clusterCommand('accept N20 --reason WHY')}`,
+  };
+}
+
+/** The mail has these words, so they don't quote the server's error. */
+function adviceOn({ on, fault, gaps: [gap], clearingStep }: BlindSpot): { readonly cause: string; readonly step: string } {
+  const needs = gap.needs ?? gap.needsOnServer;
+  if (needs !== undefined)
+    return { cause: 'the token is refused', step: `grant ${requirementText(needs)} to the token and its user` };
+  if (gap.kind === 'forbidden') return { cause: 'the token is refused', step: `test the token with ${clusterCommand('check')}` };
+  if (fault === WHOLE_NODE)
+    return { cause: 'no response', step: "check the node's network, and that its pveproxy and pvedaemon are running" };
+  if (clearingStep !== undefined)
+    return { cause: 'held back after an unanswered request', step: `once nothing hangs on the node, ${clearingStep}` };
+  if (gap.kind === 'timeout' || gap.isLate === true)
+    return { cause: 'no answer in time', step: 'find the disk, storage or service that is slow, and make it respond' };
+  const step = `fix the error that ${clusterCommand('call check_health')} shows`;
+  if (on.server === undefined) return { cause: 'the request fails', step };
+  const unblock = unblockCommand('backup-server');
+  return { cause: 'the request fails or is held back', step: `${step}, or run ${unblock} if it is held back and nothing hangs` };
+}

@@ -1,0 +1,101 @@
+/** The messages of the mornings on which something stays unreadable. */
+
+import type { Fault } from 'fake-proxmox/types.ts';
+import { beforeAll, describe, expect, test } from 'vitest';
+import type { Acceptance } from '../../../src/config/settings.ts';
+import type { SavedRun } from '../../../src/findings/news.ts';
+import { answerOf } from '../../../src/view/answers.ts';
+import type { ReportData } from '../../../src/view/report.ts';
+import { dataOf, reportOf } from '../../support/reports.ts';
+
+const NO_POOLS: Fault = { kind: 'status-500', match: '/nodes/pve2/disks/zfs' };
+const NO_DISKS: Fault = { kind: 'status-500', match: '/nodes/pve2/disks/list' };
+const NO_NODE: Fault = { kind: 'status-595', match: '/nodes/pve2/' };
+
+function read(faults: Fault[], ignore: Acceptance[] = []): Promise<ReportData> {
+  return dataOf({ nodes: 2, guests: 2, settings: { health: { ignore, thresholds: {} } } }, ({ demo }) => {
+    for (const fault of faults) demo.faults.add(fault);
+  });
+}
+
+/** A sign of life is always due. */
+function reportsOf(runs: ReportData[], hoursApart = 24) {
+  let previous: SavedRun | undefined;
+  return runs.map((data, index) => {
+    const as_of = new Date(Date.UTC(2026, 10, 30, 12 + index * hoursApart)).toISOString();
+    const Health = { answer: { ...answerOf(data.replies['Health']), as_of } };
+    const report = reportOf({ ...data, replies: { ...data.replies, Health } }, previous, { isHeartbeatDue: true });
+    previous = report.saved;
+    const own = report.comparison?.changes.filter(({ finding }) => finding.check === 'PVE-N20') ?? [];
+    const told = own.map(({ kind, finding }) => `${kind} ${finding.on}:${finding.fault}`).join();
+    return { ...report, told, subject: report.text.split('\n')[0] };
+  });
+}
+
+const toldOn = (runs: ReportData[], hoursApart?: number) => reportsOf(runs, hoursApart).map(({ told }) => told);
+
+let healthy: ReportData;
+let blind: ReportData;
+beforeAll(async () => {
+  [healthy, blind] = [await read([]), await read([NO_POOLS])];
+});
+
+describe('a request that keeps failing', () => {
+  test('is one warning after a day, is named in each sign of life, and is resolved by an answer', () => {
+    const reports = reportsOf([healthy, blind, blind, blind, healthy, healthy]);
+    expect(reports.map(({ told }) => told)).toEqual(['', '', 'new pve2:pools', '', 'resolved pve2:pools', '']);
+    const [, first, alarm, later, , after] = reports;
+    expect(alarm).toMatchObject({ isBadNews: true, json: { counts: { warning: first.json.counts.warning + 1 } } });
+    expect(alarm.subject).toMatch(/Still can't read pools on pve2$/);
+    expect(later).toMatchObject({ isNews: false, subject: expect.stringMatching(/Sign of life.*pools on pve2$/) });
+    expect(later.text).toMatch(/To do: .*check_health.*accept N20/);
+    expect(after.subject).toMatch(/nothing new/);
+  });
+
+  test('needs a whole day, two runs, and no answer in between', () => {
+    expect(toldOn([blind, blind, blind], 12)).toEqual(['', '', 'new pve2:pools']);
+    expect(toldOn([healthy, blind, healthy, blind], 7 * 24)).toEqual(['', '', '', '']);
+  });
+
+  test('can be accepted, without accepting other data', async () => {
+    const entry = { id: 'PVE-N20', on: 'pve2', exact: true, fault: 'pools', reason: 'known' };
+    const [accepted, more] = [await read([NO_POOLS], [entry]), await read([NO_POOLS, NO_DISKS], [entry])];
+    const reports = reportsOf([blind, blind, accepted, accepted, more, more]);
+    expect(reports.map(({ told }) => told)).toEqual(['', 'new pve2:pools', 'accepted pve2:pools', '', '', 'new pve2:disks']);
+    expect(reports[3].subject).toMatch(/nothing new/);
+  });
+
+  test("isn't resolved when its whole node stops answering", async () => {
+    const silent = await read([NO_NODE]);
+    expect(toldOn([blind, blind, silent, silent]).slice(2)).toEqual([
+      'unchecked pve2:pools',
+      'new pve2:node,unchecked pve2:pools',
+    ]);
+  });
+});
+
+test('a privilege counts only if it was taken away', async () => {
+  const change = ({ body = '' }) => ({ body: body.replaceAll('Datastore.Audit', 'Datastore.Other') });
+  const limited = await read([{ kind: 'changed', match: '/access/', change }]);
+  expect(toldOn([limited, limited, limited])).toEqual(['', '', '']);
+  const told = ['new cluster:Datastore.Audit', '', 'resolved cluster:Datastore.Audit'];
+  expect(toldOn([healthy, limited, limited, limited, healthy]).slice(2)).toEqual(told);
+});
+
+test('a request that is held back names the step that clears it', async () => {
+  const held = await read([{ ...NO_DISKS, kind: 'status-596' }]);
+  expect(reportsOf([held, held])[1].text).toMatch(/Still can't read disks on pve2.*once nothing hangs on the node, restart/s);
+});
+
+test("a backup server's privilege counts too", async () => {
+  const withRole = (role: 'auditor' | 'namespace') => dataOf({ nodes: 2, guests: 2, backupServer: { role } });
+  const [whole, limited] = [await withRole('auditor'), await withRole('namespace')];
+  expect(toldOn([whole, whole, limited, limited])).toEqual(['', '', '', expect.stringContaining('new backup server:')]);
+  expect(toldOn([limited, limited, limited])).toEqual(['', '', '']);
+});
+
+test('beside the alarm for a hang there is no second one, but each sign of life names what it hides', () => {
+  const unread = blind.checked.unread?.map((gap) => (gap.cover === 'none' ? { ...gap, cover: 'alarm' as const } : gap));
+  const hanging = { ...blind, checked: { ...blind.checked, unread } };
+  expect(reportsOf([hanging, hanging])[1]).toMatchObject({ isNews: false, subject: expect.stringContaining('pools on pve2') });
+});
