@@ -158,7 +158,7 @@ describe('a multi-cluster answer', () => {
       { cluster: 'alpha', answer: answerOf([]) },
       { cluster: 'beta', answer: dead },
     ]);
-    expect(headline).toBe('1 of 2 clusters answered: alpha: h');
+    expect(headline).toBe("1 of 2 clusters answered: alpha: h. Couldn't read beta.");
     expect(gaps).toMatchObject({
       coverage: 'partial',
       problems: [
@@ -194,7 +194,7 @@ describe('a multi-cluster answer', () => {
       answer: answerOf([], { headline: '40 guests: 31 running' }),
     }));
     const { headline, notes } = mergeAnswers(output, parts);
-    expect(headline).toBe('20 clusters');
+    expect(headline).toBe('20 clusters, each summed up in a note.');
     expect(notes).toHaveLength(20);
   });
 });

@@ -36,6 +36,13 @@ test('other answers show an extra column only if it is requested by name', () =>
   expect(seen(['vmid', 'days'])).toContain('vmid\tdays');
 });
 
+test('the view is told which privileges the recommended token lacks too, whatever was asked for', () => {
+  const hidden = ['Sys.Audit', 'Sys.Syslog'].map((privilege) => ({ what: 'data', privilege, path: '/' }));
+  const gaps = { problems: [], coverage: 'partial', hidden } as const;
+  const rows = renderWhole(output, { ...answer, gaps, asked: gaps }, options)['hidden'];
+  expect(rows).toEqual([expect.not.objectContaining({ by_design: true }), expect.objectContaining({ by_design: true })]);
+});
+
 test.each([
   [truncationGaps(true, 'only 3 logs were read'), true],
   [unreadGaps(true, 'not read in time'), undefined],

@@ -75,5 +75,5 @@ function standingText(limits: readonly Limit[]): string | undefined {
   const ours = listed(limits.filter(({ isOfToken }) => !isOfToken));
   const ofToken = listed(limits.filter(({ isOfToken }) => isOfToken));
   if (ofToken === '') return ours === '' ? undefined : `${ours}.`;
-  return ours === '' ? `${ofToken} (hidden from this token).` : `${ours}; with this token, ${ofToken}.`;
+  return ours === '' ? `${ofToken}, which this token can't see.` : `${ours}; with this token, ${ofToken}.`;
 }

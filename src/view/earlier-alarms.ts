@@ -5,10 +5,10 @@ import { UNREAD_CHECK } from '../findings/lasting-gaps.ts';
 import { isState } from '../findings/lasting-states.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf } from '../findings/severity.ts';
+import { NONE_SEEN, titleWithObjects } from '../findings/titles.ts';
 import { unique } from '../util/collections/unique.ts';
 import { type Answer, answerOf, type Replies, type Row, record, rows } from './answers.ts';
 import { count } from './format.ts';
-import { titleWithObjects } from './mail-alarms.ts';
 import { verdict } from './overview.ts';
 import { severityOf } from './problems.ts';
 
@@ -26,7 +26,7 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
     critical > 0 && `${count(critical, 'critical finding')} can't be checked now.`,
     remembered.length > 0 && `Still open: ${titleWithObjects(remembered)}.`,
     lostStates.length > 0 && `Can't be checked: ${titleWithObjects(lostStates)}.`,
-    remembered.length + lostStates.length === 0 && verdict(replies),
+    remembered.length + lostStates.length === 0 && verdict(replies, NONE_SEEN),
   ];
   const judged = record(today['verdict']);
   const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };

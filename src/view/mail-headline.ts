@@ -1,11 +1,13 @@
 /** The mail's first line. A push notification may show nothing else. */
+
 import { shortList } from '../answer/units.ts';
 import type { ChangeKind, Comparison } from '../findings/compare-findings.ts';
 import type { News } from '../findings/news.ts';
+import { titleWithObjects } from '../findings/titles.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { type ChangeSection, sectionsOf, WORDS } from './changes.ts';
 import { capital, count } from './format.ts';
-import { type Alarm, STILL_OPEN, titleWithObjects } from './mail-alarms.ts';
+import { type Alarm, STILL_OPEN } from './mail-alarms.ts';
 
 const MAX_HEADLINE = 120;
 const CLOSING_NEWS: readonly ChangeKind[] = ['no_longer_listed', 'resolved', 'no_longer_reported', 'better', 'accepted'];

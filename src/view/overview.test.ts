@@ -5,15 +5,18 @@ import { drawCard } from './card.ts';
 import { part } from './parts.ts';
 import { type Child, h, toText } from './tree.ts';
 
-const SAYS = 'No problems found in the available data.';
-const HEALTHY = 'Everything looks healthy.';
+const SAYS = 'No problems found in what could be checked.';
+const HEALTHY = 'No problems found: everything looks healthy.';
 const JOURNAL = { what: ['the journal'], why: 'that needs Sys.Syslog', by_design: true };
-const clear = { verdict: { says: SAYS, all_clear: true }, unseen: columns(JOURNAL) };
+const clear = { verdict: { says: HEALTHY, all_clear: true }, unseen: columns(JOURNAL) };
 
 const titleOf = (drawn: Child): string => toText(visible(drawn, 'h1'));
 
 test("a healthy cluster is told so, with what wasn't looked at in one line", () => {
-  const drawn = drawnAt('', { Health: clear, Guests: { hidden: [{ what: 'the journal', privilege: 'Sys.Syslog' }] } });
+  const drawn = drawnAt('', {
+    Health: clear,
+    Guests: { hidden: [{ what: 'the journal', privilege: 'Sys.Syslog', by_design: true }] },
+  });
   const [header] = visible(drawn, 'header');
   expect(titleOf(header)).toBe(HEALTHY);
   expect(visible(header, 'summary').map(toText)).toEqual(['Not checked: the journal']);
@@ -28,9 +31,8 @@ test.each<[string, Record<string, Answer>]>([
   expect(titleOf(drawnAt('', answers))).toBe(SAYS);
 });
 
-test('a card calls only a whole cluster healthy', () => {
-  const card = (asked: Answer) => drawCard(LIVE_PAGE, { card: 'health', answer: { ...clear, asked } }, false);
-  expect([{}, { area: 'storage' }].map(card).map(titleOf)).toEqual([HEALTHY, SAYS]);
+test("a card has the tool's verdict", () => {
+  expect(titleOf(drawCard(LIVE_PAGE, { card: 'health', answer: clear }, false))).toBe(HEALTHY);
 });
 
 test("a guest's title is its name and state", () => {

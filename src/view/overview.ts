@@ -80,7 +80,7 @@ export function verdict(replies: Replies, allClear?: string): string {
   const says = text(judged, 'says') ?? text(health.answer, 'summary') ?? '';
   if (judged['all_clear'] !== true) return says;
   // The health check knows only of its own reads.
-  if (unseenSummary(replies) === undefined) return allClear ?? says;
   const unanswered = unansweredIn(replies);
-  return unanswered.length === 0 ? NONE_SEEN : `Couldn't read all data on ${inSentence(unanswered)}. ${NONE_SEEN}`;
+  if (unanswered.length > 0) return `Couldn't read all data on ${inSentence(unanswered)}. ${NONE_SEEN}`;
+  return unseenSummary(replies) === undefined ? (allClear ?? says) : NONE_SEEN;
 }

@@ -108,7 +108,7 @@ test('the first line names what happened, and a new finding has its figures', ()
   const { text } = reportAfter((findings) =>
     findings.map((old) => (old.check === 'PVE-D02' ? { ...old, device: undefined, on: 'pve1 gone' } : old)),
   );
-  expect(text.split('\n')[0]).toBe(`demo: Disk worn out (${worn?.label})`);
+  expect(text.split('\n')[0]).toBe('demo: Disk /dev/sdd on pve1 is worn out');
   expect(worn?.figures).toContain('96%');
   expect(text).toContain(worn?.figures);
 });
@@ -244,8 +244,8 @@ test.each([
   [{ error: 'not allowed', kind: 'forbidden' }, true],
   [{ answer: { problems: [] } }, true],
 ])('the headline begins with an all-clear only if everything answered: %j', (reply, isClear) => {
-  const health = { answer: { verdict: { says: 'All is well.', all_clear: true } } };
-  expect(verdict({ Health: health, Backups: reply }).startsWith('All is well.')).toBe(isClear);
+  const health = { answer: { verdict: { says: 'No problems found.', all_clear: true } } };
+  expect(verdict({ Health: health, Backups: reply }).startsWith('No problems found')).toBe(isClear);
 });
 
 describe('a report of format 3', () => {
@@ -296,7 +296,9 @@ describe('after a report with a failing disk', () => {
 
   test('there is no all-clear until the disk passes', () => {
     const mute = quietReport([{ name: failing.on, missing: ['health'] }]);
-    expect(mute.json).toMatchObject({ summary: "1 critical finding can't be checked now. Fine." });
+    expect(mute.json).toMatchObject({
+      summary: "1 critical finding can't be checked now. No problems found in what could be checked.",
+    });
     const sound = quietReport([{ name: failing.on, missing: [] }], mute.saved);
     expect(sound.json).toMatchObject({ summary: 'Fine.', changes: { resolved: [{ on: failing.on }] } });
     expect([mute, sound].map(({ html }) => html.includes('nothing to act on'))).toEqual([false, true]);
@@ -305,7 +307,7 @@ describe('after a report with a failing disk', () => {
   test('there is no all-clear when backups have vanished', () => {
     const backups = [{ place: 'storage nas-backup', owner: 'guest 9999', count: 9, isUnused: false }];
     const { json } = quietReport([], first.saved && { ...first.saved, findings: [], backups });
-    expect(json).toMatchObject({ summary: 'Backups have vanished. Fine.' });
+    expect(json).toMatchObject({ summary: 'Backups have vanished. No problems found in what could be checked.' });
   });
 
   test('a disk that has gone is mailed once', () => {

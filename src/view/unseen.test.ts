@@ -7,8 +7,8 @@ import { toText } from './tree.ts';
 import { causesIn, unseenNames, unseenSummary } from './unseen.ts';
 
 const guests = { what: 'guests', privilege: 'VM.Audit', paths: ['/vms'] };
-const sizes = { what: 'sizes', privilege: 'VM.Backup', paths: ['/vms'], allows_changes: true };
-const journal = { what: 'journal', privilege: 'Sys.Syslog', paths: ['/nodes'] };
+const sizes = { what: 'sizes', privilege: 'VM.Backup', paths: ['/vms'], allows_changes: true, by_design: true };
+const journal = { what: 'journal', privilege: 'Sys.Syslog', paths: ['/nodes'], by_design: true };
 
 function repliesOf(...answers: readonly Answer[]) {
   return Object.fromEntries(answers.map((answer, index) => [`Answer ${index}`, { answer }]));
@@ -81,7 +81,7 @@ test.each([
 ])('a problem on %s that the health check has weighed leaves its verdict first: %s', (node, isFirst) => {
   const on = (node: string) => [{ kind: 'timeout', where: [{ node }] }];
   const Health = { answer: { verdict: { says: 'All is well.', all_clear: true }, problems: on('pve1') } };
-  expect(verdict({ Health, Guests: { answer: { problems: on(node) } } }).startsWith('All is well.')).toBe(isFirst);
+  expect(verdict({ Health, Guests: { answer: { problems: on(node) } } }).startsWith('No problems found')).toBe(isFirst);
 });
 
 test('a view that takes its colours from the health check says so if that failed', () => {

@@ -32,7 +32,8 @@ function isPointer([, args]: ToolCall, { errorKind }: ToolOutcome): boolean {
 /** The call succeeds, but its token sees nothing of what the line promises. */
 function leadsNowhere(line: string, [tool, args]: ToolCall, { text }: ToolOutcome): boolean {
   const isForJournal = 'service' in args || 'grep' in args || /logged|journal|lines/.test(line);
-  if (tool === 'get_incident_timeline') return isForJournal && /^Hidden: the journal/m.test(text);
+  if (tool === 'get_incident_timeline')
+    return isForJournal && /^(?:Hidden: the journal|Not checked: .*\bthe journal[,.])/m.test(text);
   return tool.startsWith('list_') && /^0 visible /.test(text);
 }
 

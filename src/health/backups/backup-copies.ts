@@ -71,7 +71,7 @@ export const backupCopyChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
-    what: 'Synced copy missing or out of date',
+    what: 'Synced copy lacks recent backups',
     why: "if the first datastore is lost, so are the guests' recent backups",
     remark: "read the log of the job's last run on the backup server, remove the cause, and run it again",
     quotesNothing: true,

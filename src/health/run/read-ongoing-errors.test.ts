@@ -38,7 +38,7 @@ test.each<[string, JournalRow[], boolean]>([
 ])('a line that %s', async (_, rows, isNamed) => {
   give(rows);
   const { structured } = await h.call('check_health', ARGS, { form: 'structured' });
-  expect(String(structured?.['summary']).startsWith('Nothing found')).toBe(!isNamed);
+  expect(String(structured?.['summary']).startsWith('No problems found')).toBe(!isNamed);
   expect(structured?.['ongoing_errors'] !== undefined).toBe(isNamed);
   expect(structured?.['findings']).toEqual([]);
 });

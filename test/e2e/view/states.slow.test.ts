@@ -38,7 +38,7 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
     const ignore = healthChecks.map(({ id }) => ({ id, reason: 'test' }));
     const options = { nodes: 1, guests: 3, settings: { health: { ignore, thresholds: {} } } };
     return inState({ options }, async ({ page }) => {
-      expect(await page.textContent('h1')).toBe('No problems found in the available data.');
+      expect(await page.textContent('h1')).toBe('No problems found in what could be checked.');
       expect(await page.textContent('.un summary')).toContain('storage nas-media');
       expect(await page.locator('.nd .c:not(.f)').count()).toBeGreaterThan(0);
       const paints = await page.evaluate<string>(`[...document.querySelectorAll('.cols *')].map(getComputedStyle)
