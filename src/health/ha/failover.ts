@@ -41,7 +41,7 @@ export const failoverChecks: readonly Check[] = [
       findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
         evidence: [finding.evidence, ...restingClause(placement, finding.on.vmid)].join('; '),
-        causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
+        causedBy: finding.causedBy ?? (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),
   defineCheck({
@@ -186,7 +186,19 @@ function eachFault(guest: Guest, obstacles: readonly Obstacle[]): Finding[] {
     on: onGuest(guest),
     fault,
     evidence: same.map(({ detail }) => detail).join('; '),
+    ...deadManagerAdvice(obstacles),
   }));
+}
+
+/** A rule or another storage would only work around a service that has to run anyway. */
+function deadManagerAdvice(obstacles: readonly Obstacle[]): Pick<Finding, 'why' | 'remark' | 'causedBy'> {
+  const node = obstacles[0]?.deadManager;
+  if (obstacles.some(({ deadManager }) => deadManager === undefined)) return {};
+  return {
+    why: 'HA still sends guests to a node whose LRM is dead, but nothing starts them there',
+    remark: `read the log of pve-ha-lrm on ${node}, and get that service running again`,
+    causedBy: [{ check: 'PVE-H04', node }],
+  };
 }
 
 /** A risk matters only if the guest could start at all. */

@@ -223,6 +223,8 @@ export function haDestination(options: MoveOptions, way: Way): Destination {
     failing.every(({ obstacles }) => decisive(obstacles, way).every(({ what }) => RELOCATABLE.has(what)));
   if (trap === undefined || movesOn) return worst;
   const detail = `HA may choose ${trap.host.node}, but ${detailsOf(decisive(trap.obstacles, way))}`;
-  const risk: Obstacle = { what: 'HA choice', live: 'yes', offline: 'yes', recovery: 'yes', [way]: 'risky', detail };
+  const reasons = failing.flatMap(({ obstacles }) => decisive(obstacles, way));
+  const deadManager = reasons.every((reason) => reason.deadManager) ? trap.host.node : undefined;
+  const risk: Obstacle = { what: 'HA choice', live: 'yes', offline: 'yes', recovery: 'yes', [way]: 'risky', detail, deadManager };
   return { host: worst.host, obstacles: [risk, ...worst.obstacles] };
 }

@@ -66,6 +66,8 @@ export interface ObstaclePart {
 export interface Evidence {
   readonly detail: string;
   readonly parts?: readonly ObstaclePart[];
+  /** The node whose dead LRM is all that is in the way. */
+  readonly deadManager?: string | undefined;
 }
 
 export interface Obstacle extends MoveVerdicts, Evidence {

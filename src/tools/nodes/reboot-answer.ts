@@ -27,7 +27,7 @@ import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { asSentence } from '../common/first-line.ts';
-import { SET_NOOUT, UNSET_NOOUT, vmidsOf } from './reboot-headline.ts';
+import { deadManagerOf, SET_NOOUT, UNSET_NOOUT, vmidsOf } from './reboot-headline.ts';
 
 const POLICIES: Readonly<Record<ShutdownPolicy, string>> = {
   migrate: 'HA moves its guests away first, and the shutdown waits until all have left',
@@ -171,7 +171,7 @@ export function rebootNotes(reboot: RebootReport): readonly string[] {
     );
   const reason = policy === reboot.setPolicy ? `Shutdown policy ${policy}` : 'Maintenance mode overrides the shutdown policy';
   if (policy !== undefined && usesHa(reboot)) notes.push(`${reason}: ${POLICIES[policy]}.`);
-  const stuck = steps.find(({ action }) => action === 'stop it first')?.guest;
+  const stuck = steps.find((step) => step.action === 'stop it first' && deadManagerOf(step) === undefined)?.guest;
   if (stuck !== undefined) {
     const set = `ha-manager set ${stuck.type === 'lxc' ? 'ct' : 'vm'}:${stuck.vmid} --state`;
     notes.push(

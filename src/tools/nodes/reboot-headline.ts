@@ -50,13 +50,15 @@ function dangersOf(plan: Plan): readonly string[] {
   const { quorum, fenced, ceph, cephDamage, lostStorages, stalled, findings, policy } = plan;
   const stuck = guestsThat(plan, ({ action }) => action === 'stop it first');
   const stayingOff = guestsThat(plan, ({ staysOff }) => staysOff !== undefined);
+  const [dead] = plan.steps.flatMap((step) => deadManagerOf(step) ?? []);
+  const until = dead === undefined ? '' : ` while pve-ha-lrm is dead on ${dead}`;
   const harms = findings.filter(({ isHarmful }) => isHarmful);
   const parts: string[] = [];
   if (quorum === 'lost') parts.push(describeQuorumLoss(fenced));
   if (ceph?.isCertain === true) parts.push(describeStall(ceph));
   if (cephDamage !== undefined) parts.push('Ceph has damaged or missing data, and may need the copies on this node');
   if (stalled.length > 0) parts.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
-  if (stuck.length > 0) parts.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuck)} safely`);
+  if (stuck.length > 0) parts.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuck)} safely${until}`);
   if (stayingOff.length > 0) parts.push(`${vmidsOf(stayingOff)} won't come back`);
   if (harms.length > 0) parts.push(`its next boot would go wrong (${titlesOf(harms)})`);
   return parts;
@@ -95,6 +97,11 @@ function effectsOf(plan: Plan): readonly string[] {
   if (lostStorages.length > 0 && stalled.length === 0) parts.push(describeLostStorages(lostStorages));
   if (starting.length > 0) parts.push(`${vmidsOf(starting)} (off now) would start`);
   return parts;
+}
+
+/** The node whose dead LRM is all that keeps the guest from moving. */
+export function deadManagerOf({ obstacles }: Step): string | undefined {
+  return obstacles.every(({ deadManager }) => deadManager) ? obstacles[0]?.deadManager : undefined;
 }
 
 function guestsThat({ steps }: Reboot, applies: (step: Step) => boolean): readonly Guest[] {

@@ -9,6 +9,7 @@ import { type HaConstraints, isWanted, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';
 import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
+import type { Evidence } from '../verdict.ts';
 import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
 
 export interface Situation {
@@ -119,8 +120,8 @@ function inMaintenance({ model, host }: SituationOnTarget): string | undefined {
   return model.ha?.resting.has(host.node) === true ? `${host.node} is in maintenance` : undefined;
 }
 
-function deadManager({ model, host }: SituationOnTarget): string | undefined {
-  return model.ha?.deadManagers.has(host.node) === true ? `HA's LRM on ${host.node} is dead` : undefined;
+function deadManager({ model, host: { node } }: SituationOnTarget): Evidence | undefined {
+  return model.ha?.deadManagers.has(node) === true ? { detail: `HA's LRM on ${node} is dead`, deadManager: node } : undefined;
 }
 
 function unknownMemory({ host }: SituationOnTarget): string | undefined {
