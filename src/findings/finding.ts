@@ -178,6 +178,8 @@ export interface Finding extends Advice {
   readonly isBeingFixed?: boolean | undefined;
   /** Set if writes fail on the storage that it is about, or on those that rest on its object; `maybe` if it can't be traced to them. */
   readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
+  /** For a finding about Ceph: true if it stops or slows the I/O of guests now. */
+  readonly hindersIo?: boolean | undefined;
   /** Overrides the check's default severity. */
   readonly severity?: Severity | undefined;
   /** Overrides the check's default stake. */

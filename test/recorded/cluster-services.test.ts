@@ -69,7 +69,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
 
   it('Ceph: OSDs without a host and pools without most settings are listed', async () => {
     const { text } = await ask('readonly', 'get_ceph_status');
-    expect(text).toMatch(/^Ceph health HEALTH_WARN: 2 of 3 OSDs up, 3 in, 1.1% used - 1 osds down/);
+    expect(text).toMatch(/^Ceph has OSDs down.*HEALTH_WARN.*\n.*2 of 3 OSDs are up\. 1\.1% of the space/);
     expect(tableOf(text, 'pools').map((r) => r['pool'])).toEqual(['vm-pool', '.mgr']);
     const osds = await ask('readonly', 'list_ceph_osds');
     expect(tableOf(osds.text).map((r) => [r['osd'], r['status']])).toEqual([

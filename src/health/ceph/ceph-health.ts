@@ -4,13 +4,25 @@ import { shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Finding, related } from '../../findings/finding.ts';
 import { osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
-import { type CephPart, type CheckedPart, daemonsIn, partsOf, restsOn } from '../../pve/ceph-map/check-parts.ts';
+import {
+  type CephPart,
+  type CheckedPart,
+  daemonsIn,
+  groupsIn,
+  isAboutQuota,
+  partsOf,
+  restsOn,
+} from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts';
+import { withJournal } from '../../pve/inventory/steps.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
+import { adviceOn, type CodeAdvice } from './ceph-codes.ts';
 import {
   affecting,
   CEPH,
   type CephInUse,
+  hostOf,
   nameOf,
   naming,
   onCephPart,
@@ -36,14 +48,13 @@ const EXPLAINED_BY: Readonly<Record<string, CheckId>> = {
 const FULLNESS = /^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)?FULL$/;
 /** The name that a detail adds to its fault. Saved reports and accepted findings have it. */
 const NAMED = /^(?:osd|mon|mgr|mds|client)\.[\w-]+|\bpool '[^']+'/;
-const PG_STATE = /(?:current state| is) ([a-z_+]+), (?:last )?acting/;
 
 const OF_FILE_SYSTEMS = /^(?:MDS|FS)_/;
 /** If a check names more OSDs than this, their findings share its summary, so that they fold. */
 const MAX_DESCRIBED = 3;
 
-/** @param heading what the evidence begins with */
-export function findingsOf(map: CephInUse, check: CephCheck, heading: string): readonly Finding[] {
+export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[] {
+  const heading = check.muted ? check.check : check.severity;
   const { parts, isCut } = partsOf(check, map.pools);
   // Of PGs that are cut off, those that Ceph happens to name say nothing about the other pools.
   const placed = isCut ? parts.filter(({ lines }) => NAMED.test(lines[0] ?? '')) : parts;
@@ -52,7 +63,9 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
     // The finding that it restates has the details.
     const isRestated = EXPLAINED_BY[check.check] !== undefined && check.check !== 'PG_DEGRADED';
     const text = isRestated || hasManyOsds ? check.summary : describe(map, check, part);
-    return (isRestated ? affecting : naming)(map, isCut ? [] : [part], {
+    const advice = adviceOf(map, check, part.lines);
+    return (isRestated || advice.sparesGuests ? affecting : naming)(map, isCut ? [] : [part], {
+      ...advice,
       on: onCephPart(map, part),
       fault: faultOf(check, part.lines[0]),
       evidence: `${heading}: ${withCode(text, check)}`,
@@ -67,8 +80,10 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   const isOfFileSystem = OF_FILE_SYSTEMS.test(check.check);
   const daemons = isCut ? [] : daemonsIn(check);
   const mentioned = isOfFileSystem ? [{ kind: 'mds', name: '' }] : daemons;
-  const whole = faults.map((fault) => affecting(map, mentioned, { on: CEPH, fault, evidence, causedBy: causesOf(map, check) }));
-  const next = isOfFileSystem ? whatWasLogged(map, 'mds') : undefined;
+  const whole = faults.map((fault) =>
+    affecting(map, mentioned, { ...adviceOf(map, check), on: CEPH, fault, evidence, causedBy: causesOf(map, check) }),
+  );
+  const next = stepFor(map, check);
   return [...ofParts, ...whole].map((finding) => ({
     ...finding,
     next,
@@ -77,18 +92,39 @@ export function findingsOf(map: CephInUse, check: CephCheck, heading: string): r
   }));
 }
 
-export const ROTATE_KEYS =
-  "this is about Ceph's keys, not its data: rotate them with Proxmox's script pve-cephx-rotate-service-keys as the manual describes, since a wrong order locks clients out";
+/** A muted check keeps the title and advice of the check that reports it. */
+function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): Partial<CodeAdvice> {
+  const advice = adviceOn(map, check, lines) ?? {
+    happened: `Ceph reports ${check.check}`,
+    headline: `Ceph reports: ${check.summary}`,
+  };
+  return check.muted ? { hindersIo: advice.hindersIo } : advice;
+}
+
+/** The call that shows what Ceph's own words leave out. */
+export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
+  if (OF_FILE_SYSTEMS.test(check.check)) return whatWasLogged(map, 'mds');
+  const [monitor] = check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check) : [];
+  const skewed = monitor && hostOf(map, monitor);
+  if (skewed !== undefined) return see('get_node_status', `node=${skewed} shows whether its time service runs.`);
+  // The primary logs a scrub error, whichever OSD has the bad copy.
+  const group = groupsIn(check.details).find(({ state }) => state.includes('inconsistent'));
+  const node = hostOf(map, { kind: 'osd', name: group?.primary ?? '' });
+  if (node === undefined) return undefined;
+  return withJournal(
+    node,
+    see('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`),
+  );
+}
 
 /** All that Ceph says about its old keys is one problem, with one fix. */
-export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[], heading: string): readonly Finding[] {
-  const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check, heading));
+export function oldKeyFindings(map: CephInUse, checks: readonly CephCheck[]): readonly Finding[] {
+  const findings = checks.filter(isAboutOldKeys).flatMap((check) => findingsOf(map, check));
   const lead = findings.find(({ on }) => on === CEPH) ?? findings[0];
   const causedBy = related({ check: 'PVE-E01', fault: lead?.fault } as const);
   return findings.map((finding) => ({
     ...finding,
     severity: 'warning',
-    remark: ROTATE_KEYS,
     causedBy: finding === lead ? undefined : causedBy,
   }));
 }
@@ -127,8 +163,10 @@ function describe(map: CephInUse, { check, summary, details }: CephCheck, part: 
   const { kind, name, lines } = part;
   const [first = summary] = lines;
   if (kind === 'osd' && FULLNESS.test(check)) return [first, osdUsage(map, name)].filter(Boolean).join(', ');
+  const isUp = kind === 'osd' && map.osds?.some(({ id, up }) => up && String(id) === name);
+  if (check === 'RECENT_CRASH' && isUp) return `${first}, and is up again`;
   if (!first.startsWith('pg ')) return first;
-  const states = unique(lines.flatMap((line) => PG_STATE.exec(line)?.[1] ?? []));
+  const states = unique(groupsIn(lines).map(({ state }) => state));
   const share = lines.length === details.length ? summary : `${summary}, ${lines.length} of them in this pool`;
   const groups = states.length === 0 ? share : `${share} (${shortList(states, 2)})`;
   return [groups, ruleAtFault(map, part)].filter(Boolean).join('; ');
@@ -137,7 +175,10 @@ function describe(map: CephInUse, { check, summary, details }: CephCheck, part: 
 /** Two findings are linked only through a part that they share. */
 function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): readonly Cause[] | undefined {
   const cause = EXPLAINED_BY[check];
-  if (part === undefined || cause === 'PVE-N11') return cause && [{ check: cause }];
+  if (check === 'OSD_SCRUB_ERRORS') return related({ check: 'PVE-E01', fault: 'PG_DAMAGED' } as const);
+  if (part === undefined) return cause && [{ check: cause }];
+  // Ceph minds a far smaller difference than the check of the clocks can see.
+  if (cause === 'PVE-N11') return [{ check: 'PVE-N10', node: part.name }, { check: cause }];
   if (check === 'PG_DEGRADED') {
     const pool = map.pools?.find(({ name }) => name === part.name);
     const down = pool && osdsUnder(map, pool)?.filter(({ up }) => up === false);
@@ -148,10 +189,6 @@ function causesOf(map: CephInUse, { check }: CephCheck, part?: CheckedPart): rea
   if (cause !== undefined) return [{ check: cause, name: nameOf(part) }];
   const lacksSpace = part.kind === 'pool' && FULLNESS.test(check) && !isAboutQuota(part);
   return lacksSpace ? fullnessUnder(map, part.name, 'osd') : undefined;
-}
-
-function isAboutQuota({ lines }: CheckedPart): boolean {
-  return lines.some((line) => /\((?:.*quota|max )/.test(line));
 }
 
 /** What Ceph reports about the space of a pool or of its OSDs. Without a pool, that of all. */

@@ -7,22 +7,16 @@ import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import { type CephCheck, isAboutOldKeys, isGrave } from '../../pve/ceph-map/parse-ceph.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { type Check, defineCheck, limitCheck } from '../engine/define-check.ts';
-import { cephNodeOf, onCephNode, unsetting } from './ceph-advice.ts';
+import { cephNodeOf, flagAdvice, holdsUpRecovery, isHalting, onCephNode, UNSET_FLAG } from './ceph-advice.ts';
+import { FEW_COPIES, MGR_DOWN, MON_DOWN, OSD_DOWN, OSD_OUT } from './ceph-codes.ts';
 import { findingsOf, fullnessUnder, oldKeyFindings } from './ceph-health.ts';
 import { affecting, CEPH, type CephInUse, hostOf, naming, onCephPart, whatWasLogged } from './ceph-parts.ts';
 import type { CephFacts } from './facts.ts';
 import { movesAbout } from './moving-checks.ts';
 
-/** Flags that stop the I/O of guests. */
-const HALTING_FLAGS: ReadonlySet<string> = new Set(['pause', 'pauserd', 'pausewr', 'full']);
 /** Flags that affect the data or its redundancy; the others only pause background work such as scrubbing. */
 const DATA_FLAGS: ReadonlySet<string> = new Set(['noup', 'nodown', 'noin', 'noout', 'norecover', 'nobackfill', 'norebalance']);
 const USAGE = { command: 'ceph df; ceph osd df', remark: 'free space or add OSDs, and rebalance if one is much fuller' };
-const POOLS = {
-  command: 'ceph osd pool ls detail',
-  remark:
-    'if the pool is replicated, set size 3 and min_size 2 once there is room for that; if it is erasure-coded, leave min_size alone and move its data to a pool with more parity',
-};
 
 export const cephChecks: readonly Check[] = [
   cephCheck({
@@ -34,7 +28,7 @@ export const cephChecks: readonly Check[] = [
     resolves: 'with its code',
     what: 'Ceph not healthy',
     why: "Ceph's own health check reports problems",
-    remark: "deal with what Ceph's health report names, and restart no node or OSD needlessly until it is healthy",
+    remark: "look up the code under Health checks in Ceph's manual, and restart no node or OSD needlessly until it is healthy",
     command: 'ceph health detail',
     reads: [],
     hasParts: true,
@@ -47,13 +41,17 @@ export const cephChecks: readonly Check[] = [
       const others = open
         .filter((check) => !isAboutOldKeys(check))
         .flatMap((check) =>
-          findingsOf(ceph, check, health).map((finding) => ({
+          findingsOf(ceph, check).map((finding) => ({
             ...finding,
             severity: checkSeverity(check, flags),
-            ...(check.check === 'OSDMAP_FLAGS' && { causedBy: gravestOf(flags) }),
+            ...(check.check === 'OSDMAP_FLAGS' && {
+              happened: 'Ceph has flags set',
+              remark: UNSET_FLAG,
+              causedBy: gravestOf(flags),
+            }),
           })),
         );
-      return [...oldKeyFindings(ceph, open, health), ...others];
+      return [...oldKeyFindings(ceph, open), ...others];
     },
   }),
   cephCheck({
@@ -63,9 +61,8 @@ export const cephChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'OSDs down',
-    why: 'redundancy is reduced until they are back or Ceph has recovered the data onto other OSDs',
-    remark: "check the OSD's node and disk, then start the OSD again, or replace the disk if it has failed",
-    command: 'ceph osd tree down',
+    headline: '<label> is down',
+    ...OSD_DOWN,
     hasParts: true,
     lacksNames: (ceph) => ceph.status.osdsUp !== ceph.status.osds && downOsds(ceph).length === 0,
     judge: (ceph) => {
@@ -75,7 +72,7 @@ export const cephChecks: readonly Check[] = [
       // Without their names, only their number tells one OSD that is down from two.
       const number = `${osds - osdsUp} down`;
       const down = downOsds(ceph);
-      if (down.length === 0) return [{ on: CEPH, fault: number, evidence: share }];
+      if (down.length === 0) return [{ on: CEPH, fault: number, headline: 'Ceph has OSDs down', evidence: share }];
       // A row shows only some of the OSDs, so no host must be hidden behind the many of another.
       const hosts = unique(down.flatMap(({ host }) => host ?? []));
       return down.map(({ name, host, isOut }) => {
@@ -99,7 +96,7 @@ export const cephChecks: readonly Check[] = [
     isTransient: true,
     what: 'Ceph flags set',
     why: 'they disable scrubbing, recovery or rebalancing; pause stops all I/O',
-    remark: 'unset the flag once the work that it was set for is done and all OSDs are up; if Ceph is full, add space',
+    remark: UNSET_FLAG,
     command: 'ceph status',
     reads: [],
     judge: ({ status, flags = [] }) =>
@@ -108,7 +105,7 @@ export const cephChecks: readonly Check[] = [
         fault: flag,
         severity: flagSeverity([flag]),
         evidence: `flag set: ${flag}${flag === 'pause' ? ', which stops all reads and writes' : ''}`,
-        ...unsetting(flag, flags, status),
+        ...flagAdvice(flag, flags, status),
       })),
   }),
   cephCheck({
@@ -117,7 +114,8 @@ export const cephChecks: readonly Check[] = [
     isTransient: true,
     what: 'Ceph daemons running different versions',
     why: 'mixed versions are only supported during an upgrade',
-    remark: 'finish the upgrade by restarting the older daemons one at a time: monitors, then managers, then OSDs',
+    remark:
+      'finish the upgrade by restarting the older daemons one at a time, each only while all PGs are clean and all monitors in quorum: monitors, then managers, then OSDs',
     command: 'ceph versions',
     judge: ({ versions }) => {
       const running = new Map<string, string[]>();
@@ -139,9 +137,8 @@ export const cephChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'Ceph monitors out of quorum',
-    why: 'without a majority of monitors, all of Ceph stops',
-    remark: "read the monitor's last error in its node's journal, and take no other monitor down meanwhile",
-    command: 'ceph mon stat',
+    headline: '<label> is out of quorum',
+    ...MON_DOWN,
     stake: 'redundancy',
     hasParts: true,
     judge: (ceph) => {
@@ -168,16 +165,20 @@ export const cephChecks: readonly Check[] = [
     severity: 'critical',
     isTransient: true,
     what: 'Ceph manager or standby missing',
-    why: 'without an active manager, statistics and balancing stop',
-    remark: 'start the manager again, and have a second one on another node as a standby',
-    command: 'ceph status',
+    ...MGR_DOWN,
     judge: ({ status }) => {
       if (status.managerAvailable === false)
         return [
-          { on: CEPH, severity: 'critical', evidence: `no active manager; ${WITHOUT_MANAGER}`, next: whatWasLogged({}, 'mgr') },
+          {
+            on: CEPH,
+            severity: 'critical',
+            happened: 'Ceph has no active manager',
+            evidence: `no active manager; ${WITHOUT_MANAGER}`,
+            next: whatWasLogged({}, 'mgr'),
+          },
         ];
       return status.standbyManagers === 0 && status.monitors.length > 1
-        ? [{ on: CEPH, severity: 'info', evidence: 'no standby manager' }]
+        ? [{ on: CEPH, severity: 'info', happened: 'Ceph has no standby manager', evidence: 'no standby manager' }]
         : [];
     },
   }),
@@ -186,6 +187,7 @@ export const cephChecks: readonly Check[] = [
     area: 'ceph',
     severity: 'critical',
     what: 'Ceph filling up',
+    headline: '<label> is filling up',
     why: 'all writes stop once one OSD is 95% full, and recovering from a node failure needs free space',
     ...USAGE,
     needs: ['ceph'],
@@ -214,15 +216,17 @@ export const cephChecks: readonly Check[] = [
     id: 'PVE-E08',
     severity: 'info',
     what: 'OSDs out',
-    why: 'their space is not used',
-    command: 'ceph osd tree out',
+    ...OSD_OUT,
     hasParts: true,
     judge: (ceph) => {
       const { osds, osdsIn } = ceph.status;
       if (osds === undefined || osdsIn === undefined || osdsIn >= osds) return [];
       const out = (ceph.osds ?? []).filter((osd) => osd.in === false).map(({ id }) => ({ kind: 'osd', name: String(id) }));
       const names = out.length === 0 ? '' : `: ${shortList(out.map(({ name }) => `osd.${name}`))}`;
-      return [affecting(ceph, out, { on: CEPH, evidence: `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}` })];
+      const evidence = `${osds - osdsIn} of ${counted(osds, 'OSD')} out${names}`;
+      const holding = (ceph.flags ?? []).filter((flag) => holdsUpRecovery(flag, ceph.status));
+      const causedBy = related(...holding.map((fault): Cause => ({ check: 'PVE-E03', fault })));
+      return [affecting(ceph, out, { on: CEPH, evidence, causedBy })];
     },
   }),
   defineCheck({
@@ -231,14 +235,19 @@ export const cephChecks: readonly Check[] = [
     severity: 'critical',
     stake: 'redundancy',
     what: 'Ceph pool with too few copies',
-    why: 'one failure loses data or stops the pool; size 3 with min_size 2 avoids both',
-    ...POOLS,
+    headline: '<label> keeps too few copies',
+    ...FEW_COPIES,
     needs: ['cephPools'],
     uses: ['ceph', 'nodes', 'cephParts'],
     judge: ({ cephPools: pools, ceph, nodes, cephParts }) =>
       poolRisks(pools).map(({ pool, isGrave, text }) => {
         const severity = isGrave ? 'critical' : 'warning';
-        const finding: Finding = { on: onPool(pool), severity, evidence: text, ...onCephNode(POOLS, cephNodeOf(ceph, nodes)) };
+        const finding: Finding = {
+          on: onPool(pool),
+          severity,
+          evidence: text,
+          ...onCephNode(FEW_COPIES, cephNodeOf(ceph, nodes)),
+        };
         if (ceph === undefined || ceph === 'absent') return finding;
         return naming({ ...ceph, ...cephParts, pools }, [{ kind: 'pool', name: pool }], finding);
       }),
@@ -271,7 +280,7 @@ export const cephChecks: readonly Check[] = [
       ceph.status.checks
         .filter(({ muted }) => muted)
         .flatMap((check) =>
-          findingsOf(ceph, check, check.check).map((finding) => ({
+          findingsOf(ceph, check).map((finding) => ({
             ...finding,
             severity: isGrave(check) ? 'warning' : 'info',
             causedBy: undefined,
@@ -316,7 +325,7 @@ function gravestOf(flags: readonly string[]): readonly Cause[] {
 }
 
 function flagSeverity(flags: readonly string[]): Severity {
-  if (flags.some((flag) => HALTING_FLAGS.has(flag))) return 'critical';
+  if (flags.some(isHalting)) return 'critical';
   return flags.some((flag) => DATA_FLAGS.has(flag)) ? 'warning' : 'info';
 }
 

@@ -63,6 +63,18 @@ function poolIn(line: string, pools: readonly CephPool[]): string | undefined {
   return quoted ?? pools.find(({ name }) => name === unquoted)?.name;
 }
 
+/** The PGs of lines such as `pg 1.12 is active+clean+inconsistent, acting [5,3,0]`. */
+export function groupsIn(lines: readonly string[]) {
+  return lines.flatMap((line) => {
+    const [, id, state, primary] = /^pg (\d+\.[\da-f]+) .*?([a-z_+]+), (?:last )?acting \[(\d*)/.exec(line) ?? [];
+    return id === undefined || state === undefined ? [] : [{ id, pool: Number.parseInt(id, 10), state, primary }];
+  });
+}
+
+export function isAboutQuota({ lines }: Pick<CheckedPart, 'lines'>): boolean {
+  return lines.some((line) => /\((?:.*quota|max )/.test(line));
+}
+
 /** The daemons that a check names anywhere, as in `daemons [osd.0,osd.4] have slow ops`. */
 export function daemonsIn({ summary, details }: CephCheck): readonly CephPart[] {
   const found = [...[summary, ...details].join('\n').matchAll(DAEMON)];

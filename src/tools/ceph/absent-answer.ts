@@ -7,10 +7,10 @@ export function absentAnswer({ reason, asked }: CephAbsent, inventory: Inventory
   const rest = inventory.nodes.map((n) => n.node).filter((node) => !asked.includes(node));
   const named = rest.length > 6 ? `${rest.length} nodes` : rest.join(', ');
   const where = asked.length === 0 ? '' : ` on ${asked.join(', ')}`;
-  const unasked = asked.length === 0 || rest.length === 0 ? '' : `; not checked: ${named}`;
+  const unasked = asked.length === 0 || rest.length === 0 ? '' : ` Not asked: ${named}.`;
   const quoted = reason === undefined ? '' : ` (${reason})`;
   return {
-    headline: `Ceph is not in use${where}${quoted}${unasked}`,
+    headline: `Ceph is not in use${where}${quoted}.${unasked}`,
     sections: {},
     gaps: mergeGaps(offlineGaps(inventory)),
   };

@@ -7,7 +7,7 @@ import { copiesOf, poolRisks } from '../../models/placement/ceph-risks.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import type { CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { FULL, roomIn, tightestTakeover } from '../../pve/ceph-map/room.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { guestCoverage, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -86,9 +86,14 @@ export function osdsByNode(map: CephMap | undefined): readonly string[] | undefi
     byHost.map(([host, osds]) => {
       const down = osds.filter(({ up }) => up === false).length;
       if (isLarge) return `${host}: ${counted(osds.length, 'OSD')}${down === 0 ? '' : ` (${down} DOWN)`}`;
-      return `${host}: ${osds.map(({ id, up }) => `osd.${id}${up === false ? ' (DOWN)' : ''}`).join(' ')}`;
+      return `${host}: ${osds.map((osd) => `osd.${osd.id}${markOf(osd)}`).join(' ')}`;
     }),
   );
+}
+
+function markOf(osd: CephOsd): string {
+  if (osd.up === false) return ' (DOWN)';
+  return osd.in === false ? ' (OUT)' : '';
 }
 
 /** Those on online nodes. Monitors are usually named after their nodes. */

@@ -16,16 +16,13 @@ describe('get_ceph_status', () => {
     const { text, stats } = await h.as('logs').call('get_ceph_status');
     const { ceph } = h.demo.world.areas;
     const up = ceph.osds.filter((osd) => osd.up).length;
-    expect(text).toMatch(new RegExp(`^Ceph health HEALTH_WARN: ${up} of ${ceph.osds.length} OSDs up, ${ceph.osds.length} in`));
+    expect(text.split('\n')[0]).toBe("Ceph has OSDs down (osd.3). Ceph's status is HEALTH_WARN.");
     // These include the OSDs, the rules, the storages, and the journal of the node whose OSD is down.
     expect(stats.requests).toBeLessThanOrEqual(14);
-    expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual([
-      'get_incident_timeline',
-      'list_ceph_osds',
-      'get_incident_timeline',
-    ]);
+    expect(linesOf(text, 'Next').map((step) => step.split(' ')[0])).toEqual(['get_incident_timeline', 'get_incident_timeline']);
     expect(recordOf(text, 'ceph')).toMatchObject({
       monitors: `${ceph.monitors.length} of ${ceph.monitors.length} in quorum (${ceph.monitors.join(', ')})`,
+      osds: `${ceph.osds.length} (${up} up, ${ceph.osds.length} in)`,
       flags: 'noscrub',
       degraded: '11.1%',
       fsid: ceph.fsid,
@@ -83,7 +80,7 @@ describe('get_ceph_status', () => {
     const { text, isError } = await slow.call('get_ceph_status');
     off();
     expect(isError).toBe(false);
-    expect(text).toMatch(/^Ceph health HEALTH_WARN/);
+    expect(text).toMatch(/^Ceph has OSDs down.*HEALTH_WARN/);
     expect(text).toMatch(/^Problem.*timeout/m);
     expect(tableOf(text, 'pools')).toEqual([]);
     await slow.close();
@@ -94,7 +91,7 @@ describe('get_ceph_status', () => {
     const off = h.demo.faults.add({ kind: 'hang', match: /ceph\/status/ });
     const { text } = await slow.call('get_ceph_status');
     off();
-    expect(text).toMatch(/^Ceph: its health could not be read/);
+    expect(text).toMatch(/^Ceph's health couldn't be read/);
     await slow.close();
   });
 
@@ -126,7 +123,7 @@ test.each(['absent', 'bare'] as const)('Ceph %s: reports that it is not in use, 
   h.demo.world.areas.ceph.state = state;
   const { text, isError } = await h.call('get_ceph_status');
   expect(isError).toBe(false);
-  expect(text).toMatch(/^Ceph is not in use on pve1, pve2 \(.+\); not checked: pve3/);
+  expect(text).toMatch(/^Ceph is not in use on pve1, pve2 \(.+\)\. Not asked: pve3/);
   expect(text).toContain('Problem: pve3');
   await h.close();
 });
@@ -148,7 +145,7 @@ test('pools that could not be read make the answer partial', async () => {
 test.each(['8.4', '7.4'] as const)('works on release %s', async (release) => {
   const h = await openHarness({ release });
   const { text } = await h.call('get_ceph_status');
-  expect(text).toMatch(/^Ceph health HEALTH_WARN/);
+  expect(text).toMatch(/^Ceph has OSDs down.*HEALTH_WARN/);
   expect(tableOf(text, 'pools')).toHaveLength(4);
   await h.close();
 });

@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { bool, bytes, int, list, percent, prose, rate, record, table, text } from '../../answer/spec.ts';
-import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { bool, bytes, int, list, percent, prose, rate, record, table, text, whole } from '../../answer/spec.ts';
 import {
   attempt,
   errorOf,
@@ -13,9 +12,8 @@ import {
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
-import { ROTATE_KEYS } from '../../health/ceph/ceph-health.ts';
-import { whatWasLogged } from '../../health/ceph/ceph-parts.ts';
-import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
+import { stepFor } from '../../health/ceph/ceph-health.ts';
+import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type CephReading,
@@ -34,14 +32,7 @@ import {
 } from '../../pve/ceph/read-ceph-details.ts';
 import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
-import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import {
-  type CephCheck,
-  type CephPool,
-  type CephStatus,
-  type CephVersion,
-  isAboutOldKeys,
-} from '../../pve/ceph-map/parse-ceph.ts';
+import type { CephCheck, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
 import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { keepSilence } from '../../pve/needs/ceph-storages.ts';
@@ -50,8 +41,9 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { absentAnswer } from './absent-answer.ts';
-import { readLastErrors } from './ceph-lines.ts';
+import { type DeadDaemon, readLastErrors } from './ceph-lines.ts';
 import { deadDaemons, osdsByNode, poolRows, readPoolUsers, roomNotes } from './ceph-pools.ts';
+import { adviceRows, cephHeadline, problemsOf } from './ceph-problems.ts';
 
 const SECTIONS = ['pools', 'versions', 'daemons', 'filesystems', 'rules', 'config', 'crush'] as const;
 type Section = (typeof SECTIONS)[number];
@@ -92,6 +84,13 @@ export const getCephStatus = defineTool({
       osds_by_node: list(),
     }),
     checks: table({ check: text(), severity: text(), summary: text(), details: list() }),
+    advice: table({
+      about: list('codes or flags'),
+      why: text('what it means for the data'),
+      command: whole(text('for a person to run; it only looks')),
+      remark: whole(text('what to do')),
+      change: whole(text('commands that change something, after their risk')),
+    }),
     pools: table({
       pool: text(),
       used: bytes(),
@@ -152,17 +151,20 @@ export const getCephStatus = defineTool({
       crush: read('crush', readCephCrush),
     });
     const { map, daemons, fileSystems, rules, config, crush } = parts;
-    const dead = data === undefined ? [] : deadDaemons(map ?? { status: data }, inventory);
+    const known = map ?? (data && { status: data });
+    const dead = known === undefined ? [] : deadDaemons(known, inventory);
+    const problems = known === undefined ? [] : problemsOf(known, flags.data);
     const [users, errors] = await Promise.all([
       map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
       readLastErrors(call, dead),
     ]);
     const pools = map && poolRows(map, users.data);
     return {
-      headline: data === undefined ? 'Ceph: its health could not be read' : headline(map ?? { status: data }, inventory),
+      ...(known === undefined ? { headline: "Ceph's health couldn't be read." } : cephHeadline(known, problems, inventory)),
       sections: {
         ceph: data === undefined ? { flags: flags.data } : { ...cephRecord(data, flags.data), osds_by_node: osdsByNode(map) },
         checks: data === undefined || data.checks.length === 0 ? undefined : data.checks.map(checkRow),
+        advice: known && adviceRows(known, problems, inventory),
         pools,
         versions: versions.data === undefined || versions.data.length === 0 ? undefined : versions.data.map(versionRow),
         daemons: daemons?.map((d) => ({
@@ -178,19 +180,8 @@ export const getCephStatus = defineTool({
         journal: pickedText(errors.data, call.now()),
       },
       gaps: mergeGaps(status, flags, versions, gaps, users, errors, ...(config === undefined ? [] : [config])),
-      notes: [
-        ...(status.data?.notes ?? []),
-        ...(data?.checks.some(isAboutOldKeys) ? [`As for the insecure key types and tickets, ${ROTATE_KEYS}.`] : []),
-        ...mixedVersions(versions.data ?? []),
-        ...roomNotes(map),
-      ],
-      next:
-        data === undefined
-          ? []
-          : [
-              ...dead.slice(0, MAX_STEPS).map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
-              ...nextSteps(data),
-            ],
+      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map)],
+      next: known === undefined ? [] : nextSteps({ ...known, nodes: inventory.nodes }, dead),
     };
   },
 });
@@ -200,7 +191,7 @@ async function silentAnswer(call: Call, { message, monitors }: CephSilent, inven
   const reachable = daemons.filter(({ node }) => isOnline(inventory.nodes, node));
   const errors = await readLastErrors(call, reachable);
   return {
-    headline: `${message} Guests on it hang`,
+    headline: `${message} Guests on it hang.`,
     sections: { daemons: monitors, journal: pickedText(errors.data, call.now()) },
     gaps: mergeGaps(
       errors,
@@ -222,10 +213,17 @@ async function present<T>(section: Section, read: () => Promise<CephReading<T>>)
 }
 
 /** Ceph's checks say what is wrong, and the journals of its nodes say why. */
-function nextSteps({ checks, osds, osdsUp = osds }: CephStatus): readonly Words[] {
-  if (osdsUp === osds && checks.every(({ muted }) => muted)) return [];
+function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[] {
+  const { checks, osds, osdsUp = osds } = map.status;
+  const open = checks.filter(({ muted }) => !muted);
+  if (osdsUp === osds && open.length + dead.length === 0) return [];
+  const exact = [
+    ...dead.map(({ kind, name, node }) => serviceStep(node, `ceph-${kind}@${name}`)),
+    ...open.flatMap((check) => stepFor(map, check) ?? []),
+  ];
   return [
-    ...(osdsUp === osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
+    ...exact.slice(0, MAX_STEPS),
+    ...(osdsUp === osds || map.osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
     withJournal(
       undefined,
       see('get_incident_timeline', "since=24h shows what Ceph's daemons, the disks and the network logged."),
@@ -243,26 +241,6 @@ function checkRow(c: CephCheck) {
 
 function shortHealth(health: string): string {
   return health.replace(/^HEALTH_/, '').toLowerCase();
-}
-
-/** A check's summary only counts its pools and daemons. */
-function summaryOf(check: CephCheck, pools: readonly CephPool[]): string {
-  const { parts, isCut } = partsOf(check, pools);
-  const names = isCut ? [] : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? name : `${kind}.${name}`));
-  const remarks = [shortList(names, 3), check.muted && 'muted'].filter(Boolean);
-  return remarks.length === 0 ? check.summary : `${check.summary} (${remarks.join('; ')})`;
-}
-
-function headline({ status: s, pools = [] }: CephMap, { nodes }: Inventory): string {
-  const checks = [
-    ...s.checks.map((check) => summaryOf(check, pools)),
-    ...(s.managerAvailable === false ? [WITHOUT_MANAGER] : []),
-    ...poolRisks(pools).map(({ pool, text }) => `pool ${pool} has ${text}`),
-    ...(hasTooFewMonitors(s, nodes.length) ? [`only ${counted(s.monitors.length, 'monitor')}`] : []),
-  ];
-  const used = s.used === undefined || !s.total ? '' : `, ${formatPercent(s.used / s.total)} used`;
-  const osds = s.osds === undefined ? '' : `: ${s.osdsUp ?? '?'} of ${s.osds} OSDs up, ${s.osdsIn ?? '?'} in${used}`;
-  return `Ceph health ${s.health}${osds}${checks.length === 0 ? '' : ` - ${checks.join('; ')}`}`;
 }
 
 function cephRecord(s: CephStatus, flags: readonly string[] | undefined) {

@@ -24,7 +24,7 @@ describe('list_ceph_osds', () => {
         full: `${Number(((osd.used / osd.total) * 100).toFixed(1))}%`,
       });
     }
-    expect(text).toMatch(/^4 OSDs: 1 down, 0 out, 0 near full/);
+    expect(text).toMatch(/^osd\.3 on pve2 is down\.\n3 of 4 OSDs are up and in/);
     expect(text).toContain('Note: Flags set: noscrub.');
     // The third is for the token's privileges, which decide whether the step to the journal is offered.
     expect(stats.requests).toBeLessThanOrEqual(3);
@@ -37,12 +37,12 @@ describe('list_ceph_osds', () => {
     Object.assign(osd, { used: osd.total * 0.97 });
     const { text } = await h.call('list_ceph_osds', { osd: osd.id });
     Object.assign(osd, { used });
-    expect(text).toMatch(/^1 OSD: 0 down, 0 out, 1 full, 0 near full/);
+    expect(text).toMatch(/^osd\.0 on pve1 is full\./);
   });
 
   test('filters by node, and says if a node has no OSDs', async () => {
     expect(tableOf((await h.call('list_ceph_osds', { node: 'pve2' })).text).map((r) => r['osd'])).toEqual(['osd.3', 'osd.2']);
-    expect((await h.call('list_ceph_osds', { node: 'pve3' })).text).toMatch(/^No OSDs on pve3 \(4 in the cluster\)/);
+    expect((await h.call('list_ceph_osds', { node: 'pve3' })).text).toMatch(/^There are no OSDs on pve3\. The cluster has 4/);
     expect((await h.call('list_ceph_osds', { node: 'pve4' })).text).toContain('Did you mean');
   });
 

@@ -1,14 +1,14 @@
 import { z } from 'zod';
 import { bool, bytes, int, list, number, percent, record, table, text, time } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { formatPercent } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { NO_GAPS, type Reading } from '../../api/reading.ts';
+import { canHoldUpData } from '../../health/ceph/ceph-advice.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isCephTimeout } from '../../pve/api/http-error.ts';
 import { readCephOsds } from '../../pve/ceph/read-ceph.ts';
 import { type CephOsdDetail, readCephOsdDetail } from '../../pve/ceph/read-ceph-details.ts';
 import type { CephOsd } from '../../pve/ceph-map/parse-ceph.ts';
-import { FULL, NEAR_FULL } from '../../pve/ceph-map/room.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
@@ -17,6 +17,7 @@ import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
 import { absentAnswer } from './absent-answer.ts';
+import { describeOsds, problemOf } from './osd-states.ts';
 
 export const listCephOsds = defineTool({
   name: 'list_ceph_osds',
@@ -35,7 +36,7 @@ export const listCephOsds = defineTool({
       host: text(),
       class: text(),
       status: text('up or down, in or out'),
-      problem: text(),
+      problem: text("near full and full are Ceph's defaults, 85% and 95%"),
       full: percent(),
       size: bytes(),
       used: bytes(),
@@ -80,16 +81,16 @@ export const listCephOsds = defineTool({
     const detail = args.osd === undefined ? undefined : await readDetail(call, chosen[0], inventory);
     const rows = chosen.map(toRow);
     const set = flags.filter((flag) => /^(?:no|pause)/.test(flag));
+    const isHeld = set.some(canHoldUpData) && chosen.some((osd) => osd.in === false);
     return {
-      headline: headline(rows, osds.length, args.node),
+      ...openingLines(rows, osds.length, args.node),
       sections: { osds: { rows, key: (row: OsdRow) => [row.rank, row.id] }, detail: detail?.data },
       gaps: detail ?? NO_GAPS,
       notes: [
         ...reading.notes,
-        ...(set.length === 0 ? [] : [`Flags set: ${set.join(', ')}.`]),
-        ...(rows.some((row) => (row.full ?? 0) >= NEAR_FULL)
-          ? [`Near full means Ceph's default of ${NEAR_FULL * 100}% (full: ${FULL * 100}%).`]
-          : []),
+        ...(set.length === 0
+          ? []
+          : [`Flags set: ${set.join(', ')}.${isHeld ? ' They can keep Ceph from moving data off an OSD that is out.' : ''}`]),
       ],
       next: chosen
         .filter(({ up, host }) => !up && online.some((node) => node === host))
@@ -134,24 +135,23 @@ function toRow(osd: CephOsd) {
   };
 }
 
-function problemOf(osd: CephOsd): string | undefined {
-  const found: string[] = [];
-  if (osd.up === false) found.push(osd.in === false ? 'down and out' : 'down');
-  else if (osd.in === false) found.push('out: holds no data');
-  if (osd.usedShare !== undefined && osd.usedShare >= FULL) found.push('full');
-  else if (osd.usedShare !== undefined && osd.usedShare >= NEAR_FULL) found.push('near full');
-  return found.length === 0 ? undefined : found.join(', ');
-}
-
-function headline(rows: readonly OsdRow[], all: number, host: string | undefined): string {
-  const where = host === undefined ? '' : ` on ${host} (${all} in the cluster)`;
-  if (rows.length === 0) return `No OSDs${where}`;
-  const count = (test: (row: OsdRow) => boolean) => rows.filter(test).length;
-  const down = count((r) => r.rank === 0);
-  const out = count((r) => r.in === false);
-  const full = count((r) => (r.full ?? 0) >= FULL);
-  const near = count((r) => (r.full ?? 0) >= NEAR_FULL) - full;
-  return `${counted(rows.length, 'OSD')}${where}: ${down} down, ${out} out, ${full === 0 ? '' : `${full} full, `}${near} near full`;
+function openingLines(rows: readonly OsdRow[], all: number, host: string | undefined) {
+  const where = host === undefined ? '' : ` on ${host}`;
+  const [fullest] = rows.toSorted((a, b) => (b.full ?? 0) - (a.full ?? 0));
+  if (fullest === undefined) return { headline: `There are no OSDs${where}. The cluster has ${all}.` };
+  const isAlone = rows.length === 1;
+  const working = rows.filter((row) => row.up && row.in).length;
+  const count = working === rows.length ? `All ${working}` : `${working} of ${rows.length}`;
+  const clauses = [...describeOsds(rows.toSorted((a, b) => a.rank - b.rank))];
+  if (!isAlone) clauses.push(`${count} OSDs${where} are up and in`);
+  else if (clauses.length === 0) clauses.push(`${fullest.osd}${where} is ${working === 1 ? 'up and in' : 'in an unknown state'}`);
+  if (fullest.full !== undefined)
+    clauses.push(`${isAlone ? 'It' : `The fullest, ${fullest.osd},`} is ${formatPercent(fullest.full)} full`);
+  // No count of PGs proves that an OSD can go: one that is down reports none.
+  const out = rows.find((row) => row.in === false);
+  if (out !== undefined) clauses.push(`Before you remove ${out.osd}, ask \`ceph osd safe-to-destroy ${out.id}\``);
+  const [headline = '', ...rest] = clauses.map((clause) => `${clause}.`);
+  return { headline, subline: rest.join(' ') };
 }
 
 function explainTimeout(thrown: unknown): never {

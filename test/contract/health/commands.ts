@@ -87,7 +87,7 @@ pvesh set /nodes/{node}/qemu/{vm}/firewall/options --enable --policy_in
 
 /** System programs whose options aren't checked. */
 const SYSTEM =
-  /^(?:apt|apt-cache|btrfs|cat|ceph|chronyc|corosync-cfgtool|df|diff|dpkg|du|findmnt|free|ip|journalctl|ls|lvextend|lvs|openssl|ps|pve\dto\d|proxmox-boot-tool|sleep|smartctl|systemctl|timedatectl|vmstat|zfs|zpool) /;
+  /^(?:apt|apt-cache|btrfs|cat|ceph|chronyc|corosync-cfgtool|df|diff|dpkg|du|findmnt|free|ip|journalctl|ls|lvextend|lvs|openssl|ps|pve\dto\d|proxmox-boot-tool|rados|sleep|smartctl|systemctl|timedatectl|vmstat|zfs|zpool) /;
 /** Commands that work only on the local node and its guests. */
 const LOCAL = /^(?:qm|pct|vzdump|pvenode|pvesr (?:run|schedule-now|status)|pvecm updatecerts|pvesubscription) /;
 

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { type Harness, openHarness } from '../../support/harness.ts';
-import { linesOf, tableOf } from '../../support/read-answer.ts';
+import { tableOf } from '../../support/read-answer.ts';
 
 async function clusterWith(match: RegExp, data: unknown): Promise<Harness> {
   const h = await openHarness();
@@ -31,7 +31,7 @@ test.each([
   const health = { status: 'HEALTH_ERR', checks: { [check]: { severity: 'HEALTH_ERR', summary: { message: 'insecure' } } } };
   const h = await clusterWith(/\/ceph\/status$/, { health });
   const { text } = await h.call('get_ceph_status');
-  expect(linesOf(text, 'Note').join().includes('pve-cephx-rotate-service-keys')).toBe(isExplained);
+  expect(text.includes('pve-cephx-rotate-service-keys')).toBe(isExplained);
 });
 
 test("a job's unknown setting qualifies the count of guests without a job, and their coverage", async () => {

@@ -8,13 +8,21 @@ apt list --upgradable
 apt-cache policy
 btrfs filesystem show
 cat *
+ceph crash ls-new
 ceph df
+ceph df detail
 ceph health detail
 ceph mon stat
 ceph osd df
+ceph osd df tree
+ceph osd perf
+ceph osd pool autoscale-status
 ceph osd pool ls detail
+ceph osd tree
 ceph osd tree *
+ceph pg dump_stuck inactive
 ceph status
+ceph time-sync-status
 ceph versions
 corosync-cfgtool -n
 df -h
@@ -81,6 +89,7 @@ qm guest cmd * ping
 qm listsnapshot *
 qm pending *
 qm status * --verbose
+rados list-inconsistent-obj *
 smartctl -a *
 systemctl status ...
 timedatectl

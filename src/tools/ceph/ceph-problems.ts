@@ -1,0 +1,95 @@
+/** What get_ceph_status says is wrong, and what to do about it. */
+
+import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { changeText } from '../../findings/advice.ts';
+import { cephNodeOf, flagAdvice, isHalting, onCephNode } from '../../health/ceph/ceph-advice.ts';
+import { adviceOn, type CodeAdvice, OSD_DOWN, OSD_OUT, urgencyOf } from '../../health/ceph/ceph-codes.ts';
+import { hasTooFewMonitors, poolRisks, WITHOUT_MANAGER } from '../../models/placement/ceph-risks.ts';
+import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
+import { partsOf } from '../../pve/ceph-map/check-parts.ts';
+import { type CephCheck, type CephStatus, isGrave } from '../../pve/ceph-map/parse-ceph.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { describeOsds } from './osd-states.ts';
+
+const MAX_NAMES = 3;
+/** The second line counts the problems beyond these. */
+const MAX_FURTHER = 4;
+
+interface Problem extends CodeAdvice {
+  /** Ceph's code, or a flag. */
+  readonly key: string;
+  /** The pools, daemons or flags that it is about. */
+  readonly names: readonly string[];
+}
+
+/** The most urgent first. */
+export function problemsOf(map: CephMap, flags: readonly string[] = []): readonly Problem[] {
+  const { status, osds = [] } = map;
+  const ofFlag = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
+  const checks = status.checks
+    .filter(({ check }) => check !== 'OSDMAP_FLAGS' || flags.length === 0)
+    .sort((a, b) => Number(isGrave(b)) - Number(isGrave(a)) || urgencyOf(a) - urgencyOf(b));
+  // Ceph stops reporting an OSD that is down once it is out.
+  const gone = osds.filter((osd) => osd.up === false && osd.in === false);
+  const draining = osds.filter((osd) => osd.up !== false && osd.in === false);
+  return [
+    ...flags.filter(isHalting).map(ofFlag),
+    ...checks.map((check) => problemIn(map, check)),
+    ...describeOsds(gone).map((happened) => ({ ...OSD_DOWN, happened, key: 'OSD_DOWN', names: [] })),
+    ...flags.filter((flag) => !isHalting(flag)).map(ofFlag),
+    ...describeOsds(draining).map((happened) => ({ ...OSD_OUT, happened, key: 'OSDs out', names: [] })),
+  ];
+}
+
+function problemIn(map: CephMap, check: CephCheck): Problem {
+  const { parts, isCut } = partsOf(check, map.pools);
+  const names = isCut
+    ? []
+    : parts.map(({ kind, name }) => (kind === 'pool' || kind === 'fs' ? `${kind} ${name}` : `${kind}.${name}`));
+  const advice = adviceOn(map, check) ?? { happened: `Ceph reports: ${check.summary}` };
+  return { ...advice, key: check.check, names: check.muted ? ['muted', ...names] : names };
+}
+
+export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
+  const { status, pools = [] } = map;
+  const reported = [...groupBy(problems, ({ happened }) => happened)].map(([happened, same]) => {
+    const names = unique(same.flatMap(({ names }) => names));
+    return names.length === 0 ? happened : `${happened} (${shortList(names, MAX_NAMES)})`;
+  });
+  const [worst, ...others] = [
+    ...reported,
+    ...poolRisks(pools).map(({ pool, text }) => `Pool ${pool} has ${text}`),
+    ...(hasTooFewMonitors(status, nodes.length) ? [`Ceph has only ${counted(status.monitors.length, 'monitor')}`] : []),
+  ];
+  const further = others.slice(0, MAX_FURTHER);
+  if (others.length > MAX_FURTHER) further.push(`The tables have ${counted(others.length - MAX_FURTHER, 'more problem')}`);
+  const state = `Ceph's status is ${status.health}.`;
+  const untroubled = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
+  return {
+    headline: worst === undefined ? untroubled : `${worst}. ${state}`,
+    subline: [...further, ...figuresOf(status)].map((clause) => `${clause}.`).join(' '),
+  };
+}
+
+function figuresOf({ osds, osdsUp, used, total, managerAvailable, misplaced }: CephStatus): readonly string[] {
+  const figures = osds === undefined ? [] : [`${osdsUp ?? '?'} of ${osds} OSDs are up`];
+  if (managerAvailable === false) return [...figures, WITHOUT_MANAGER];
+  if (used !== undefined && total) figures.push(`${formatPercent(used / total)} of the space is used`);
+  if (misplaced) figures.push(`${formatPercent(misplaced)} of the data has yet to move`);
+  return figures;
+}
+
+/** Problems with the same advice share a row. */
+export function adviceRows({ status }: CephMap, problems: readonly Problem[], { nodes }: Inventory) {
+  const node = cephNodeOf({ status }, nodes);
+  const advised = problems.filter(({ remark }) => remark !== undefined);
+  const rows = [...groupBy(advised, ({ remark, change }) => `${remark} ${change?.steps}`).values()].map((same) => {
+    const { why, command, remark, change } = { ...same[0], ...onCephNode(same[0], node) };
+    const about = unique(same.map(({ key }) => key));
+    return { about, why: why?.toString(), command, remark: remark?.toString(), change: change && changeText(change) };
+  });
+  return nonEmpty(rows);
+}
