@@ -4,6 +4,7 @@
  *
  * npm run bench [-- --runs 9] [-- --journal]; --journal measures only the digest of a journal
  * npm run bench -- --lists measures only the single calls and the exports
+ * npm run bench -- --report measures only a report on 5,000 guests
  * npm run bench -- --against DIR only compares this build with the one in another checkout
  */
 import { execFile } from 'node:child_process';
@@ -17,6 +18,7 @@ import { exportRows } from './export-rows.mjs';
 import { healthRows } from './health-rows.mjs';
 import { journalRows } from './journal-rows.mjs';
 import { placementRows } from './placement-rows.mjs';
+import { reportRows } from './report-rows.mjs';
 import { sideBySideRows } from './side-by-side-rows.mjs';
 import { startCluster } from './start-cluster.mjs';
 import { startServer } from './start-server.mjs';
@@ -26,6 +28,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '9' },
     journal: { type: 'boolean' },
     lists: { type: 'boolean' },
+    report: { type: 'boolean' },
     against: { type: 'string' },
   },
 });
@@ -98,13 +101,17 @@ async function printOtherTables() {
   console.log(['', ...(await exportRows(folder, root, clusters[1]))].join('\n'));
   if (values.lists) return;
   console.log(['', ...(await healthRows(folder, clusters, runs))].join('\n'));
+  console.log(['', ...(await reportRows(folder, SIZES[1], [root]))].join('\n'));
   console.log(['', ...(await backupRows(folder, SIZES, runs))].join('\n'));
   console.log(['', ...(await placementRows(folder, runs))].join('\n'));
   console.log(`\nThe SDK's smallest server: \`tools/list\` after ${Math.round(first.sdk.list)} ms, ${first.sdk.rss} MiB.`);
 }
 
 try {
-  if (values.against === undefined) {
+  if (values.report) {
+    const roots = values.against === undefined ? [root] : [root, resolve(values.against)];
+    console.log((await reportRows(folder, SIZES[1], roots)).join('\n'));
+  } else if (values.against === undefined) {
     if (!values.journal) await printOtherTables();
     if (!values.lists) console.log(['', ...(await journalRows(folder, runs))].join('\n'));
   } else console.log((await sideBySideRows(folder, runs, root, resolve(values.against))).join('\n'));

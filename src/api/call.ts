@@ -3,6 +3,7 @@ import { type Clock, systemClock, waitAtMost } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import type { MissingTools } from '../util/words/phrase.ts';
 import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-list.ts';
+import type { Backlog } from './backlog.ts';
 import { type ApiError, lacksResponse, toApiError } from './errors.ts';
 import type { GateReader, GateRequest, Product } from './product.ts';
 import type { Release } from './release.ts';
@@ -36,6 +37,10 @@ export interface CallContext {
   wait<T>(read: Promise<T>): Promise<T | undefined>;
   /** Reports the progress of a long read to a waiting client. */
   progress(done: number, total: number): void;
+  /** True in a report and in a deep health check, where only time limits how much is read. */
+  readonly readsAll: boolean;
+  /** Only a report has one. */
+  readonly backlog?: Backlog | undefined;
   readonly missing?: MissingTools | undefined;
   /** Whether the answer can quote a log that wasn't asked for. */
   readonly logExcerpts: boolean;
@@ -79,6 +84,7 @@ export interface CallOptions {
   /** Collects the endpoints that answered, and those that refused the token. */
   readonly endpoints?: { readonly answered: Set<string>; readonly refused: Set<string> } | undefined;
   readonly signal?: AbortSignal | undefined;
+  readonly backlog?: Backlog | undefined;
   readonly budgetMs?: number | undefined;
   readonly progress?: ((done: number, total: number) => void) | undefined;
   readonly missing?: MissingTools | undefined;
@@ -106,6 +112,8 @@ export function createCallContext(sessions: readonly Session[], options: CallOpt
     now: clock.now,
     ...endingAt(clock, deadline),
     progress: options.progress ?? (() => undefined),
+    readsAll: options.backlog !== undefined,
+    backlog: options.backlog,
     missing: options.missing,
     access: JSON.stringify([
       sessions.map(({ key }) => key),
@@ -137,6 +145,16 @@ export function within<C extends Call<Record<never, never>>>(call: C, ms: number
 function endingAt(clock: Clock, deadline: number): Pick<CallContext, 'remaining' | 'wait'> {
   const remaining = (): number => deadline - clock.now();
   return { remaining, wait: (read) => waitAtMost(clock, remaining() + LIMIT_MS.slack, read) };
+}
+
+/** How many guests, logs or disks to read, of which a quick answer reads `usual`. */
+export function capFor({ readsAll }: CallContext, usual: number): number {
+  return readsAll ? Number.POSITIVE_INFINITY : usual;
+}
+
+/** Like {@link within}, except in a report, whose requests can queue for longer than that behind its others. */
+export function withinUnlessReport<C extends Call<Record<never, never>>>(call: C, ms: number): C {
+  return call.backlog === undefined ? within(call, ms) : call;
 }
 
 export function isOutOfTime(call: CallContext): boolean {

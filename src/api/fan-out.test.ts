@@ -38,3 +38,23 @@ describe('fan-out', () => {
     await expect(failing).rejects.toMatchObject({ kind });
   });
 });
+
+test.each([
+  [
+    [
+      { node: 'a', vmid: 100 },
+      { node: 'a', vmid: 101 },
+    ],
+    'time ran out while reading 2 of 2 guests',
+  ],
+  [[{ node: 'a' }, { node: 'a' }], 'time ran out while reading node a'],
+  [[{}, {}], 'time ran out for 2 of 2 requests'],
+])('what time left out of %j is named', async (places, why) => {
+  const { gaps } = await fanOut(
+    { ...call, remaining: () => 0 },
+    places,
+    (place) => place,
+    async () => 1,
+  );
+  expect(gaps).toMatchObject({ why: [why], isLate: true });
+});

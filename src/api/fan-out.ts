@@ -1,6 +1,7 @@
+import { unique } from '../util/collections/unique.ts';
 import { type CallContext, isOutOfTime } from './call.ts';
 import { ApiError, toApiError } from './errors.ts';
-import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, type Where } from './reading.ts';
+import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, unreadGaps, type Where } from './reading.ts';
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
@@ -48,14 +49,30 @@ export async function fanOut<K, T>(
     else if (outcome.state === 'failed') gaps.push(gapFrom(asReadError(outcome.thrown), where(outcome.item)));
     else left.push(outcome.item);
   }
-  if (left.length > 0)
-    gaps.push({
-      problems: [],
-      coverage: 'partial',
-      hidden: [],
-      why: [`${left.length} of ${items.length} were not read in time`],
-    });
+  if (left.length > 0) gaps.push(lateGaps(lateText(left.map(where), items.map(where))));
   return { results, gaps: mergeGaps(NO_GAPS, ...gaps), left };
+}
+
+/** Marks data as incomplete because time ran out. */
+export function lateGaps(why: string): Gaps {
+  return { ...unreadGaps(true, why), isLate: true };
+}
+
+/** The narrowest place first. */
+const NOUNS = [
+  ['vmid', 'guest'],
+  ['storage', 'storage'],
+  ['datastore', 'datastore'],
+  ['node', 'node'],
+] as const;
+
+function lateText(late: readonly Where[], all: readonly Where[]): string {
+  const [key, noun] = NOUNS.find(([key]) => all.every((place) => place[key] !== undefined)) ?? [];
+  if (key === undefined) return `time ran out for ${late.length} of ${all.length} requests`;
+  const names = unique(late.map((place) => place[key]));
+  const total = unique(all.map((place) => place[key])).length;
+  const which = names.length === 1 ? `${noun} ${names[0]}` : `${names.length} of ${total} ${noun}s`;
+  return `time ran out while reading ${which}`;
 }
 
 /** {@link fanOut} over nodes, by name. */

@@ -1,3 +1,4 @@
+import { setFlagsFromString } from 'node:v8';
 import { ConfigErrors } from '../config/config-error.ts';
 import type { ConnectionSettings, Settings } from '../config/settings.ts';
 import { mayPass } from '../findings/compare-findings.ts';
@@ -179,6 +180,8 @@ function now(): number {
 
 function settledReport(settings: Settings, options: ReportOptions, flags: ReportPlan): Promise<Report | Failure> {
   const { deep = false, demo = false } = flags;
+  // V8 lets the heap grow fourfold between collections, which takes hundreds of MiB on a cluster with thousands of guests.
+  setFlagsFromString('--heap-growing-percent=20');
   const runtime = createRuntime({
     ...settings,
     clusters: unhurried(settings.clusters),
@@ -186,7 +189,7 @@ function settledReport(settings: Settings, options: ReportOptions, flags: Report
   });
   const budgetMs = deep ? LIMIT_MS.everyGuest : LIMIT_MS.report;
   async function look(signal?: AbortSignal): Promise<Report | Failure> {
-    const data = await readForReport(runtime, deep, { budgetMs, signal });
+    const data = await readForReport(runtime, deep, { budgetMs, signal }, options.previous?.unreached);
     return 'error' in data ? data : makeReport(data, options);
   }
   function isUnsettled(seen: Report | Failure): boolean {

@@ -54,7 +54,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
         'never',
       ]),
     )
-    .option('--deep', 'check every guest in detail, even if there are more than 60')
+    .option('--deep', 'allow 30 minutes instead of 5, for a very large or slow cluster')
     .addHelpText(
       'after',
       '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',

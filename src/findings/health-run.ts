@@ -1,5 +1,6 @@
 /** What is kept of a health check, to compare the next one with. */
 
+import type { Unreached } from '../api/backlog.ts';
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
 import type { Cause, LastingState } from './finding.ts';
@@ -204,6 +205,8 @@ export interface HealthRun {
   readonly unseen: readonly string[] | undefined;
   /** The nodes that count as online but don't answer, e.g. `pve2 is not responding`. No finding stands for them. */
   readonly unanswered?: readonly string[] | undefined;
+  /** What time left out. */
+  readonly unreached?: Unreached | undefined;
   /** The privileges that a read needed and the token lacked. */
   readonly denied: readonly Requirement[] | undefined;
   /** The endpoints that answered and never refused the token, and those that did refuse it. */

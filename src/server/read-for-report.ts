@@ -1,5 +1,6 @@
 /** Reads all that a report is made of. */
 
+import type { Unreached } from '../api/backlog.ts';
 import type { CallOptions } from '../api/call.ts';
 import type { Permissions } from '../api/permissions.ts';
 import { attempt } from '../api/reading.ts';
@@ -12,12 +13,19 @@ import { failureIn, type ReportData, reportQuestions } from '../view/report.ts';
 import type { Runtime } from './runtime.ts';
 import { callWhole, subjectOf } from './serve-view.ts';
 
-export async function readForReport(runtime: Runtime, deep: boolean, options: CallOptions = {}): Promise<ReportData | Failure> {
+/** @param earlier what the last report had no time for */
+export async function readForReport(
+  runtime: Runtime,
+  deep: boolean,
+  options: CallOptions = {},
+  earlier: Unreached = {},
+): Promise<ReportData | Failure> {
   const { about } = subjectOf(runtime.settings);
   const endpoints = { answered: new Set<string>(), refused: new Set<string>() };
+  const backlog = { earlier, today: {} };
   const asked = Object.entries(reportQuestions(about, deep)).map(async ([name, question]) => ({
     name,
-    ...(await callWhole(runtime, question, { ...options, endpoints, keeps: true })),
+    ...(await callWhole(runtime, question, { ...options, endpoints, backlog, keeps: true })),
   }));
   const answered = await Promise.all(asked);
   const replies = Object.fromEntries(answered.map(({ name, reply }) => [name, reply]));
@@ -27,7 +35,7 @@ export async function readForReport(runtime: Runtime, deep: boolean, options: Ca
   if (kept === undefined) throw new Error('the health check kept nothing for the report');
   const permitted = [...endpoints.answered].filter((path) => !endpoints.refused.has(path)).sort();
   // The cast is safe: this is what `runResultsOf` returned, and scrubbing replaces only strings, with strings.
-  const checked = { ...(kept as RunResults), permitted, refused: [...endpoints.refused].sort() };
+  const checked = { ...(kept as RunResults), permitted, refused: [...endpoints.refused].sort(), unreached: backlog.today };
   if (about === 'server') return { replies, checked, permissions: undefined };
   const [permissions, zone] = await Promise.all([
     readPermissions(runtime, options),

@@ -1,6 +1,7 @@
 /** Words what has changed since the last report, for the mail and the page alike. */
 
-import { inSentence, isoTime, shortList } from '../answer/units.ts';
+import { counted, inSentence, isoTime, shortList } from '../answer/units.ts';
+import { BACKLOG_KINDS, type BacklogKind, type Unreached } from '../api/backlog.ts';
 import { CHANGE_KINDS, type ChangeKind, type Comparison, type FindingChange, NO_NEWS } from '../findings/compare-findings.ts';
 import type { CurrentFinding, LoggedBackups } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
@@ -167,9 +168,26 @@ export function remarksOf({ comparison, otherCluster, failedSince, saved }: News
     'Readable again': failedSince && `the reports since ${isoTime(failedSince)} failed`,
     'Storages now judged by task logs': byLogsText(comparison?.nowByLogs ?? [], saved.logged),
     'Can no longer be read, wholly or in part': comparison && lostVisibilityOf(comparison),
+    'Not reached in time': unreachedText(saved.unreached),
     'Proxmox now refuses this token': shortList(comparison?.newlyRefused ?? []),
     'Can be read again': shortList(comparison?.seenAgain ?? [], MAX_NAMED),
     'Newly accepted, though not found now': shortList(idle, MAX_NAMED),
   };
   return Object.entries(remarks).flatMap(([heading, words]) => (words ? [[heading, words] as const] : []));
+}
+
+const UNREACHED: Readonly<Record<BacklogKind, (count: number) => string>> = {
+  disks: (count) => counted(count, 'disk'),
+  backups: (count) => `the backups of ${counted(count, 'guest')}`,
+  groups: (count) => counted(count, 'backup group'),
+  guests: (count) => counted(count, 'guest'),
+  agents: (count) => counted(count, 'guest agent'),
+};
+
+function unreachedText(unreached: Unreached = {}): string | undefined {
+  const parts = BACKLOG_KINDS.flatMap((kind) => {
+    const names = unreached[kind];
+    return names === undefined ? [] : `${UNREACHED[kind](names.length)} (${shortList(names)})`;
+  });
+  return parts.length === 0 ? undefined : `${inSentence(parts)}. With --previous, the next report begins there.`;
 }

@@ -1,6 +1,8 @@
 /** What a report stores in its page, so that the next report can show what has changed. */
+
 import { createHash } from 'node:crypto';
 import { currentCheckId } from '../answer/earlier-releases.ts';
+import { BACKLOG_KINDS, type Unreached } from '../api/backlog.ts';
 import { ApiError } from '../api/errors.ts';
 import { checkJsonLimits } from '../api/json-limits.ts';
 import type { Permissions } from '../api/permissions.ts';
@@ -105,6 +107,7 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     unsure: list('unsure', incompleteIn),
     withheld: ifSaved('withheld', list('withheld', withheldIn)),
     unreadSince: list('unreadSince', (row) => ({ key: word(row, 'key'), since: timeIn(row, 'since') })),
+    unreached: ifSaved('unreached', unreachedIn(record(saved['unreached']))),
     permitted: texts(saved, 'permitted'),
     unseen: ifSaved('unseen', texts(saved, 'unseen')),
     unanswered: ifSaved('unanswered', texts(saved, 'unanswered')),
@@ -169,6 +172,10 @@ function findingIn(row: Row): SavedFinding {
 
 function carriedIn(row: Row): CarriedFinding {
   return { ...findingIn(row), seenAt: timeIn(row, 'seenAt'), despite: texts(row, 'despite') };
+}
+
+function unreachedIn(row: Row): Unreached {
+  return Object.fromEntries(BACKLOG_KINDS.filter((kind) => kind in row).map((kind) => [kind, texts(row, kind)]));
 }
 
 function countIn(row: Row): BackupCount {

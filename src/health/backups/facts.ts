@@ -1,6 +1,9 @@
 /** Facts about backup jobs and backups. */
 
 import { shortList } from '../../answer/units.ts';
+import { addToBacklog } from '../../api/backlog.ts';
+import { capFor } from '../../api/call.ts';
+import { lateGaps } from '../../api/fan-out.ts';
 import {
   attemptReading,
   type Gaps,
@@ -87,7 +90,8 @@ export const backupFacts = {
   workingJobs: audited(
     'last runs of backup jobs',
     0,
-    async ({ call, base, once }) => readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], MAX_RECENT_LOGS),
+    async ({ call, base, once }) =>
+      readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], capFor(call, MAX_RECENT_LOGS)),
     { from: [jobs], ...EXTRA },
   ),
   /** It costs nothing while no container has a mount point in its backups. */
@@ -167,14 +171,16 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
   const guests = base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
   const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
-  const asked = wanted.slice(0, MAX_ASKED).sort((a, b) => a.vmid - b.vmid);
+  const asked = wanted.slice(0, capFor(call, MAX_ASKED));
   const [server, opened] = await Promise.all([
-    readServerBackups(call, asked, data.byGuest, MAX_ASKED),
+    readServerBackups(call, asked, data.byGuest, asked.length),
     readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
   ]);
   const listed = await withLogs(call, base.inventory, opened.data, server, guests);
   const { byGuest } = listed.data;
   const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));
+  const late = asked.filter((guest) => unasked.has(guest)).map((guest) => String(guest.vmid));
+  addToBacklog(call.backlog, 'backups', late);
   const settled = guests.filter((guest) => !unasked.has(guest));
   const creationTimes = await readCreationTimes(
     call,
@@ -185,12 +191,13 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   );
   const servers = byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
+  const cut = late.length > 0 ? lateGaps(why) : truncationGaps(unasked.size > 0, why);
   const found = { ...listed.data, server, creationTimes: creationTimes.data };
   const unlogged = unloggedGaps(context, guests, found, known.data);
   const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
     data: found,
-    ...mergeGaps(gaps, opened, listed, server.gaps, creationTimes, doubts, unlogged, truncationGaps(unasked.size > 0, why)),
+    ...mergeGaps(gaps, opened, listed, server.gaps, creationTimes, doubts, unlogged, cut),
   };
 }
 
@@ -270,7 +277,7 @@ async function readRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[
   if (data === undefined) return { data: undefined, omissions };
   const runs = await Promise.all(
     nodesInScope(context).map((node) =>
-      attemptReading(() => readFailedRuns(call, base.inventory, data, node, MAX_LOGS), { node }),
+      attemptReading(() => readFailedRuns(call, base.inventory, data, node, capFor(call, MAX_LOGS)), { node }),
     ),
   );
   return { data: runs.flatMap((run) => run.data ?? []), omissions: [...omissions, ...omissionsOf(mergeGaps(...runs))] };

@@ -1,5 +1,6 @@
 /** What the backup servers know by themselves. One read serves all these facts; each reports only what its own part lacks. */
 
+import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
 import { isOutOfTime, within } from '../../api/call.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { isLimit } from '../../api/reading.ts';
@@ -92,8 +93,12 @@ async function readAll(context: ReadContext): Promise<ServerReading> {
 async function readPage(whole: Survey, position: number): Promise<ServerReading> {
   const from = Math.max(0, position - GROUP_PAGES);
   const survey = { ...whole, groups: whole.groups.slice(from) };
-  const read = withLosses(await readReportsOn(survey, from === 0 ? await readUrgentFirst(survey) : survey.groups));
+  const [server] = whole.servers.values();
+  const backlog = server?.call.backlog;
+  const groups = from === 0 ? await readUrgentFirst(survey) : survey.groups;
+  const read = withLosses(await readReportsOn(survey, backlogFirst(backlog, 'groups', groups, groupKey)));
   const late = new Set(read.reports.flatMap(lateGroupsOf));
+  addToBacklog(backlog, 'groups', [...late].map(groupKey));
   // The first group is passed over, so that every page gets further.
   const firstLate = survey.groups.findIndex((group, index) => index > 0 && late.has(group));
   return { ...read, spared: [], stoppedAt: firstLate < 0 ? undefined : GROUP_PAGES + from + firstLate };

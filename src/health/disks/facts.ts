@@ -98,13 +98,23 @@ export const diskFacts = {
   },
 } as const satisfies Facts;
 
+/** A page that goes on with each node's disks has their position above this, and so above `GROUP_PAGES`, in place of a vmid. */
+export const DISK_PAGES = 2_000_000_000;
+
+/** Where the page after the one at `position` begins, if time ran out. Every page gets further. */
+export function nextDiskPage(byNode: PerNode<readonly CheckedDisk[]> | undefined, position: number): number | undefined {
+  const firstLate = [...(byNode?.values() ?? [])].map((list) => list.findIndex(({ isLate }) => isLate)).filter((at) => at >= 0);
+  return firstLate.length === 0 ? undefined : Math.max(DISK_PAGES + Math.min(...firstLate), position + 1);
+}
+
 function sparesDisks({ brief = false, subject }: ReadContext): boolean {
   return brief || subject !== undefined;
 }
 
 async function readDiskHealth(context: ReadContext): Promise<Fact<PerNode<readonly CheckedDisk[]>>> {
   const nodes = nodesInScope(context);
-  if (!sparesDisks(context)) return readNodes(context, nodes, readAllDisks);
+  const from = Math.max(0, (context.after ?? 0) - DISK_PAGES);
+  if (!sparesDisks(context)) return readNodes(context, nodes, (call, node) => readAllDisks(call, node, from));
   const { data, omissions } = await readNodes(context, nodes, readAwakeDisks);
   const spared = [...(data ?? [])].flatMap(([node, list]) => (list.some(canSleep) ? [node] : []));
   if (spared.length === 0) return { data, omissions };

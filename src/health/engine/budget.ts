@@ -67,6 +67,12 @@ export function budgetFor(checks: readonly Check[], guests: readonly Guest[], no
   return { guests: [...guests].sort(byRisk), limits, leftOut: new Set(isLarge ? nonCriticalNodeFacts() : []) };
 }
 
+/** A report reads everything of every guest. */
+export function wholeBudget(guests: readonly Guest[]): Budget {
+  const limits = new Map(guestFactsOf(healthChecks).map((fact) => [fact, guests.length]));
+  return { guests: guests.toSorted(byRisk), limits, leftOut: new Set() };
+}
+
 /** VMs that pvestatd got no answer from come first, then guests in use, then those that HA protects, then the largest. */
 export function byRisk(a: Guest, b: Guest): number {
   return (

@@ -1,5 +1,6 @@
 /** Reads the cluster data ("facts") that the health checks need. */
 
+import { within } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import { HEALTH_SKIPS } from '../../config/settings.ts';
 import { type Call, type RememberingCall, remembering } from '../../pve/api/call.ts';
@@ -133,9 +134,13 @@ function whySkipped({ session }: Call, { budget }: HealthScope, name: FactName):
   return isLeftOut ? [{ why: 'left out to spare a large cluster', skipped: 'budget' }] : undefined;
 }
 
+/** The share of a report's time after which the facts that are read last get their turn. */
+const BEFORE_LAST = 0.9;
+
 /** Runs each read once, with a call that remembers responses for as long as its fact allows. */
 function createReader(call: Call, wanted: readonly FactEntry<unknown>[], scope: HealthScope, given: Partial<HealthFacts>) {
-  const pacedCall = paced(call, scope.deep || call.session.isUnhurried);
+  const early = call.backlog === undefined ? call : within(call, call.remaining() * BEFORE_LAST);
+  const pacedCall = paced(early, scope.deep || call.session.isUnhurried);
   const entries = new Map<unknown, FactEntry<unknown>>(wanted.flatMap(withSources).map((entry) => [entry.read, entry]));
   const memories = new Map<FactEntry<unknown>, RememberingCall>();
   const reads = new Map<unknown, Promise<unknown>>();

@@ -1,6 +1,8 @@
 /** Reads the health check data that needs requests for each guest. */
 
 import { shortList } from '../../answer/units.ts';
+import { isOutOfTime } from '../../api/call.ts';
+import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { gapFrom, isNotApplicable, type ReadProblem, type Where } from '../../api/reading.ts';
 import { requirementText } from '../../api/requirement.ts';
@@ -28,6 +30,7 @@ import {
   withSources,
 } from './define-fact.ts';
 import type { GuestDetail } from './guest-detail.ts';
+import { type Pass, readInTurns } from './guest-turns.ts';
 import type { Omission } from './missing-data.ts';
 
 /** Keyed by vmid, in ascending order. Excludes templates and guests on offline nodes. */
@@ -165,12 +168,13 @@ export async function scanGuests(context: ReadContext): Promise<GuestScan> {
       const due = onPage.filter((guest) => fact.isOf?.(reader.details.get(guest.vmid)?.guest ?? guest) ?? true);
       const sound = due.filter(({ vmid }) => !failed.has(vmid));
       const guests = sound.filter((guest) => !isRead(guest)).length;
+      const isLate = read.length + lost.length < (budget?.limits.get(fact) ?? 0) || undefined;
       const why = `${fact.what} were read for ${sound.length - guests} of ${due.length} guests`;
       const details = read.map((guest) => reader.details.get(guest.vmid) ?? { guest }).filter(({ guest }) => !guest.template);
       return {
         details: new Map(details.map((detail) => [detail.guest.vmid, detail])),
         problems,
-        unread: guests === 0 ? [] : [{ why, skipped: 'budget', guests }],
+        unread: guests === 0 ? [] : [{ why, skipped: 'budget', guests, isLate }],
       };
     },
   };
@@ -212,6 +216,8 @@ function createGuestReader(context: ReadContext, facts: readonly GuestFact[]) {
       const known = { ...details.get(vmid), ...part };
       details.set(vmid, { ...known, guest: corrected(guest, known) });
     } catch (thrown) {
+      // The guest is not at fault, and is left for a later call.
+      if (isOutOfTime(call) && toApiError(thrown).kind === 'timeout') throw thrown;
       problems.get(fact)?.push(...gapFrom(thrown, { node, vmid }).problems);
     }
     done.get(fact)?.add(vmid);
@@ -250,21 +256,17 @@ async function readInOrder(call: Call, guests: readonly Guest[], reader: GuestRe
 }
 
 async function readWithinBudget(call: Call, { guests, limits }: NonNullable<HealthScope['budget']>, reader: GuestReader) {
-  const lost: ReadProblem[] = [];
-  // Agents come last, so that the silent ones hold up nothing else.
-  for (const facts of [reader.facts.filter((fact) => !entersGuests(fact)), reader.facts.filter(entersGuests)]) {
-    const work = guests
-      .slice(0, Math.max(0, ...facts.map((fact) => limits.get(fact) ?? 0)))
-      .map((guest, rank) => ({ guest, facts: facts.filter((fact) => rank < (limits.get(fact) ?? 0)) }));
-    const { gaps } = await fanOut(
-      call,
-      work,
-      ({ guest: { node, vmid } }) => ({ node, vmid }),
-      ({ guest, facts }) => reader.read(guest, facts),
-    );
-    lost.push(...gaps.problems);
+  const ranks = new Map(guests.map((guest, rank) => [guest, rank]));
+  function passFor(facts: readonly GuestFact[]): Pass {
+    const fundedFor = (guest: Guest) => facts.filter((fact) => (ranks.get(guest) ?? 0) < (limits.get(fact) ?? 0));
+    return {
+      guests: guests.filter((guest) => fundedFor(guest).length > 0),
+      read: (guest) => reader.read(guest, fundedFor(guest)),
+    };
   }
-  return { lost, stoppedAfter: undefined };
+  const outside = passFor(reader.facts.filter((fact) => !entersGuests(fact)));
+  const agents = passFor(reader.facts.filter(entersGuests));
+  return { lost: [...(await readInTurns(call, outside, agents))], stoppedAfter: undefined };
 }
 
 /** Explains why checks that compare all guests can't run, if `fact` wasn't read for all of them in this call. */

@@ -1,5 +1,6 @@
 /** Facts about firewalls. */
 
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { complete, mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -92,11 +93,14 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
   const vnets = data.vnets.filter((v) => v.pending !== 'deleted' && v.pending !== 'new').map((v) => v.id);
   const out = await fanOut(
     call,
-    vnets.slice(0, MAX_VNETS),
+    vnets.slice(0, capFor(call, MAX_VNETS)),
     () => ({}),
     async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
   );
-  const more = truncationGaps(vnets.length > MAX_VNETS, `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`);
+  const more = truncationGaps(
+    vnets.length > capFor(call, MAX_VNETS),
+    `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`,
+  );
   return { data: new Map(out.results.map((r) => [r.item, r.data])), ...mergeGaps(gaps, out.gaps, more) };
 }
 

@@ -36,11 +36,11 @@ export const haFacts = {
   placement: audited(
     'HA failover paths',
     4,
-    async ({ call, base: { inventory }, node, vmid, deep, judgeReplicas }) => {
+    async ({ call, base: { inventory }, node, vmid, judgeReplicas }) => {
       const guests = inventory.guests.filter(
         (g) => (node === undefined || g.node === node) && (vmid === undefined || g.vmid === vmid),
       );
-      const most = deep || node !== undefined ? guests.length : undefined;
+      const most = call.readsAll || node !== undefined ? guests.length : undefined;
       const review = await readHaReview(call, inventory, guests, judgeReplicas, most);
       // If everything was read and a verdict is still open, the checks must not pass for complete.
       const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];

@@ -1,6 +1,7 @@
 /** The unmistakable faults in the nodes' journals. Nothing here holds a line's text. */
 
 import { formatDuration } from '../../answer/units.ts';
+import { capFor } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt } from '../../api/reading.ts';
 import type { Fault } from '../../logs/digest.ts';
@@ -106,7 +107,7 @@ export async function readLastDay({ call, brief }: ReadContext, wanted: readonly
 async function readCrashCauses({ call, base, brief, once }: ReadContext): Promise<Fact<readonly CrashCause[]>> {
   const { data: byNode = [] } = await once(taskFacts.crashes.read);
   const crashes = [...byNode].flatMap(([node, boots]) => boots.map((boot) => ({ node, boot })));
-  const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, MAX_CRASHES);
+  const newest = brief === true ? [] : crashes.sort((a, b) => b.boot - a.boot).slice(0, capFor(call, MAX_CRASHES));
   const usesHa = base.inventory.guests.some(({ haState }) => isManaged(haState));
   const causes = newest.map(async ({ node, boot }): Promise<readonly CrashCause[]> => {
     const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });

@@ -11,9 +11,9 @@ import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import type { FactName, HealthFacts } from '../all-facts.ts';
-import { budgetFor, NO_BUDGET } from '../engine/budget.ts';
+import { budgetFor, NO_BUDGET, wholeBudget } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
-import { type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
+import { type Budget, type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
 import { absencesAmong, type ReusedData, readHealthFacts } from '../engine/read-facts.ts';
 import { type GuestScan, guestsToScan } from '../engine/read-guests.ts';
 import { judgeReplicas } from '../subject/judge-targets.ts';
@@ -51,17 +51,13 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
   const place = { base, node: host, vmid };
   const { health } = call.session;
   const causes = causeChecksOf(checks, (await allEntries(health)).entries);
-  const budget = deep
-    ? undefined
-    : (await lacksQuorum(call, base))
-      ? NO_BUDGET
-      : budgetFor([...checks, ...causes], guestsToScan(place), nodesInScope(place).length);
+  const budget = await chooseBudget(call, { ...place, deep }, [...checks, ...causes]);
   const absent = await absencesAmong(call, factsOf(checks));
   const possible = checks.filter(({ needs }) => !needs.some((name) => absent.has(name)));
   const needed = new Set<FactName>(['nodes', ...factsOf(possible.sort(bySeverity)), ...factsOf(causes), ...absent.keys()]);
   const [{ entries: acceptances, unsure, skipped, fault }, { base: current, facts, scan, remembered }] = await Promise.all([
     readAcceptedEntries(call, base.inventory),
-    readHealthFacts(call, needed, {
+    readHealthFacts(deep ? { ...call, readsAll: true } : call, needed, {
       ...place,
       after,
       upTo,
@@ -102,6 +98,16 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
     acceptedFault,
     cluster: facts.membership.data?.name,
   };
+}
+
+async function chooseBudget(
+  call: Call,
+  scope: Pick<HealthScope, 'base' | 'node' | 'vmid' | 'deep'>,
+  checks: readonly Check[],
+): Promise<Budget | undefined> {
+  if (!scope.deep && (await lacksQuorum(call, scope.base))) return NO_BUDGET;
+  if (call.backlog !== undefined) return wholeBudget(guestsToScan(scope));
+  return scope.deep ? undefined : budgetFor(checks, guestsToScan(scope), nodesInScope(scope).length);
 }
 
 async function lacksPrivileges(call: Call, { seesCluster }: HealthBase): Promise<boolean> {

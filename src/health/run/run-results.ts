@@ -45,8 +45,8 @@ export function incompleteChecksOf({ unchecked }: Pick<HealthVerdict, 'unchecked
   const open = unchecked.filter((u) => u.whole || (hidesProblem(u) && u.skipped !== 'unable'));
   return [...groupBy(open, ({ check }) => check.id)].map(([check, same]) => {
     const isAnywhere = same.some(({ whole, nodes }) => whole || nodes === undefined);
-    // A budget leaves out other guests tomorrow, for the same reason.
-    const isChanging = same.some(({ skipped }) => skipped === 'budget');
+    // A budget or the time leaves out other guests tomorrow, for the same reason.
+    const isChanging = same.some(({ skipped, isLate, nodes }) => skipped === 'budget' || (isLate && nodes === undefined));
     return {
       check,
       nodes: isAnywhere ? [] : [...new Set(same.flatMap(({ nodes = [] }) => nodes))],

@@ -1,5 +1,6 @@
 /** Facts about recent tasks and notifications. */
 
+import { capFor } from '../../api/call.ts';
 import { attempt, complete, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { readSavedElsewhere } from '../../pve/backups/read-elsewhere.ts';
@@ -54,7 +55,7 @@ const failureLogs = audited(
   MAX_CAUSES,
   async ({ call, base, once }) => {
     const explain = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
-    return readEvidence(call, base.inventory.guests, { explain, max: MAX_CAUSES });
+    return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_CAUSES) });
   },
   { from: [tasks], ...SOURCE_ONLY },
 );
@@ -86,7 +87,7 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   const nodes = unique(inScope.filter((guest) => hasLeftOverLock(guest, running)).map((guest) => guest.node));
   const query = { states: ['unknown'], since: call.now() / 1000 - LOCK_SPAN, perNode: MAX_DEAD_TASKS } as const;
   const readings = await Promise.all(
-    nodes.slice(0, MAX_LOCKED_NODES).map((name) => readTasks(call, inventory, { ...query, node: name })),
+    nodes.slice(0, capFor(call, MAX_LOCKED_NODES)).map((name) => readTasks(call, inventory, { ...query, node: name })),
   );
   return withGaps(readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst), ...readings);
 }
@@ -112,7 +113,7 @@ export const taskFacts = {
     0,
     async ({ call, once }) => {
       const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
-      return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), MAX_REPEATED);
+      return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), capFor(call, MAX_REPEATED));
     },
     { from: [tasks], ...EXTRA },
   ),

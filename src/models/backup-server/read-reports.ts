@@ -1,6 +1,7 @@
 /** Reads all that the briefing and the health checks judge. */
 
 import { counted } from '../../answer/units.ts';
+import { capFor } from '../../api/call.ts';
 import type { ErrorKind } from '../../api/errors.ts';
 import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
@@ -171,7 +172,9 @@ async function judgeJobs<J extends Job>(
   uptime: number | undefined,
 ): Promise<Reading<readonly (JobVerdict & { readonly job: J })[]>> {
   const vague = jobs.flatMap(({ last }) => (needsLog(last?.status) ? (last?.upid ?? []) : []));
-  const logs = seesAllTasks(server.rights) ? await readReasons(server.call, vague.slice(0, MAX_LOGS)) : complete(undefined);
+  const logs = seesAllTasks(server.rights)
+    ? await readReasons(server.call, vague.slice(0, capFor(server.call, MAX_LOGS)))
+    : complete(undefined);
   const verdicts = jobs.map((job) => {
     const datastore = server.stores.find((store) => store.datastore === job.datastore)?.state;
     return {

@@ -1,9 +1,10 @@
+import { backlogFirst } from '../../api/backlog.ts';
 import { within } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
-import type { Call } from '../../pve/api/call.ts';
+import { type Call, remembering } from '../../pve/api/call.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
@@ -137,7 +138,7 @@ export interface ServerBackups {
   readonly failed: ReadonlyMap<number, readonly string[]>;
   /** The storages whose dry run was refused. */
   readonly refused: ReadonlySet<string>;
-  /** Set if the scan stopped early: guests up to this vmid were read. */
+  /** Set if the scan stopped early: the last guest that was read. */
   readonly stoppedAfter: number | undefined;
   readonly gaps: Gaps;
 }
@@ -152,6 +153,11 @@ export const NO_SERVER: ServerBackups = {
   gaps: NO_GAPS,
 };
 
+/** Without a cap on the guests, this share of the time leaves some for the logs and the creation times. */
+const SHARE = 0.8;
+/** A report's health check and its table of backups ask about the same guests. Neither may fill the queue, or ask again. */
+const IN_REPORT = { chunk: 16, reuseMs: 120_000 };
+
 /**
  * Queries backup servers one guest at a time. Each request starts a client process on a node, so the requests are spread across the
  * nodes.
@@ -160,11 +166,15 @@ export const NO_SERVER: ServerBackups = {
  * anything).
  */
 export async function readServerBackups(
-  call: Call,
+  whole: Call,
   guests: readonly Guest[],
   servers: ClusterBackups['byGuest'],
   most: number,
 ): Promise<ServerBackups> {
+  const isReport = whole.backlog !== undefined;
+  const timed = whole.readsAll ? within(whole, whole.remaining() * SHARE) : whole;
+  const call = isReport ? remembering(timed, IN_REPORT.reuseMs) : timed;
+  const byVmid = guests.toSorted((a, b) => a.vmid - b.vmid);
   const quiet: Call = { ...call, progress: () => undefined };
   const refused = new Set<string>();
   const firstReads = new Map<string, Promise<unknown>>();
@@ -183,7 +193,7 @@ export async function readServerBackups(
   };
   const { results, gaps, stoppedAfter } = await readByGuest(
     call,
-    guests,
+    backlogFirst(call.backlog, 'backups', byVmid, ({ vmid }) => String(vmid)),
     async (guest) => {
       const places = servers.flatMap(({ storage, nodes }) => {
         const node = nodes[guest.vmid % Math.max(1, nodes.length)];
@@ -198,7 +208,7 @@ export async function readServerBackups(
       if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
       return out;
     },
-    { most },
+    { most, keepsOrder: true, chunk: isReport ? IN_REPORT.chunk : undefined },
   );
   if (refused.size > 0 && refused.size === servers.length) return { ...NO_SERVER, refused };
   const unread = mergeGaps(gaps, ...results.map(({ data }) => data.gaps));

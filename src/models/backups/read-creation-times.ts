@@ -82,7 +82,8 @@ export async function readCreationTimes(
       return since < started && (asksLog || guest.type === 'qemu') ? [{ guest, since, newest, isDecisive, asksLog }] : [];
     })
     .sort((a, b) => Number(b.isDecisive) - Number(a.isDecisive) || a.newest - b.newest);
-  const most = isFew ? FEW_GUESTS : MAX_LOOKUPS;
+  const usual = isFew ? FEW_GUESTS : MAX_LOOKUPS;
+  const most = call.readsAll ? Math.max(usual, doubts.filter(({ isDecisive }) => isDecisive).length) : usual;
   const left = doubts.slice(most).filter(({ isDecisive }) => isDecisive).length;
   const why = `the check for a reused VMID was skipped for ${counted(left, 'guest')}; vmid= runs it`;
   const out = await fanOut(

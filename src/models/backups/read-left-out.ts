@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
@@ -38,7 +39,7 @@ export async function readLeftOut(
   const enabled = (jobs ?? []).filter((job) => job.enabled);
   const opened = await fanOut(
     call,
-    enabled.slice(0, MAX_JOBS),
+    enabled.slice(0, capFor(call, MAX_JOBS)),
     () => ({}),
     async ({ id }) => {
       const { data } = await call.get('/cluster/backup/{id}/included_volumes', { id });
@@ -61,7 +62,7 @@ export async function readLeftOut(
   const wanted = guests.filter(({ vmid, node }) => leftOut.has(vmid) && isOnline(nodes, node));
   const configs = await fanOut(
     call,
-    wanted.slice(0, MAX_CONFIGS),
+    wanted.slice(0, capFor(call, MAX_CONFIGS)),
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readRunningConfig(call, guest),
   );
@@ -76,7 +77,7 @@ export async function readLeftOut(
     configs.gaps,
     patterns,
     truncationGaps(
-      wanted.length > MAX_CONFIGS,
+      wanted.length > capFor(call, MAX_CONFIGS),
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${wanted.length} guests; use node= or pool=`,
     ),
   );

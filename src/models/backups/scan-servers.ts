@@ -1,4 +1,5 @@
 import type { SortKey } from '../../answer/spec.ts';
+import { capFor } from '../../api/call.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -42,22 +43,21 @@ export async function readServers(
   if (servers.length === 0) return NO_SCAN;
   const continued = after?.[0] === SCAN;
   const rest = unscanned(guests, after);
-  const most = guestsPerCall(everywhere);
+  const most = capFor(call, guestsPerCall(everywhere));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const several = continued || rest.length > most;
   const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);
   if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
-  const { stoppedAfter = Number.POSITIVE_INFINITY } = server;
   const from = continued ? Number(after?.[1] ?? 0) : 0;
+  const isReached = (vmid: number): boolean =>
+    server.stoppedAfter === undefined || server.asked.has(vmid) || server.failed.has(vmid);
+  // A report doesn't go by vmid.
+  const highest = server.stoppedAfter && Math.max(...server.asked, ...server.failed.keys());
   return {
     server,
     byNumber: several || server.stoppedAfter !== undefined,
     continued,
-    unfinished: resumePoint(
-      SCAN,
-      server.stoppedAfter,
-      `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`,
-    ),
-    looksAt: (vmid) => vmid > from && vmid <= stoppedAfter,
+    unfinished: resumePoint(SCAN, highest, `${servers.map((s) => s.storage).join(', ')} can only be read one guest at a time`),
+    looksAt: (vmid) => vmid > from && isReached(vmid),
   };
 }

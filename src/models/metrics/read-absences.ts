@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -35,7 +36,7 @@ export async function readAbsences(
   });
   const { results, gaps } = await fanOut(
     call,
-    places.slice(0, MAX_ABSENCES),
+    places.slice(0, capFor(call, MAX_ABSENCES)),
     (place) => place,
     async ({ storage, node }) => {
       const points = await readMetrics(call, { kind: 'storage', node, storage }, 'month');
@@ -50,7 +51,10 @@ export async function readAbsences(
     results.flatMap(({ data }) => data.data ?? []),
     gaps,
     ...results.map(({ data }) => data),
-    truncationGaps(places.length > MAX_ABSENCES, `history was read for ${MAX_ABSENCES} of ${places.length} absent storages`),
+    truncationGaps(
+      places.length > capFor(call, MAX_ABSENCES),
+      `history was read for ${MAX_ABSENCES} of ${places.length} absent storages`,
+    ),
   );
 }
 

@@ -1,4 +1,5 @@
 import { shareOf } from '../../answer/units.ts';
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -14,7 +15,7 @@ export async function readContainerOutlooks(
   containers: readonly Guest[],
 ): Promise<Reading<ReadonlyMap<number, Outlook>>> {
   const fullestFirst = containers.toSorted((a, b) => (shareOf(b.disk, b.maxDisk) ?? 0) - (shareOf(a.disk, a.maxDisk) ?? 0));
-  const asked = fullestFirst.slice(0, MAX_CONTAINER_HISTORIES);
+  const asked = fullestFirst.slice(0, capFor(call, MAX_CONTAINER_HISTORIES));
   const read = async ({ node, vmid, type, disk = 0, maxDisk = 0 }: Guest): Promise<Outlook> => {
     const history = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'month');
     const points = history.flatMap(({ time, values }) => (values.has('disk') ? { time, used: values.get('disk') ?? 0 } : []));

@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -33,7 +34,7 @@ export async function readStorageHistories(
       return known && node !== undefined ? [{ storage, node, share: used / total }] : [];
     })
     .sort((a, b) => b.share - a.share);
-  const asked = measured.slice(0, MAX_HISTORIES);
+  const asked = measured.slice(0, capFor(call, MAX_HISTORIES));
   const out = await fanOut(
     call,
     asked,

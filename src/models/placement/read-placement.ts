@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attemptReading,
@@ -199,13 +200,16 @@ async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promis
   const all = lists.results.flatMap(({ item: guest, data }) => data.snapshots.map(({ name }) => ({ guest, name })));
   const read = await fanOut(
     call,
-    all.slice(0, MAX_SNAPSHOT_READS),
+    all.slice(0, capFor(call, MAX_SNAPSHOT_READS)),
     ({ guest }) => place(guest),
     ({ guest, name }) => readGuestConfig(call, guest, { snapshot: name }),
   );
   const disks = new Map(read.results.map(({ item, data }) => [item, data.disks]));
   const snapshots = new Map(lists.results.map(({ item }): [number, SnapshotVolumes[]] => [item.vmid, []]));
   for (const entry of all) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
-  const cut = truncationGaps(all.length > MAX_SNAPSHOT_READS, `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`);
+  const cut = truncationGaps(
+    all.length > capFor(call, MAX_SNAPSHOT_READS),
+    `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`,
+  );
   return withGaps({ snapshots }, lists.gaps, read.gaps, cut);
 }

@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';
@@ -24,7 +25,7 @@ export async function readTroubles(call: ServerCall): Promise<Reading<readonly T
   const older = running.data.filter(({ status, start }) => status === undefined && start < since);
   const tasks = [...new Map([...recent.data, ...older].map((task) => [task.upid, task])).values()];
   const long = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
-  const logs = await readLogs(call, long.slice(0, MAX_LOGS));
+  const logs = await readLogs(call, long.slice(0, capFor(call, MAX_LOGS)));
   const troubles = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
   return withGaps(troubles, recent, running, logs);
 }

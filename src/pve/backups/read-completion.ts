@@ -4,7 +4,7 @@
  */
 
 import { oncePerCall } from '../../api/ask-once.ts';
-import { within } from '../../api/call.ts';
+import { capFor, withinUnlessReport } from '../../api/call.ts';
 import { attemptPart, complete, type Reading } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
@@ -148,7 +148,7 @@ const logsOf = oncePerCall((_: Call) => ({
 async function readLog({ call, inventory }: Search, task: Task): Promise<BackupLog | undefined> {
   const { byUpid, lateNodes } = logsOf(call);
   const isAnswering = isOnline(inventory.nodes, task.node) && !lateNodes.has(task.node);
-  const isAffordable = byUpid.size < MAX_LOGS && call.remaining() > LIMIT_MS.backupRun;
+  const isAffordable = byUpid.size < capFor(call, MAX_LOGS) && call.remaining() > LIMIT_MS.backupRun;
   if (!byUpid.has(task.upid) && isAnswering && isAffordable)
     byUpid.set(task.upid, soon(call, readBackupLog(call, task).then(complete)));
   const log = await byUpid.get(task.upid);
@@ -157,5 +157,5 @@ async function readLog({ call, inventory }: Search, task: Task): Promise<BackupL
 }
 
 function soon<T>(call: Call, read: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  return attemptPart(within(call, LIMIT_MS.backupRun), 'The backup run', read);
+  return attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'The backup run', read);
 }

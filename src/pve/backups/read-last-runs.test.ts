@@ -109,3 +109,10 @@ test.each([
   const streak = { last, count: 1, since: undefined, recovery: task('vzdump', { id: '100', upid: '1' }) };
   expect([...(await readSavedElsewhere(call, [streak], 3)).data]).toEqual(upids);
 });
+
+test('a call that reads everything goes on until it has found each guest', async () => {
+  const runs = [1, 2, 3, 4, 5, 6].map((ago): Run => [ago, undefined, saved(ago === 5 ? 101 : 100)]);
+  expect((await read(runs)).unsearched).toMatchObject([{ vmid: 101 }]);
+  const { data } = await readLastRuns({ ...serving(runs), readsAll: true }, inventory, { nodes: ['n1'], logs: 3 });
+  expect([data.logs.map(({ task }) => task.upid), data.unsearched]).toEqual([['1', '2', '3', '4', '5'], []]);
+});

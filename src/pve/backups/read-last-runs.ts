@@ -1,7 +1,7 @@
 /** The last run of each of a node's backup jobs and scripts, with what its log says. */
 
-import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { type FanOut, fanOut } from '../../api/fan-out.ts';
+import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
@@ -27,7 +27,7 @@ export interface LastRunsQuery {
   readonly nodes: readonly string[];
   /** Leaves out the runs that name another guest. */
   readonly vmids?: readonly number[];
-  /** Maximum number of logs to read for each node. */
+  /** Maximum number of logs to read for each node, unless the call reads everything. */
   readonly logs: number;
 }
 
@@ -63,17 +63,51 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
   const lists = await Promise.all(nodes.map((node) => readBackupHistory(call, inventory, node)));
   const perNode = lists.map(({ data }) => recentOf(data.tasks, call.now() / 1000, vmids));
   const wanted = perNode.map(lastOfEachJob);
-  const out = await fanOut(
+  const out = await readLogs(call, wanted.flatMap((tasks) => tasks.slice(0, query.logs)).sort(newestTaskFirst));
+  const usual = out.results.map(({ data }) => data);
+  const guests = inventory.guests.filter(({ vmid, template }) => !template && vmids?.includes(vmid) !== false);
+  const beyond = wanted.map((tasks) => tasks.slice(query.logs));
+  const further = call.readsAll
+    ? await Promise.all(beyond.map((tasks) => readUntilFound(call, tasks, missingFrom(usual, guests))))
+    : [];
+  const logs = [...usual, ...further.flatMap(({ data }) => data)].sort((a, b) => newestTaskFirst(a.task, b.task));
+  const byGuest = runsByGuest(perNode.flat().sort(newestTaskFirst), logs);
+  const skipped = call.readsAll ? [] : beyond.flat();
+  const unsearched = inventory.guests.filter((guest) => isUnsearched(guest, byGuest, skipped));
+  return withGaps({ logs, byGuest, unsearched }, ...lists, out.gaps, ...further);
+}
+
+function readLogs(call: Call, tasks: readonly Task[]): Promise<FanOut<Task, BackupLog>> {
+  return fanOut(
     call,
-    wanted.flatMap((tasks) => tasks.slice(0, query.logs)).sort(newestTaskFirst),
+    tasks,
     ({ node }) => ({ node }),
     (task) => readBackupLog(call, task),
   );
-  const logs = out.results.map(({ data }) => data);
-  const byGuest = runsByGuest(perNode.flat().sort(newestTaskFirst), logs);
-  const skipped = wanted.flatMap((tasks) => tasks.slice(query.logs));
-  const unsearched = inventory.guests.filter((guest) => isUnsearched(guest, byGuest, skipped));
-  return withGaps({ logs, byGuest, unsearched }, ...lists, out.gaps);
+}
+
+/** Reads one log after the other, skipping those that can only hold guests that have been found. */
+async function readUntilFound(
+  call: Call,
+  tasks: readonly Task[],
+  guests: readonly Guest[],
+): Promise<Reading<readonly BackupLog[]>> {
+  const logs: BackupLog[] = [];
+  const gaps: Gaps[] = [];
+  let missing = guests;
+  for (const task of tasks.toSorted(newestTaskFirst)) {
+    if (!missing.some((guest) => mayHold(task, guest))) continue;
+    const out = await readLogs(call, [task]);
+    logs.push(...out.results.map(({ data }) => data));
+    gaps.push(out.gaps);
+    missing = missingFrom(logs, missing);
+  }
+  return withGaps(logs, ...gaps);
+}
+
+function missingFrom(logs: readonly BackupLog[], guests: readonly Guest[]): readonly Guest[] {
+  const found = new Set(logs.flatMap((log) => log.guests).map(({ vmid }) => vmid));
+  return guests.filter(({ vmid }) => !found.has(vmid));
 }
 
 /**

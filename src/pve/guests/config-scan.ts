@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest } from '../inventory/guest-by-guest.ts';
@@ -38,7 +39,7 @@ export async function withTemplatesKnown(
   guests: readonly Guest[],
 ): Promise<Reading<readonly Guest[]>> {
   const unreported = readableGuests({ ...inventory, guests }).filter(({ status }) => status === 'unknown');
-  const { configs, gaps } = await scanGuestConfigs(call, unreported.slice(0, MAX_UNREPORTED));
+  const { configs, gaps } = await scanGuestConfigs(call, unreported.slice(0, capFor(call, MAX_UNREPORTED)));
   const templates = configs.filter(({ config }) => config.values.get('template') === '1').map(({ guest }) => guest);
   const known = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
   const why = "on a node that isn't reporting, some of the guests may be templates";

@@ -1,3 +1,4 @@
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -38,7 +39,7 @@ export async function readReplicationLogs(
   );
   const out = await fanOut(
     call,
-    readable.slice(0, MAX_REPLICATION_LOGS),
+    readable.slice(0, capFor(call, MAX_REPLICATION_LOGS)),
     ({ node }) => ({ node }),
     ({ node, job: { id } }) =>
       readTail((start, limit) => call.get('/nodes/{node}/replication/{id}/log', { node, id }, { start, limit }), LOG_LINES),

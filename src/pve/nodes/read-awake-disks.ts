@@ -1,21 +1,28 @@
 /** Reads the health of disks. Proxmox VE runs smartctl without `-n standby`, which spins a hard disk up. */
 
+import { counted } from '../../answer/units.ts';
+import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Disk, readDisks } from './read-disks.ts';
-import { isUnreadable, MAX_SMART, readSmart } from './read-smart.ts';
+import { isUnreadable, readSmart } from './read-smart.ts';
 
 export interface CheckedDisk extends Disk {
   /** True if smartctl wasn't run on the disk, or its result didn't arrive. `health` then says nothing about the disk. */
   readonly smartSkipped?: boolean;
+  /** True if that is because time ran out. */
+  readonly isLate?: boolean;
 }
 
 /** Ceph keeps its OSDs busy all the time. */
 export function canSleep({ type, use }: Disk): boolean {
   return type !== 'ssd' && type !== 'nvme' && use?.startsWith('Ceph OSD') !== true;
 }
+
+/** Maximum number of disks per node whose SMART values a quick answer reads, one request each. */
+const MAX_SMART = 24;
 
 /** Lists all disks of a node, and runs smartctl once on each that can't sleep. */
 export async function readAwakeDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
@@ -32,11 +39,15 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
 /** A list with health runs smartctl on one disk after the other, and holds up the node's storages meanwhile. */
 const MOST_IN_ONE_LIST = { disks: 4, sleeping: 1 };
 
-/** Lists all disks of a node with their health, which wakes them. Many disks get a request each, so that none takes long. */
-export async function readAllDisks(call: Call, node: string): Promise<Reading<readonly CheckedDisk[]>> {
+/**
+ * Lists all disks of a node with their health, which wakes them. Many disks get a request each, so that none takes long.
+ *
+ * @param from how many disks earlier pages have read
+ */
+export async function readAllDisks(call: Call, node: string, from = 0): Promise<Reading<readonly CheckedDisk[]>> {
   const disks = await readDisks(call, node, false);
   const areFew = disks.length <= MOST_IN_ONE_LIST.disks && disks.filter(canSleep).length <= MOST_IN_ONE_LIST.sleeping;
-  return areFew ? complete(await readDisks(call, node, true)) : withHealthOf(call, node, disks, disks);
+  return areFew && from === 0 ? complete(await readDisks(call, node, true)) : withHealthOf(call, node, disks, disks.slice(from));
 }
 
 async function withHealthOf(
@@ -45,16 +56,19 @@ async function withHealthOf(
   disks: readonly Disk[],
   asked: readonly Disk[],
 ): Promise<Reading<readonly CheckedDisk[]>> {
+  const nameOf = ({ path }: Disk): string => `${node} ${path}`;
   const out = await fanOut(
     call,
-    asked,
+    backlogFirst(call.backlog, 'disks', asked, nameOf),
     () => ({ node }),
     (disk) => withHealth(call, node, disk),
   );
+  addToBacklog(call.backlog, 'disks', out.left.map(nameOf));
+  const late = `time ran out for ${out.left.length} of the ${counted(disks.length, 'disk')} on ${node}`;
   const checked = new Map(out.results.map(({ item, data }) => [item, data]));
   return withGaps(
-    disks.map((disk) => checked.get(disk) ?? { ...disk, smartSkipped: true }),
-    out.gaps,
+    disks.map((disk) => checked.get(disk) ?? { ...disk, smartSkipped: true, isLate: out.left.includes(disk) || undefined }),
+    out.left.length === 0 ? out.gaps : { ...out.gaps, why: [late] },
   );
 }
 

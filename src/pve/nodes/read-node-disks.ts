@@ -1,10 +1,10 @@
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, complete, deniedAsHidden, gather, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, complete, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readAllDisks } from './read-awake-disks.ts';
 import { type Disk, type MountedDirectory, readDirectories, readDisks } from './read-disks.ts';
 import { readThinPools, readVolumeGroups, type ThinPool, type VolumeGroup } from './read-lvm.ts';
-import { MAX_SMART, readSmart } from './read-smart.ts';
+import { readSmart } from './read-smart.ts';
 import { readZfsPools, type ZfsPool } from './read-zfs.ts';
 
 export const DISK_SECTIONS = ['disks', 'lvm', 'lvmthin', 'zfs', 'directories'] as const;
@@ -62,7 +62,7 @@ export async function withSmart(call: Call, node: string, disks: readonly Disk[]
   const asked = disks.filter((disk) => disk.health !== undefined && disk.smart === undefined);
   const out = await fanOut(
     call,
-    asked.slice(0, MAX_SMART),
+    asked,
     () => ({ node }),
     (disk) => readSmart(call, node, disk.path),
   );
@@ -70,6 +70,5 @@ export async function withSmart(call: Call, node: string, disks: readonly Disk[]
   return withGaps(
     disks.map((disk) => ({ ...disk, smart: disk.smart ?? found.get(disk) })),
     out.gaps,
-    truncationGaps(asked.length > MAX_SMART, `error counters were not read for ${asked.length - MAX_SMART} disks on ${node}`),
   );
 }

@@ -4,9 +4,6 @@ import { numberOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts'
 import { onlyWith, phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 
-/** Maximum number of disks per node whose SMART values are read, one request each. */
-export const MAX_SMART = 24;
-
 export const BEHIND_CONTROLLER =
   "Behind a RAID controller or USB enclosure, run smartctl on the node with a device type (smartctl --scan), or use the controller's own tool.";
 

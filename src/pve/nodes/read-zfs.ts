@@ -1,4 +1,5 @@
 import { cleaned, namedRows } from '../../answer/shown-text.ts';
+import { capFor } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, rowsOf } from '../../api/lenient.ts';
@@ -41,7 +42,7 @@ export async function readZfsPools(
   const unhealthyFirst = wanted.toSorted((a, b) => Number(a.health === 'ONLINE') - Number(b.health === 'ONLINE'));
   const out = await fanOut(
     call,
-    unhealthyFirst.slice(0, MAX_DETAILS),
+    unhealthyFirst.slice(0, capFor(call, MAX_DETAILS)),
     () => ({ node }),
     (pool) => readZfsDetail(call, node, pool.name),
   );
@@ -50,7 +51,7 @@ export async function readZfsPools(
     pools.map((pool) => ({ ...pool, detail: details.get(pool) })),
     out.gaps,
     truncationGaps(
-      wanted.length > MAX_DETAILS,
+      wanted.length > capFor(call, MAX_DETAILS),
       `device errors were not read for ${wanted.length - MAX_DETAILS} ZFS pools on ${node}`,
     ),
   );

@@ -1,5 +1,6 @@
 /** Asks VMs what is mounted on the disks that their backups leave out. */
 
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
@@ -24,7 +25,7 @@ export async function readExcludedFileSystems(
     .filter(({ guest, config }) => canQueryAgent(guest, agentEnabled(config.values.get('agent'))))
     .map(({ guest }) => guest);
   const mayAsk = vms.length > 0 && !sparesAgents(call) && (await agentPrivilege(call)).held !== false;
-  const asked = mayAsk ? vms.slice(0, MAX_EXCLUDING_VMS) : [];
+  const asked = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
   const { results, gaps } = await fanOut(
     call,
     asked,

@@ -47,15 +47,20 @@ export async function readEvidence(call: Call, guests: readonly Guest[], query: 
     call,
     isExtra ? [quote, ...unexplained] : unexplained,
     ({ node }) => ({ node }),
-    ({ node, upid }) => readTaskLogForSearch(call, node, upid),
+    // A report reads many logs, so their lines aren't kept.
+    async (task) => {
+      const log = await readTaskLogForSearch(call, task.node, task.upid);
+      return {
+        cause: isUnexplained(task) ? causeIn(log, task, guests) : undefined,
+        outcomes: backupOutcomes(log.lines),
+        excerpt: task.upid === quote?.upid ? quoted(taskExcerpt(log.lines)) : undefined,
+      };
+    },
   );
-  const causes = out.results.flatMap(({ item, data }) => {
-    const cause = isUnexplained(item) ? causeIn(data, item, guests) : undefined;
-    return cause === undefined ? [] : [[item.upid, cause] as const];
-  });
-  const log = out.results.find(({ item }) => item.upid === quote?.upid)?.data;
-  const outcomes = new Map(out.results.map(({ item, data }) => [item.upid, backupOutcomes(data.lines)]));
-  return withGaps({ causes: new Map(causes), outcomes, excerpt: log && quoted(taskExcerpt(log.lines)) }, out.gaps);
+  const causes = out.results.flatMap(({ item, data: { cause } }) => (cause === undefined ? [] : [[item.upid, cause] as const]));
+  const excerpt = out.results.find(({ item }) => item.upid === quote?.upid)?.data.excerpt;
+  const outcomes = new Map(out.results.map(({ item, data }) => [item.upid, data.outcomes]));
+  return withGaps({ causes: new Map(causes), outcomes, excerpt }, out.gaps);
 }
 
 /** Reads the logs of the first `max` unexplained tasks and returns what they add to the status, keyed by UPID. */

@@ -1,5 +1,6 @@
 /** Tells guests that someone stopped from those that are down although the last order was to start them. */
 
+import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
@@ -47,7 +48,7 @@ export async function readLastStarts(
 ): Promise<Reading<readonly LastStart[]>> {
   const out = await fanOut(
     call,
-    stopped.slice(0, MAX_STOPPED),
+    stopped.slice(0, capFor(call, MAX_STOPPED)),
     ({ node, vmid }) => ({ node, vmid }),
     ({ node, vmid }) => readTasks(call, inventory, { node, vmid, perNode: MAX_TASKS }),
   );
@@ -66,6 +67,9 @@ export async function readLastStarts(
     out.gaps,
     ...out.results.map(({ data }) => data),
     causes,
-    truncationGaps(stopped.length > MAX_STOPPED, `tasks were read for ${MAX_STOPPED} of ${stopped.length} stopped guests`),
+    truncationGaps(
+      stopped.length > capFor(call, MAX_STOPPED),
+      `tasks were read for ${MAX_STOPPED} of ${stopped.length} stopped guests`,
+    ),
   );
 }

@@ -1,6 +1,7 @@
 /** Reads and judges the guests of one page of check_backup_coverage. */
 
 import type { SortKey } from '../../answer/spec.ts';
+import { capFor } from '../../api/call.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
@@ -83,7 +84,7 @@ export async function readCoveragePage(
     wanted.map(backupJudge({ ...facts, withMoreFailures, runs: withRefusedRuns(read, facts.jobs ?? [], wanted) }, options));
   const atFirst = judgedBy(latest.data);
   const newest = atFirst.flatMap(newestIfRecent);
-  const further = await withRunsThatMade(call, latest.data, newest, MAX_FURTHER_LOGS);
+  const further = await withRunsThatMade(call, latest.data, newest, capFor(call, MAX_FURTHER_LOGS));
   const runs = withGaps(further.data, latest, further);
   const covered = runs.data.logs.length > latest.data.logs.length ? judgedBy(runs.data) : atFirst;
   const unsearched = newest.filter((backup) => isLastLogUnread(backup, runs.data)).length;

@@ -8,7 +8,6 @@ import type { Area } from '../../findings/check.ts';
 import { AREAS } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { healthChecks } from '../../health/all-checks.ts';
-import { isPerGroupCheck, MORE_GROUPS } from '../../health/backups/server-checks.ts';
 import { GROUP_PAGES } from '../../health/backups/server-facts.ts';
 import { requestsPerGuest } from '../../health/engine/budget.ts';
 import type { Check } from '../../health/engine/define-check.ts';
@@ -39,6 +38,7 @@ import { checkServers } from './check-servers.ts';
 import { rowContext } from './finding-rows.ts';
 import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
 import { ageNote, journalGaps, unseenJournal, whyNoJournal } from './health-gaps.ts';
+import { checksFrom, lateSteps, pageAfterGuests } from './read-on.ts';
 import { datastoreSection } from './server-tables.ts';
 import { unseenRows } from './view-tables.ts';
 
@@ -129,9 +129,11 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   });
   const { verdict, scan } = examination;
   const lastGuest = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
-  const stoppedAfter = lastGuest ?? examination.facts.nextGroupPage.data;
   const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
-  const isCutShort = verdict.unchecked.some(({ skipped }) => skipped === 'budget');
+  const following = lastGuest === undefined ? pageAfterGuests(examination, from) : { from: lastGuest, why: moreGuests };
+  // A report has no later pages.
+  const nextPage = call.backlog === undefined ? following : undefined;
+  const isCutShort = verdict.unchecked.some(({ skipped, isLate }) => skipped === 'budget' && !isLate);
   const ongoingErrors = await readOngoingErrors(call, examination, args.vmid);
   const noJournal = whyNoJournal(examination);
   const missesJournal = noJournal !== undefined && namesChecks(args) && asked.some(({ needs }) => needs.includes('journal'));
@@ -141,16 +143,16 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     picksColumns,
     ongoingErrors,
     gaps: missesJournal ? NOT_ASKED : journalGaps(call, examination),
-    isPart: stoppedAfter !== undefined || from > 0,
-    keyPrefix: [from, end ?? stoppedAfter ?? OPEN_END],
-    unfinished:
-      stoppedAfter === undefined ? undefined : { after: [stoppedAfter], why: lastGuest === undefined ? MORE_GROUPS : moreGuests },
+    isPart: following !== undefined || from > 0,
+    keyPrefix: [from, end ?? nextPage?.from ?? OPEN_END],
+    unfinished: nextPage && { after: [nextPage.from], why: nextPage.why },
     inView: {
       ...datastoreSection(examination.facts.serverDatastores.data, call.now() / 1000),
       unseen: [...unseenRows(verdict), ...unseenJournal(examination)],
     },
     notes: [...scopeNotes(args, asked, from), ...ageNote(examination.remembered), ...unknownCheckNotes(verdict)],
     next: [
+      ...lateSteps(examination, asked, host, nextPage),
       ...(isCutShort ? [deepAdvice(asked, guests.length)] : []),
       ...(ongoingErrors === undefined ? [] : [timelineStep(args)]),
       ...areaSteps(args, examination),
@@ -184,11 +186,6 @@ function areaSteps({ area = [] }: Args, { facts, inventory }: Examination): read
     (name === 'ceph' && facts.ceph.data === 'absent') || (name === 'cluster' && inventory.nodes.length === 1);
   const present = area.filter((name) => !isAbsent(name));
   return present.flatMap((name) => OPTIONAL_STEPS[name] ?? []);
-}
-
-function checksFrom(from: number, asked: readonly Check[]): readonly Check[] {
-  if (from === 0) return asked;
-  return asked.filter(from >= GROUP_PAGES ? isPerGroupCheck : isPerGuestCheck);
 }
 
 function deepAdvice(asked: readonly Check[], guests: number): Words {

@@ -28,6 +28,7 @@ import { countsOf, openingOf } from './headline.ts';
 import { ageNote, healthGaps, journalGaps, ownGaps, unseenJournal } from './health-gaps.ts';
 import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
+import { lateSteps } from './read-on.ts';
 import { verdictColumns, verdictRecord } from './verdict-record.ts';
 import { unseenRows, viewSections, viewTables } from './view-tables.ts';
 
@@ -129,7 +130,12 @@ export const getClusterOverview = defineTool({
         incomplete_checks: uncheckedRows(verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u))),
       },
       ...ownGaps(mergeGaps(gapsFor(examination), journalGaps(call, examination), nextVmid, corosync)),
-      next: [...outageSteps(outages), ...(facts === undefined ? [] : [facts]), ...optionalSteps(verdict.findings)],
+      next: [
+        ...outageSteps(outages),
+        ...(facts === undefined ? [] : [facts]),
+        ...lateSteps(examination, healthChecks),
+        ...optionalSteps(verdict.findings),
+      ],
       notes: [
         ...(nodes > MAX_NODES
           ? [

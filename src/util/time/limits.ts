@@ -7,9 +7,9 @@ export const LIMIT_MS = {
   check: 90_000,
   /** No client is waiting for an export, and totals are whole only if one call reads all guests. */
   export: 180_000,
-  /** Any report must reach every group on a slow backup server. */
+  /** What a report doesn't reach by then, the next one reads first. */
   report: 5 * 60_000,
-  /** A deep report has no cursor, so one call must read every guest. So must `accept`, to find what that report showed. */
+  /** For `report --deep`, and for `accept`, which must find what that report showed. */
   everyGuest: 30 * 60_000,
   /** A client's list of resources and its completions can do without the nodes and guests. */
   suggestions: 5_000,

@@ -1,7 +1,7 @@
 /** Searches the logs of backup tasks for each guest's last backups. Requests grow with the runs, not with the guests. */
 
 import { sum } from '../../../answer/units.ts';
-import { within } from '../../../api/call.ts';
+import { capFor, withinUnlessReport } from '../../../api/call.ts';
 import { attemptPart, attemptReading, complete, type Gaps, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
@@ -168,7 +168,9 @@ async function listRuns(search: Search, node: string): Promise<readonly Task[]> 
   const { call, inventory, now, jobs, maxAge = DAY } = search;
   const completeSince = now - Math.max(maxAge, ...jobs.map(allowedAge));
   const read = readTasks(call, inventory, { node, type: 'vzdump', perNode: ALL_TASKS, completeSince });
-  const { data, ...gaps } = await attemptPart(within(call, LIMIT_MS.backupRun), 'The list of backup tasks', read, { node });
+  const { data, ...gaps } = await attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'The list of backup tasks', read, {
+    node,
+  });
   const isListed = data?.answered === 1 && gaps.problems.length === 0;
   // Without this privilege, the list has only the token's own runs.
   if (isListed && (await call.rights.has('Sys.Audit', `/nodes/${node}`)))
@@ -186,10 +188,10 @@ async function readLog(search: Search, task: Task): Promise<void> {
   const { call, tried, spent, logs, copies } = search;
   const { node } = task;
   tried.add(task);
-  if ([...tried].filter((one) => one.node === node).length >= MAX_LOGS) spent.add(node);
+  if ([...tried].filter((one) => one.node === node).length >= capFor(call, MAX_LOGS)) spent.add(node);
   const read = readBackupLog(call, task).then(complete);
   const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - RESERVE_MS);
-  const { data: log, ...gaps } = await attemptPart(within(call, ms), 'The log of a backup task', read, { node });
+  const { data: log, ...gaps } = await attemptPart(withinUnlessReport(call, ms), 'The log of a backup task', read, { node });
   search.gaps.push(gaps);
   if (gaps.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) spent.add(node);
   if (log === undefined) return;
@@ -197,7 +199,7 @@ async function readLog(search: Search, task: Task): Promise<void> {
   for (const { vmid, result } of log.guests) if (result === 'failed') search.failing.add(vmid);
   for (const copy of loggedCopies(log, search)) copies.set(copy.vmid, [...(copies.get(copy.vmid) ?? []), copy]);
   const lines = sum(logs.filter((one) => one.task.node === node).map(({ length }) => length));
-  if (lines >= MAX_BACKUP_LINES) spent.add(node);
+  if (lines >= capFor(call, MAX_BACKUP_LINES)) spent.add(node);
 }
 
 function historyOf(search: Search): LogHistory {

@@ -1,0 +1,51 @@
+/** The order in which a health check reads the guests of its budget, and how it shares its time among them. */
+
+import pLimit, { type LimitFunction } from 'p-limit';
+import { addToBacklog, type BacklogKind, backlogFirst } from '../../api/backlog.ts';
+import { isOutOfTime, within } from '../../api/call.ts';
+import { outOfTimeError } from '../../api/errors.ts';
+import { type FanOut, fanOut } from '../../api/fan-out.ts';
+import type { ReadProblem } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { isRunningVm } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+
+/** A report reads only a few guests at a time, so that thousands of waiting requests don't fill the memory. */
+const GUESTS_PER_NODE = 4;
+/** The share of a report's time in which guests are read. The rest is for the reads that depend on them. */
+const OF_REPORT = 0.9;
+/** The share of that after which the agents get their turn in any case. */
+const BEFORE_AGENTS = 0.7;
+
+export interface Pass {
+  readonly guests: readonly Guest[];
+  read(guest: Guest): Promise<void>;
+}
+
+/** Agents come last, so that the silent ones hold up nothing else. Returns the problems of guests that couldn't be read at all. */
+export async function readInTurns(call: Call, outside: Pass, agents: Pass): Promise<readonly ReadProblem[]> {
+  const { backlog } = call;
+  const whole = backlog === undefined ? call : within(call, call.remaining() * OF_REPORT);
+  const early = backlog === undefined ? call : within(call, whole.remaining() * BEFORE_AGENTS);
+  const first = await readPass(early, 'guests', outside);
+  const inside = await readPass(whole, 'agents', agents);
+  const rest = await readPass(whole, 'guests', { ...outside, guests: first.left });
+  addToBacklog(backlog, 'guests', rest.left.map(nameOf));
+  addToBacklog(backlog, 'agents', inside.left.filter(isRunningVm).map(nameOf));
+  return [first, inside, rest].flatMap(({ gaps }) => gaps.problems);
+}
+
+function readPass(call: Call, kind: BacklogKind, { guests, read }: Pass): Promise<FanOut<Guest, void>> {
+  const queues = new Map<string, LimitFunction>();
+  function readInTurn(guest: Guest): Promise<void> {
+    const queue = queues.get(guest.node) ?? pLimit(GUESTS_PER_NODE);
+    queues.set(guest.node, queue);
+    return queue(() => (isOutOfTime(call) ? Promise.reject(outOfTimeError()) : read(guest)));
+  }
+  const ordered = backlogFirst(call.backlog, kind, guests, nameOf);
+  return fanOut(call, ordered, ({ node, vmid }) => ({ node, vmid }), call.backlog === undefined ? read : readInTurn);
+}
+
+function nameOf({ vmid }: Guest): string {
+  return String(vmid);
+}
