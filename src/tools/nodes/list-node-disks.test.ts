@@ -86,7 +86,7 @@ describe('list_node_disks', () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['disks'], health: true });
     expect(text.split('\n').slice(0, 2)).toEqual([
       '/dev/sdb on pve1 is failing.',
-      'Also, /dev/sdd on pve1 is 96% worn. pve1 has 6 disks.',
+      'Also, /dev/sdd on pve1 is 96% worn. pve1 has 6 disks. The health of 1 disk is unknown.',
     ]);
   });
 
