@@ -82,6 +82,8 @@ export interface CheckInfo extends Advice {
    * - `may matter`: only the administrator can tell
    */
   readonly atBoot?: 'blocks a guest' | 'clashes' | 'endangers the node' | 'may matter';
+  /** Set if the advice for a finding's cause isn't enough, so that a mail gives this check's too. */
+  readonly needsOwnAdvice?: true;
   readonly gauge?: Gauge;
 }
 

@@ -4,6 +4,7 @@ import { BAD_NEWS, type FindingChange } from '../findings/compare-findings.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
+import { healthChecks } from '../health/all-checks.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
 import { objectsText, titlesOf, UNCERTAIN, WORDS } from './changes.ts';
@@ -95,7 +96,8 @@ function alarmOf(problem: readonly [Listed, ...Listed[]]): Alarm {
     heading: kind === undefined ? STILL_OPEN : WORDS[kind].heading,
     severity,
     headline: headlineOf(own.filter(({ title }) => title === first.title)),
-    lines: severity === 'info' ? [title] : [title, ...details, ...adviceLines(own), ...look],
+    lines:
+      severity === 'info' ? [title] : [title, ...details, ...adviceLines([...own, ...others.filter(needsOwnAdvice)]), ...look],
     mayBeLeftOut: severity === 'info' || (severity === 'warning' && (kind === undefined || UNCERTAIN.includes(kind))),
   };
 }
@@ -135,6 +137,10 @@ function consequenceLines(findings: readonly CurrentFinding[]): readonly string[
 
 function atMost(most: number, lines: readonly string[]): readonly string[] {
   return lines.length > most ? [...lines.slice(0, most), 'more in the report'] : lines;
+}
+
+function needsOwnAdvice({ check }: CurrentFinding): boolean {
+  return healthChecks.find(({ id }) => id === check)?.needsOwnAdvice === true;
 }
 
 /** One sentence, unless the objects need different things. */

@@ -141,3 +141,11 @@ test('an alarm is headed by what happened, and its title is saved for the all-cl
   expect(titles).toEqual(expect.arrayContaining(['Migration failed', 'Restore failed']));
   expect(mailAfter({ findings: [] })).not.toMatch(/^- Tasks failed/m);
 });
+
+test("an effect gets its own advice only if its cause's doesn't cover it", () => {
+  const effect = (check: string) => ({ ...TASK, check, under: TASK.check, remark: 'take the last step' });
+  const mails = ['PVE-D03', 'PVE-D10', 'PVE-R04', 'PVE-S01'].map((id) =>
+    mailAfter({ findings: [] }, { findings: [TASK, effect(id)] }),
+  );
+  expect(mails.map((mail) => mail.includes('take the last step'))).toEqual([true, true, true, false]);
+});

@@ -122,6 +122,7 @@ export const replicationChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     isTransient: true,
+    needsOwnAdvice: true,
     what: 'Replication source or target node not online',
     why: 'nothing is copied until it is back',
     remark: 'bring the node back, or replicate to another if it is gone for good',
