@@ -2,6 +2,7 @@
 
 import { inSentence } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
+import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
@@ -44,6 +45,7 @@ export function guestNotes(
       .filter((clause) => clause !== undefined)
       .filter((clause) => said?.includes(clause) !== true)
       .map(asSentence),
+    ...replicaNotes(review),
     ...shutdownNotes(open, config),
     ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
@@ -62,6 +64,12 @@ function snapshotText({ guest, inventory, details: { config, snapshots, features
   if (config === undefined || snapshots === undefined || features?.snapshot === true || guest.template) return undefined;
   const blockers = snapshotBlockers(config, inventory.storages);
   return blockers.length === 0 ? undefined : `snapshots are not possible with ${inSentence(blockers, 'and', 3)}`;
+}
+
+function replicaNotes({ details: { offlineJobs = [] }, inventory }: GuestReview): readonly string[] {
+  const replicas = offlineJobs.map(({ id, target = '?', disabled }) => `${target} (job ${id}${disabled ? ', disabled' : ''})`);
+  if (replicas.length === 0) return [];
+  return [`It should have a replica on ${inSentence(replicas)}.`, ...lostSourceNotes(offlineJobs, inventory.nodes)];
 }
 
 function addressNotes({ guest, details: { network }, sections }: GuestReview): readonly string[] {

@@ -11,6 +11,7 @@ import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-s
 import { type PendingConfig, readPending } from '../../pve/guests/read-pending.ts';
 import { type GuestFeatures, readGuestFeatures, readSnapshots, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
 import { type GuestReplication, readGuestReplication } from '../../pve/ha/read-guest-replication.ts';
+import { type ReplicationJob, readReplicationJobs } from '../../pve/ha/read-replication.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { readGuestTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
@@ -45,6 +46,8 @@ export interface GuestDetails {
   readonly cloudInit: string | undefined;
   readonly backups: GuestBackups | undefined;
   readonly replication: readonly GuestReplication[] | undefined;
+  /** Its replication jobs, without their state, if its node is down. */
+  readonly offlineJobs?: readonly ReplicationJob[] | undefined;
   readonly firewall: FirewallOptions | undefined;
   /** Newest first, with the recent ones on other nodes. */
   readonly tasks: readonly Task[] | undefined;
@@ -108,8 +111,7 @@ export async function readGuestDetails(
   const { guest, inventory, live, sections, isBrief } = question;
   const isWanted = (section: GuestSection): boolean => wants(question, section);
   const named = (section: GuestSection): boolean => sections?.includes(section) ?? false;
-  if (!isOnline(inventory.nodes, guest.node))
-    return readOfflineDetails(call, guest, inventory, isWanted('backups'), named('backups'));
+  if (!isOnline(inventory.nodes, guest.node)) return readOfflineDetails(call, guest, inventory, question);
 
   const where = { node: guest.node, vmid: guest.vmid };
   const readIf = <T>(wanted: boolean, read: () => Promise<T>) => (wanted ? attempt(where, read) : NOT_ASKED);
@@ -191,19 +193,19 @@ const NOTHING: GuestDetails = {
   live: undefined,
 };
 
-/** If the node is down, only backups on shared storages can be read; those are also the ones needed for a restore. */
+/** If the node is down, only backups on shared storages and the replication jobs can be read; a recovery needs just those. */
 async function readOfflineDetails(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  backups: boolean,
-  thorough: boolean,
+  question: Pick<GuestQuestion, 'sections'>,
 ): Promise<Reading<GuestDetails>> {
-  const offline = offlineGaps(inventory, new Set([guest.node]));
-  if (!backups) return { data: NOTHING, ...offline };
-  const read = await readGuestBackups(call, guest, inventory, {
-    limit: MAX_STORAGES,
-    thorough,
+  const thorough = question.sections?.includes('backups') ?? false;
+  const wantsJobs = wants(question, 'replication') || question.sections?.includes('migration') === true;
+  const { data, ...gaps } = await gather({
+    backups: wants(question, 'backups') ? readGuestBackups(call, guest, inventory, { limit: MAX_STORAGES, thorough }) : NOT_ASKED,
+    jobs: wantsJobs ? attempt({}, () => readReplicationJobs(call, inventory)) : NOT_ASKED,
   });
-  return { data: { ...NOTHING, backups: read.data }, ...mergeGaps(offline, read) };
+  const offlineJobs = data.jobs?.filter(({ vmid }) => vmid === guest.vmid);
+  return withGaps({ ...NOTHING, backups: data.backups, offlineJobs }, offlineGaps(inventory, new Set([guest.node])), gaps);
 }

@@ -4,7 +4,7 @@ import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
-import { lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
+import { hasLostSource, lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import { neverSynced, type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
@@ -96,6 +96,8 @@ export const listReplication = defineTool({
         log: log === undefined || log.lines.length === 0 ? undefined : log.lines.join('\n'),
       },
       gaps,
+      aside: examined,
+      said: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
       next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
       notes: [
         ...lostSourceNotes(rows, inventory.nodes),

@@ -29,10 +29,13 @@ export function diskLines(
   gaps: Gaps,
   isOver: IsOver,
   hasSmart: boolean,
-): { readonly headline: string; readonly subline?: string } {
+): { readonly headline: string; readonly subline?: string; readonly said?: Gaps } {
   const amount = amounts(parts);
   if (amount === '')
-    return { headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now." };
+    return {
+      headline: gaps.hidden.length > 0 ? "This token can't see the disks." : "The disks can't be read right now.",
+      said: gaps,
+    };
   const place = parts.length === 1 ? `${parts[0]?.node}` : counted(parts.length, 'node');
   const count = `${place} ${parts.length === 1 ? 'has' : 'have'} ${amount}.`;
   const disks = parts.flatMap((part) => part.disks ?? []);

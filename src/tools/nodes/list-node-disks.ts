@@ -188,7 +188,6 @@ export const listNodeDisks = defineTool({
         directories: rows((part) => part.directories),
         ...smartSections(smart.data),
       },
-      // The headline names only what is hidden of the disks themselves.
       gaps: mergeGaps(gaps, journal),
       notes,
       next: [...steps, ...(journal.data === undefined ? toTimeline(ailing[0]?.node, health ? args.node : undefined) : [])],

@@ -1,6 +1,7 @@
 import { counted } from '../../answer/units.ts';
 import { brokenIn, type Outage } from '../../api/outage.ts';
 import { attempt, type Gaps, mergeGaps, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -25,6 +26,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     readCorosyncAddresses(call, inventory, name),
   ]);
   const managed = lost.data.filter(({ guest }) => isManaged(guest.haState)).length;
+  const jobs = lost.data.flatMap(({ replication = [] }) => replication);
   const gone = lost.data.filter(isGone);
   const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
   // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
@@ -47,7 +49,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   return {
     broken: outagesBeside(inventory, name, gaps),
     headline,
-    notes,
+    notes: [...notes, ...lostSourceNotes(jobs, inventory.nodes)],
     sections: {
       status: { status: known?.status ?? 'unknown', responds: known?.responds },
       corosync: corosync.data,
@@ -93,7 +95,9 @@ function lostRow({ guest, backup, unasked, disks, replication }: LostGuest) {
     last_backup: backup?.time,
     backup_storage: backup?.storage ?? (unasked ? 'not checked' : undefined),
     replication:
-      replication?.length === 0 ? undefined : replication?.map((job) => `replication to ${job.target ?? '?'}, last sync unknown`),
+      replication?.length === 0
+        ? undefined
+        : replication?.map((job) => `${job.disabled ? 'disabled ' : ''}replication to ${job.target ?? '?'}, last sync unknown`),
     disks_on: disks?.map(({ storage, node: home }) => (home === undefined ? storage : `${storage} (${home})`)),
   };
 }

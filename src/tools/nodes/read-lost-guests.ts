@@ -56,7 +56,7 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     backup: bestCopy(copiesOf(guest).own.filter((backup) => flawOf(backup, call.now() / 1000) === undefined)),
     unasked: isSkipped(guest) || isUnlisted(guest),
     disks: volumes.data?.of(guest.vmid),
-    replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid && !job.disabled ? [job] : [])),
+    replication: jobs?.flatMap(({ job }) => (job.vmid === guest.vmid ? [job] : [])),
   }));
   const details = await hiddenDetails(
     call,

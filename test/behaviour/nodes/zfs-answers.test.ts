@@ -1,6 +1,7 @@
 /** What the tools say about space on ZFS, and about the replicas of a node that has died. */
 import { vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { expect, test } from 'vitest';
+import { ApiError } from '../../../src/api/errors.ts';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { GIB } from '../../support/small-cluster.ts';
 
@@ -58,13 +59,17 @@ test.each([
   expect((await askSmall(replicated(job), 'list_replication')).structured['summary']).toMatch(line);
 });
 
-test.each([['list_replication', {}]])("%s leads to a dead node's replica", async (tool, args) => {
+test.each([
+  ['list_replication', {}],
+  ['get_node_status', { node: 'n1' }],
+  ['get_guest', { vmid: 100 }],
+])("%s leads to a dead node's replica", async (tool, args) => {
   for (const offline of [true, false]) {
     const { text } = await askSmall(
       replicated({}, { offline }),
       tool,
       args,
-      offline ? { '/nodes/n1/status': new Error('down') } : {},
+      offline ? { '/nodes/n1/status': new ApiError('timeout', 'No response.') } : {},
     );
     expect(/ssh n2 zfs list -t snapshot.*stays off.*man pvesr/s.test(text), text).toBe(offline);
   }
