@@ -61,7 +61,7 @@ describe('list_node_disks', () => {
     expect(text.split('\n').slice(0, 2)).toMatchInlineSnapshot(
       `
       [
-        "ZFS pool tank on pve1 is degraded.",
+        "ZFS pool tank on pve1 is degraded. pve3 is offline.",
         "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. 2 nodes have 8 disks. The health of 1 disk is unknown.",
       ]
     `,
@@ -154,5 +154,5 @@ test('if a token can see disks but not pools, the pools are reported as hidden',
     .prepare({ node: 'n1', sections: ['disks', 'zfs', 'lvmthin'] })
     .run(call, FIRST_PAGE);
   expect(gaps.hidden.map(({ what }) => what)).toEqual(['thin pools', 'ZFS pools']);
-  expect(headline).toMatchInlineSnapshot(`"n1 has 0 disks."`);
+  expect(headline).toMatchInlineSnapshot(`"n1 has 0 disks. This token can't see thin pools or ZFS pools."`);
 });
