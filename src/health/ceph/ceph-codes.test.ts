@@ -74,3 +74,17 @@ test("an inconsistent PG leads to the journal of its primary's node", async () =
   const checks = { PG_DAMAGED: ['1 pg inconsistent', 'pg 1.2 is active+clean+inconsistent, acting [5,3,0]'] };
   expect(JSON.stringify((await askCeph({ checks }, 'get_ceph_status')).answer['next'])).toContain('node=n3 grep=shard');
 });
+
+test("an error in trimming snapshots doesn't get the advice for a bad copy", () => {
+  expect(found('PG_DAMAGED', ['pg 1.1f is active+clean+snaptrim_error, acting [5,3,0]'])?.happened).toBe(
+    'Ceph reports PG_DAMAGED',
+  );
+});
+
+test('a dead OSD is named before the lack of space that follows from it', async () => {
+  const cluster = {
+    checks: { OSD_NEARFULL: ['1 nearfull osd(s)', 'osd.0 is near full'] },
+    osds: { 1: { status: 'down', in: 0 } },
+  };
+  expect((await askCeph(cluster, 'get_ceph_status')).answer['summary']).toMatch(/^osd\.1 on n1 is down and out\./);
+});

@@ -43,7 +43,7 @@ const FULL: CodeAdvice = {
 };
 
 const QUOTA: CodeAdvice = {
-  happened: 'A Ceph pool is at or near its quota',
+  happened: 'A Ceph pool is near its quota',
   why: 'at its quota it takes no writes, however much room the OSDs have; the stored data is intact',
   command: 'ceph df detail',
   remark: "raise the pool's quota if its OSDs have the room, or delete disks and snapshots that you don't need",
@@ -73,7 +73,7 @@ export const OSD_DOWN = {
 export const OSD_OUT = {
   why: "Ceph moves their data to the other OSDs, and doesn't use their space",
   command: 'ceph osd df tree',
-  remark: 'mark the OSD in again or, to remove it, leave it as it is until Ceph calls it safe to destroy',
+  remark: "mark the OSD in again if its disk is sound; if it is to go, don't stop or wipe it until Ceph calls it safe to destroy",
 };
 
 export const MON_DOWN = {
@@ -96,6 +96,13 @@ export const FEW_COPIES = {
     'if the pool is replicated, set size 3 and min_size 2 once there is room for that; if it is erasure-coded, leave min_size alone and move its data to a pool with more parity',
 };
 
+const MDS_DOWN: CodeAdvice = {
+  happened: 'CephFS lacks a working metadata server',
+  why: "whatever uses its files hangs; they are stored on the OSDs, and disks on RBD aren't affected",
+  remark:
+    "read the metadata server's journal, then start it again or add one on another node; don't reset or recreate the file system",
+};
+
 const DEGRADED: CodeAdvice = {
   happened: 'Ceph has too few copies of some data',
   why: 'another failure may stop guests or lose data',
@@ -109,7 +116,7 @@ const NEARLY_FULL: CodeAdvice = {
   why: 'no data is lost, but by default an OSD takes no backfill from 90%, and stops all writes to its pools at 95%',
   command: 'ceph df; ceph osd df',
   remark:
-    "bring back any OSD that is out, rebalance if one is much fuller, or else trim, delete what you don't need or add OSDs; don't take the fullest one out",
+    "bring back any sound OSD that is out, rebalance if one is much fuller, or else trim, delete what you don't need or add OSDs; don't take the fullest one out",
 };
 
 const SLOW: CodeAdvice = {
@@ -199,6 +206,7 @@ const CODES: readonly (readonly [RegExp, CodeAdvice])[] = [
   [/^(?:OSD|POOL)_FULL$/, FULL],
   [/^(?:PG_DAMAGED|OSD_SCRUB_ERRORS)$/, DAMAGED],
   [/^OSD_(?:[A-Z]+_)?DOWN$/, { ...OSD_DOWN, happened: 'Ceph has OSDs down' }],
+  [/^MDS_(?:ALL_DOWN|LAGGY)$/, MDS_DOWN],
   [/^MON_DOWN$/, { ...MON_DOWN, happened: 'A Ceph monitor is down' }],
   [/^MGR_DOWN$/, { ...MGR_DOWN, happened: 'Ceph has no active manager' }],
   [/^PG_(?:BACKFILL|RECOVERY)_FULL$/, { ...NEARLY_FULL, happened: 'Ceph lacks the space to recover or move data' }],
@@ -230,20 +238,24 @@ export function urgencyOf({ check }: CephCheck): number {
 export function adviceOn(map: CephMap, check: CephCheck, lines = check.details): CodeAdvice | undefined {
   if (isAboutOldKeys(check)) return OLD_KEYS;
   const advice = CODES[urgencyOf(check)]?.[1];
-  if (advice === FULL || advice === NEARLY_FULL) return isAboutQuota({ lines }) ? QUOTA : advice;
-  if (advice !== DAMAGED) return advice;
-  // The count of scrub errors names no PG.
-  const named = map.status.checks.find((other) => other.check === 'PG_DAMAGED')?.details ?? [];
-  return damageAdvice(map, lines.length > 0 ? lines : named);
+  if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedGroups(map));
+  if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
+  const isReached = lines.some((line) => line.includes("' is full"));
+  return isReached ? { ...QUOTA, happened: 'A Ceph pool has reached its quota' } : QUOTA;
+}
+
+/** The details that name them, which the count of scrub errors lacks. */
+export function damagedGroups({ status }: CephMap): readonly string[] {
+  return status.checks.find(({ check }) => check === 'PG_DAMAGED')?.details ?? [];
 }
 
 /** A repair is offered only for a PG that has all its copies, and hasn't been tried. */
-function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice {
+function damageAdvice({ pools }: CephMap, lines: readonly string[]): CodeAdvice | undefined {
   const groups = groupsIn(lines);
   if (groups.some(({ state }) => state.includes('unfound'))) return UNFOUND;
   const inconsistent = groups.filter(({ state }) => state.includes('inconsistent'));
   const group = inconsistent.find(({ state }) => !state.includes('repair')) ?? inconsistent[0];
-  if (group === undefined) return DAMAGED;
+  if (group === undefined) return groups.length === 0 ? DAMAGED : undefined;
   const { id, state, pool } = group;
   const command = `rados list-inconsistent-obj ${id}`;
   const isOnlyCopy = pools?.find((one) => one.id === pool)?.size === 1;

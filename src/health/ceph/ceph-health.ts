@@ -17,7 +17,7 @@ import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts
 import { withJournal } from '../../pve/inventory/steps.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
-import { adviceOn, type CodeAdvice } from './ceph-codes.ts';
+import { adviceOn, type CodeAdvice, damagedGroups } from './ceph-codes.ts';
 import {
   affecting,
   CEPH,
@@ -108,7 +108,8 @@ export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
   const skewed = monitor && hostOf(map, monitor);
   if (skewed !== undefined) return see('get_node_status', `node=${skewed} shows whether its time service runs.`);
   // The primary logs a scrub error, whichever OSD has the bad copy.
-  const group = groupsIn(check.details).find(({ state }) => state.includes('inconsistent'));
+  const lines = check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details;
+  const group = groupsIn(lines).find(({ state }) => state.includes('inconsistent'));
   const node = hostOf(map, { kind: 'osd', name: group?.primary ?? '' });
   if (node === undefined) return undefined;
   return withJournal(

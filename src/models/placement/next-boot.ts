@@ -3,6 +3,7 @@
 import type { Found } from '../../findings/check.ts';
 import { evidenceByObject, type ObjectEvidence } from '../../findings/evidence.ts';
 import { vmidsOf } from '../../findings/finding.ts';
+import { whatHappenedTo } from '../../findings/titles.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -45,16 +46,20 @@ export function whyStaysOff({ model, guest, parsed, resource }: MoveOptions, fac
   const blocking = facts.findings.filter(
     ({ check, finding }) => check.atBoot === 'blocks a guest' && finding.on.vmid === guest.vmid,
   );
-  for (const { check, evidence } of byCheckAndObject(blocking)) reasons.push(`${check.what}: ${evidence}`);
+  for (const { what, evidence } of byCheckAndObject(blocking)) reasons.push(`${what}: ${evidence}`);
   // HA starts its own guests, whatever they are set to.
   if (resource === undefined && !summarizeConfig(config).onBoot) reasons.unshift('not set to start at boot');
   return reasons.join(', ') || undefined;
 }
 
 /** Words the faults that one check finds on one object together. */
-export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEvidence & Pick<Found, 'check'>)[] {
+export function byCheckAndObject(findings: readonly Found[]): readonly (ObjectEvidence & Pick<Found['check'], 'id' | 'what'>)[] {
   return [...groupBy(findings, ({ check }) => check)].flatMap(([check, same]) =>
-    evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({ ...one, check })),
+    evidenceByObject(same.map(({ finding }) => finding)).map((one) => ({
+      ...one,
+      id: check.id,
+      what: whatHappenedTo(same.filter(({ finding }) => finding.on.name === one.on.name)),
+    })),
   );
 }
 

@@ -1,5 +1,6 @@
 /** What get_ceph_status says is wrong, and what to do about it. */
 
+import { sentences } from '../../answer/summary.ts';
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { changeText } from '../../findings/advice.ts';
 import { cephNodeOf, flagAdvice, isHalting, onCephNode } from '../../health/ceph/ceph-advice.ts';
@@ -31,14 +32,15 @@ export function problemsOf(map: CephMap, flags: readonly string[] = []): readonl
   const ofFlag = (flag: string): Problem => ({ ...flagAdvice(flag, flags, status), key: flag, names: [flag] });
   const checks = status.checks
     .filter(({ check }) => check !== 'OSDMAP_FLAGS' || flags.length === 0)
-    .sort((a, b) => Number(isGrave(b)) - Number(isGrave(a)) || urgencyOf(a) - urgencyOf(b));
+    .sort((a, b) => urgencyOf(a) - urgencyOf(b));
   // Ceph stops reporting an OSD that is down once it is out.
   const gone = osds.filter((osd) => osd.up === false && osd.in === false);
   const draining = osds.filter((osd) => osd.up !== false && osd.in === false);
   return [
     ...flags.filter(isHalting).map(ofFlag),
-    ...checks.map((check) => problemIn(map, check)),
+    ...checks.filter(isGrave).map((check) => problemIn(map, check)),
     ...describeOsds(gone).map((happened) => ({ ...OSD_DOWN, happened, key: 'OSD_DOWN', names: [] })),
+    ...checks.filter((check) => !isGrave(check)).map((check) => problemIn(map, check)),
     ...flags.filter((flag) => !isHalting(flag)).map(ofFlag),
     ...describeOsds(draining).map((happened) => ({ ...OSD_OUT, happened, key: 'OSDs out', names: [] })),
   ];
@@ -70,7 +72,7 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
   const untroubled = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
   return {
     headline: worst === undefined ? untroubled : `${worst}. ${state}`,
-    subline: [...further, ...figuresOf(status)].map((clause) => `${clause}.`).join(' '),
+    subline: sentences([...further, ...figuresOf(status)]),
   };
 }
 

@@ -37,6 +37,7 @@ import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } fro
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { keepSilence } from '../../pve/needs/ceph-storages.ts';
 import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -222,7 +223,7 @@ function nextSteps(map: CephInUse, dead: readonly DeadDaemon[]): readonly Words[
     ...open.flatMap((check) => stepFor(map, check) ?? []),
   ];
   return [
-    ...exact.slice(0, MAX_STEPS),
+    ...[...groupBy(exact, String).values()].slice(0, MAX_STEPS).map(([step]) => step),
     ...(osdsUp === osds || map.osds ? [] : [see('list_ceph_osds', 'shows which OSDs are down, and on which nodes.')]),
     withJournal(
       undefined,

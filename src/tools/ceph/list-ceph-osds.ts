@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { bool, bytes, int, list, number, percent, record, table, text, time } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { formatPercent } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { NO_GAPS, type Reading } from '../../api/reading.ts';
@@ -150,8 +151,7 @@ function openingLines(rows: readonly OsdRow[], all: number, host: string | undef
   // No count of PGs proves that an OSD can go: one that is down reports none.
   const out = rows.find((row) => row.in === false);
   if (out !== undefined) clauses.push(`Before you remove ${out.osd}, ask \`ceph osd safe-to-destroy ${out.id}\``);
-  const [headline = '', ...rest] = clauses.map((clause) => `${clause}.`);
-  return { headline, subline: rest.join(' ') };
+  return { headline: `${clauses[0]}.`, subline: sentences(clauses.slice(1)) };
 }
 
 function explainTimeout(thrown: unknown): never {

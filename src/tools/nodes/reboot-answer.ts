@@ -150,7 +150,7 @@ export function rebootSections(reboot: RebootReport) {
             pending: step.changes.length === 0 ? undefined : step.changes.map(({ key }) => key),
           })),
     reboot_findings: nonEmpty(
-      byCheckAndObject([...reboot.poolFaults, ...findings]).map(({ check: { id, what }, on, evidence }) => ({
+      byCheckAndObject([...reboot.poolFaults, ...findings]).map(({ id, what, on, evidence }) => ({
         id,
         what,
         on: on.name,

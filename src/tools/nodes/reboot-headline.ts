@@ -2,6 +2,7 @@
 
 import { counted, inSentence } from '../../answer/units.ts';
 import type { Found } from '../../findings/check.ts';
+import { whatHappened } from '../../findings/titles.ts';
 import { describeLostStorages, describeQuorumLoss, describeStall } from '../../models/placement/loss-text.ts';
 import type { Action, Reboot, Step } from '../../models/placement/reboot.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -118,5 +119,5 @@ export function vmidsOf(guests: readonly Guest[]): string {
 }
 
 function titlesOf(findings: readonly Found[]): string {
-  return unique(findings.map(({ check }) => check.what)).join(', ');
+  return unique(findings.map(whatHappened)).join(', ');
 }
