@@ -121,7 +121,8 @@ export const backupChecks: readonly ServerCheck[] = [
     stake: 'copy',
     what: 'Backup dated in the future',
     why: 'it makes the group look fresh, and the server refuses every backup with an earlier time',
-    remark: "set the client's clock, then remove that snapshot, which deletes it for good",
+    remark:
+      "see which clock is wrong; if it is the client's, set it, save what only that snapshot holds, remove it for good, and back up again at once",
     parts: ['backups'],
     quotesNothing: true,
     judge: ({ groups }, by) =>

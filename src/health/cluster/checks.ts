@@ -214,7 +214,8 @@ export const clusterChecks: readonly Check[] = [
     stake: 'data',
     what: 'Quorate without a majority of the votes',
     why: 'if the missing nodes are still running, both sides can start the same guest or change the configuration',
-    remark: 'make sure that the missing nodes are really off, then bring them back or remove them from the cluster',
+    remark:
+      'make sure that the missing nodes are really off, then bring them back; remove one from the cluster only if it will never run again as it is',
     command: 'pvecm status',
     needs: ['quorum'],
     judge: ({ quorum: { tooFewVotes: votes } }) =>

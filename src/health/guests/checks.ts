@@ -39,6 +39,9 @@ const LOCK_ADVICE: ReadonlyMap<string, string> = new Map([
   ['mounted', 'make sure that nobody still works on its disks on the node, then unmount them, which also unlocks it'],
 ]);
 
+const CHECK_DISKS =
+  'make sure that its task has really ended, then unlock the guest; a disk may be half written, so check its disks before you rely on it';
+
 /** The list of guests is older than the list of tasks, so a lock can outlast its task by this long. */
 const LOCK_LINGERS = MINUTE;
 
@@ -74,7 +77,7 @@ export const guestChecks: readonly Check[] = [
             evidence: lockText(guest, deadTasks),
             severity: blocks ? 'critical' : 'warning',
             change: unlocking(guest),
-            remark: LOCK_ADVICE.get(guest.lock ?? ''),
+            remark: HALF_WRITTEN.has(guest.lock ?? '') ? CHECK_DISKS : LOCK_ADVICE.get(guest.lock ?? ''),
           };
         });
     },

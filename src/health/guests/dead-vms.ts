@@ -46,10 +46,10 @@ export const deadVmChecks: readonly Check[] = [
     headline: 'The operating system of VM <label> has stopped responding',
     why: 'QEMU runs on, but the system inside has probably crashed or hung',
     command: 'ssh <node> qm status <vmid> --verbose',
-    remark: 'look at its console before you reset it: it may show a kernel panic, or a system that is only asleep',
+    remark: 'look at its console and check its storage before you reset it: it may only be asleep, or waiting for a disk',
     change: {
       steps: ['ssh <node> qm reset <vmid>'],
-      risk: 'This resets the VM like a power cut: whatever it had not written to disk is lost',
+      risk: 'This resets the VM like a power cut: whatever it had not written to disk is lost. First look at its console',
     },
     next: see('get_metrics', 'vmid=<vmid> shows what it did before'),
     isTransient: true,

@@ -92,7 +92,8 @@ export const guestStartChecks: readonly Check[] = [
     what: 'Configured disk is missing',
     headline: 'A disk of guest <label> is missing',
     why: "the guest won't start",
-    remark: 'look for the disk on the other nodes and storages, and restore it from a backup if it is gone',
+    remark:
+      'check that its storage is mounted, and look for the disk on the other nodes and storages; if it is gone, restore to a new VMID, since restoring over the guest replaces its other disks too',
     needs: ['details', 'volumes'],
     unknown: ({ details, volumes }) =>
       guestsWithDisk(

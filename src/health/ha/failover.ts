@@ -41,7 +41,7 @@ export const failoverChecks: readonly Check[] = [
       findings(placement, ({ obstacles }) => obstacles.filter(({ recovery }) => recovery === 'no')).map((finding) => ({
         ...finding,
         evidence: [finding.evidence, ...restingClause(placement, finding.on.vmid)].join('; '),
-        causedBy: finding.causedBy ?? (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
+        causedBy: (['PVE-G18', 'PVE-G16'] as const).map((check) => ({ check, vmid: finding.on.vmid })),
       })),
   }),
   defineCheck({

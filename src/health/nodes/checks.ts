@@ -36,7 +36,8 @@ export const nodeChecks: readonly Check[] = [
     headline: 'The root file system of <label> is running out of space',
     why: 'once it is full, logins, tasks and the cluster file system fail',
     command: 'ssh <node> du -xh --max-depth=2 /',
-    remark: 'delete old backups, ISO images, logs and kernels; du, which finds them, hangs if a mounted share is dead',
+    remark:
+      'clear old logs, unused ISO images and unused kernels, and move backups elsewhere; du, which finds them, hangs if a mounted share is dead',
     needs: ['figures'],
     uses: ['storages', 'storageOutlooks'],
     limits: ['root-warning', 'root-critical'],

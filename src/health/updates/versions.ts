@@ -48,7 +48,8 @@ export const versionChecks: readonly Check[] = [
     isTransient: true,
     what: 'Newer kernel installed but not running',
     why: 'its fixes take effect only after a reboot',
-    remark: "move or shut down the node's guests at a quiet time, and reboot it",
+    remark:
+      "at a quiet time, check that its storage is healthy and that any cluster keeps quorum without it, then move or shut down the node's guests and reboot it",
     command: 'ssh <node> proxmox-boot-tool kernel list',
     next: see('get_node_status', 'node=<node> sections=reboot shows what a reboot would stop, and whether quorum holds'),
     needs: ['versions'],
