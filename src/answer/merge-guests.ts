@@ -7,6 +7,7 @@ import { rowsOf } from './merge-clusters.ts';
 import { isRow } from './sections.ts';
 import { extra, int, type OutputSpec, type SectionSpec, table, text } from './spec.ts';
 import { summaryOf } from './summary.ts';
+import { inSentence, shortList } from './units.ts';
 
 /** One guest's answer, or the reason it is missing. */
 export interface GuestAnswer extends Reading<Answer | undefined> {
@@ -43,7 +44,7 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
   });
   return {
     output: multiGuestOutput(output),
-    headline: `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} guests`,
+    headline: `${answered.length === parts.length ? '' : `${answered.length} of `}${parts.length} guests${verdictsOf(answered)}.`,
     sections: {
       guests: answered.map(({ vmid, answer }) => ({ vmid, guest: summaryOf(answer) })),
       ...Object.fromEntries(sections),
@@ -54,6 +55,14 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
   };
+}
+
+/** For example, `: 2 running (100, 101) and 1 stopped (107)`. */
+function verdictsOf(answered: readonly { readonly vmid: number; readonly answer: Answer }[]): string {
+  const groups = [...groupBy(answered, ({ answer }) => answer.inShort)].flatMap(([verdict, same]) =>
+    verdict === undefined ? [] : `${same.length} ${verdict} (${shortList(same.map(({ vmid }) => vmid))})`,
+  );
+  return groups.length === 0 ? '' : `: ${inSentence(groups)}`;
 }
 
 /**
@@ -73,7 +82,7 @@ export function pageOfGuests(output: OutputSpec, parts: readonly GuestAnswer[], 
   return {
     ...whole,
     ...firstGuests(rows.length),
-    headline: before === 0 ? whole.headline : `${before + parts.length} guests`,
+    headline: before === 0 ? whole.headline : `${before + parts.length} guests.`,
     *shorter() {
       for (let count = rows.length - 1; count > 0; count -= 1) yield firstGuests(count);
     },

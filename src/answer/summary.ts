@@ -7,7 +7,7 @@ export function summaryOf({ headline, subline }: Pick<Answer, 'headline' | 'subl
 
 /** Joins sentences, and gives each its full stop. */
 export function sentences(all: readonly (string | false | undefined)[]): string {
-  return all.flatMap((one) => (one ? one.replace(/(?<![.?])$/, '.') : [])).join(' ');
+  return all.flatMap((one) => (one ? one.replace(/(?<![.?!…])$/, '.') : [])).join(' ');
 }
 
 /** Adds how many rows are shown, inside the line's last sentence. */

@@ -104,6 +104,13 @@ export interface GuestEnd {
   readonly beganAgain: number | undefined;
 }
 
+export interface SettingChange {
+  readonly time: number;
+  readonly user: string;
+  /** As far as they can be quoted: `-memory 512 -description …`. */
+  readonly settings: string;
+}
+
 export interface Digest extends LoggedStates {
   /** What stands out, most telling first: a first cause stands ahead of its effects. Show as many as there is room for. */
   readonly news: readonly LineGroup[];
@@ -117,6 +124,7 @@ export interface Digest extends LoggedStates {
   readonly guestEnds: readonly GuestEnd[];
   /** When each container was started in the period, oldest first. Within a minute, the times are estimated. */
   readonly containerStarts: ReadonlyMap<number | undefined, readonly number[]>;
+  readonly settingChanges: ReadonlyMap<number | undefined, SettingChange>;
   /** The port at which each USB device was last found, by `vendor:product`. */
   readonly usbPorts: ReadonlyMap<string, string>;
   readonly faults: readonly Fault[];

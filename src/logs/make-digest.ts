@@ -17,6 +17,7 @@ import { echoesOfPlannedWork } from './planned-work.ts';
 import { withPortChanges } from './port-changes.ts';
 import { revealedIn, withProvokedMarked } from './provoked-lines.ts';
 import { ranked } from './rank-lines.ts';
+import { settingChangesIn } from './setting-changes.ts';
 import { statesIn } from './states.ts';
 import { stuckMailIn } from './stuck-mail.ts';
 import type { Bucket } from './tally.ts';
@@ -77,6 +78,7 @@ export function digestOf(tallied: readonly Bucket[], period: Period): Digest {
     guestStops: new Map(ofPeriod.filter(endsGuest).map(({ template, last }) => [template.vmid ?? 0, last])),
     guestEnds: guestEndsIn(buckets).filter(({ time }) => period.from <= time && time <= period.to),
     containerStarts: containerStartsIn(ofPeriod),
+    settingChanges: settingChangesIn(ofPeriod),
     usbPorts: usbPortsIn(buckets),
     linesRead: linesIn(ofPeriod),
     hasOrdinaryDays: hasOrdinaryDays(read),

@@ -52,7 +52,7 @@ test('a storage that one node has lost is among the inactive ones', async () => 
 test.each([
   [0.1, true],
   [1, false],
-])('with a share of %d in use, storages are "all available": %s', async (share, isSaid) => {
+])('with a share of %d in use, storages are "available": %s', async (share, isSaid) => {
   serve(/cluster\/resources/, (rows) =>
     rows.map((row) => (row.type === 'storage' ? { ...row, disk: Math.floor(row.maxdisk * share) } : row)),
   );

@@ -361,7 +361,7 @@ describe('data that only an administrator can see is reported as hidden for an a
     [
       'get_guest',
       { vmid: 305 },
-      /CAN'T START/,
+      /It can't start/,
       /^Hidden: whether the guest's disks exist: needs VM\.Config\.Disk on \/vms\/305/m,
     ],
   ])('%s %j', (tool, args, found, hidden) => {

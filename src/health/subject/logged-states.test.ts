@@ -41,7 +41,7 @@ async function ask(tool: string, args: object, line: string, { nodes = ['n1'], d
   return {
     isShown: findings.some(({ id }) => id === 'PVE-N18'),
     stopped: storages.filter(({ state }) => state !== 'available').map(({ storage }) => storage),
-    isAllClear: (await run('text')).text.includes('all available'),
+    isAllClear: (await run('text')).text.includes('storages are available'),
     fits: candidates[0]?.fits,
     journals: [...journals],
   };

@@ -36,6 +36,24 @@ const FAILOVER: ReadonlySet<CheckInfo> = new Set(healthChecks.filter(({ needs })
 /** A guest's full file systems and wrong settings. */
 const SELF_EVIDENT: ReadonlySet<string> = new Set<CheckId>(['PVE-G03', 'PVE-G28', 'PVE-G21', 'PVE-G27', 'PVE-G36', 'PVE-G39']);
 
+/** No quorum, or a node, storage, volume or network that is gone or hangs. */
+const OUTAGES: ReadonlySet<string> = new Set<CheckId>([
+  'PVE-Q01',
+  'PVE-Q02',
+  'PVE-N16',
+  'PVE-N19',
+  'PVE-E12',
+  'PVE-S01',
+  'PVE-S02',
+  'PVE-S09',
+  'PVE-S20',
+  'PVE-D09',
+  'PVE-D13',
+  'PVE-W03',
+  'PVE-W04',
+  'PVE-W06',
+]);
+
 /** The checks whose findings can concern the subject or what it rests on. */
 export function checksFor({ guest, isNode = false }: Subject): readonly Check[] {
   return healthChecks.filter((check) => {
@@ -52,12 +70,27 @@ export function isFault({ finding, check, severity }: Found): boolean {
   return severity !== 'info' && !FAILOVER.has(check) && (stake === 'service' || stake === 'data');
 }
 
-/** Whether the subject can feel a fault now. A storage that is filling up, for one, leaves its guests healthy. */
-export function isPressing(found: Found, subject: Subject): boolean {
+/** Whether a fault stops or slows what depends on its object. Lost redundancy doesn't, however grave it is. */
+export function hinders(found: Found): boolean {
+  const { check, finding } = found;
   if (!isFault(found)) return false;
   return (
-    subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || found.check.bearsOnRunning === true
+    finding.stopsWrites !== undefined || finding.hindersIo === true || check.bearsOnRunning === true || OUTAGES.has(check.id)
   );
+}
+
+/** Ceph lies under almost everything, so its findings explain nothing about a subject whose I/O they leave alone. */
+export function isBackground(found: Found, subject: Subject): boolean {
+  if (found.check.area !== 'ceph' || hinders(found) || isOwn(found, subject)) return false;
+  const isAboutStorages = subject.guest === undefined && subject.isNode !== true;
+  // A pool's space is its storage's.
+  return !(isAboutStorages && found.check.id === 'PVE-E07');
+}
+
+/** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
+function isPressing(found: Found, subject: Subject): boolean {
+  if (!isFault(found) || isBackground(found, subject)) return false;
+  return subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || hinders(found);
 }
 
 /** Whether a backup or a replica that should have been made wasn't. The cause can be a service of the node. */
@@ -75,9 +108,9 @@ export function symptomOf(found: Found, subject: Subject): Symptom | undefined {
   return INFRASTRUCTURE.has(area) && !isOfGuest ? 'infrastructure' : 'unexplained';
 }
 
-/** Whether a finding is about the subject itself. One about a pool also names the guests on it, but isn't theirs. */
+/** Whether a finding is about the subject itself, or a part of it. One about a pool also names the guests on it, but isn't theirs. */
 export function isOwn({ finding: { on }, check }: Found, { guest, isNode = false, needs }: Subject): boolean {
-  if (guest === undefined) return isNode && on.name === needs.node;
+  if (guest === undefined) return isNode && (on.node ?? on.runsOn) === needs.node;
   return on.vmid === guest.vmid || (!INFRASTRUCTURE.has(check.area) && vmidsOf(on).includes(guest.vmid));
 }
 

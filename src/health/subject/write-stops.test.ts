@@ -49,7 +49,7 @@ test.each([
 ])('list_storage with %s', async (_, pools, stopped, ids) => {
   const shown = await list(pools);
   expect(shown).toMatchObject({ stopped, ids });
-  expect(shown.headline.includes('all available')).toBe(ids.length === 0);
+  expect(shown.headline.includes('storages are available')).toBe(ids.length === 0);
 });
 
 test('a thin pool whose data is full takes no writes', async () => {

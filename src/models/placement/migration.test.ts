@@ -280,14 +280,17 @@ describe('the target', () => {
 });
 
 test.each<[SmallGuest, string, SmallCluster?]>([
-  [{}, 'can be live-migrated to n2, n3'],
-  [ct({}), 'can migrate to n2, n3 in restart mode'],
-  [{ status: 'stopped' }, 'can migrate to n2, n3'],
-  [{ ha: 'error' }, "can't migrate (blocked by HA)"],
-  [vm({ hostpci0: '0000:01:00.0', ide2: 'local:iso/x.iso,media=cdrom' }), "can't migrate (blocked by host devices, local ISO)"],
-  [snapped({ scsi1: 'tank:b' }), 'can migrate offline to n2, n3'],
+  [{}, 'it can be live-migrated to n2, n3'],
+  [ct({}), 'it can migrate to n2, n3 in restart mode'],
+  [{ status: 'stopped' }, 'it can migrate to n2, n3'],
+  [{ ha: 'error' }, "it can't migrate (blocked by HA)"],
+  [
+    vm({ hostpci0: '0000:01:00.0', ide2: 'local:iso/x.iso,media=cdrom' }),
+    "it can't migrate (blocked by host devices, local ISO)",
+  ],
+  [snapped({ scsi1: 'tank:b' }), 'it can migrate offline to n2, n3'],
   [vm({ cpu: 'host' }), 'can migrate offline to n2; live migration to n2 is risky', { nodes: { n1: {}, n2: { cpu: 'other' } } }],
-  [vm({ net0: 'virtio=A,bridge=vmbr9' }), "can't migrate: no other node can run it (bridge vmbr9 is missing on n2)"],
+  [vm({ net0: 'virtio=A,bridge=vmbr9' }), "it can't migrate: no other node can run it"],
   [{}, "can't migrate: there is no other node", { nodes: { n1: {} } }],
   [vm({ args: '-x' }), "can't tell whether it can migrate (args)"],
 ])('headline %#', (guest, expected, cluster = {}) => {

@@ -8,7 +8,7 @@ import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
 import { copiedVolumes, totalSize } from './obstacles/parsed-guest.ts';
-import { decisive, detailsOf, type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
+import { type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
 
 export interface TargetNode extends MoveVerdicts {
   readonly host: Host;
@@ -96,7 +96,7 @@ export function isStopped(guest: Guest): boolean {
   return !isActive(guest) && guest.status !== 'unknown';
 }
 
-/** One clause for a headline: `can be live-migrated to pve2, pve4`, `can't migrate (blocked by local ISO, host devices)`. */
+/** One clause for a headline: `it can be live-migrated to pve2, pve4`, `it can't migrate (blocked by local ISO, host devices)`. */
 export function describeMigration({
   obstacles,
   targets,
@@ -105,7 +105,7 @@ export function describeMigration({
   ifNodeFails: { guest },
 }: Migration): string {
   const [nearest] = targets;
-  if (nearest === undefined) return "can't migrate: there is no other node";
+  if (nearest === undefined) return "it can't migrate: there is no other node";
   const live = isStopped(guest) ? 'no' : liveIfRunning;
   const nodes = (way: Way, verdict: MoveVerdict) =>
     shortList(targets.filter((target) => target[way] === verdict).map(({ host }) => host.node));
@@ -113,9 +113,9 @@ export function describeMigration({
   const riskyLive = `live migration to ${nodes('live', 'risky')} is risky`;
   const further = live === 'risky' ? `; ${riskyLive}` : '';
 
-  if (live === 'yes') return `can be live-migrated to ${nodes('live', 'yes')}`;
-  if (offline === 'yes' && mode === ' offline') return `can migrate offline to ${nodes('offline', 'yes')}${further}`;
-  if (offline === 'yes') return `can migrate to ${nodes('offline', 'yes')}${mode}${further}`;
+  if (live === 'yes') return `it can be live-migrated to ${nodes('live', 'yes')}`;
+  if (offline === 'yes' && mode === ' offline') return `it can migrate offline to ${nodes('offline', 'yes')}${further}`;
+  if (offline === 'yes') return `it can migrate to ${nodes('offline', 'yes')}${mode}${further}`;
   if (live === 'risky' && nodes('offline', 'risky') === nodes('live', 'risky'))
     return `migrating to ${nodes('live', 'risky')} is risky, live or offline`;
   if (offline === 'risky') return `migrating to ${nodes('offline', 'risky')}${mode} is risky${further}`;
@@ -124,8 +124,8 @@ export function describeMigration({
   if (offline === 'unknown') return `can't tell whether it can migrate (${topicsOf(all, 'offline', 'unknown')})`;
   if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(all, 'live', 'unknown')})`;
   const blockers = topicsOf(obstacles, 'offline', 'no');
-  if (blockers !== '') return `can't migrate (blocked by ${blockers})`;
-  return `can't migrate: no other node can run it (${detailsOf(decisive(nearest.obstacles, 'offline'))})`;
+  if (blockers !== '') return `it can't migrate (blocked by ${blockers})`;
+  return "it can't migrate: no other node can run it";
 }
 
 /** A stopped guest can only migrate offline, so the headline omits the mode. */

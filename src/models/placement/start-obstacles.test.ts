@@ -27,40 +27,40 @@ const NOW = 1_700_000_000;
 
 test.each<[string, Partial<StartFacts>, string | undefined]>([
   ['nothing prevents the guest from starting', {}, undefined],
-  ['locked', { guest: { ...guest, lock: 'backup' } }, "CAN'T START: locked (backup)"],
+  ['locked', { guest: { ...guest, lock: 'backup' } }, "it can't start: locked (backup)"],
   ['suspended to disk, so a start resumes it', { guest: { ...guest, lock: 'suspended' } }, undefined],
   [
     'in the HA error state',
     { guest: { ...guest, haState: 'error' } },
-    "CAN'T START: HA keeps it in the error state until someone clears it",
+    "it can't start: HA keeps it in the error state until someone clears it",
   ],
   [
     'HA error after a failed start',
     { guest: { ...guest, haState: 'error' }, failure: { start: NOW - 7_200, why: 'got timeout' } },
-    "CAN'T START: HA keeps it in the error state until someone clears it; its last start failed 2 h ago: got timeout",
+    "it can't start: HA keeps it in the error state until someone clears it; its last start failed 2 h ago: got timeout",
   ],
-  ['no such storage', { definitions: [] }, "CAN'T START: scsi0 is on nas, which is not defined"],
+  ['no such storage', { definitions: [] }, "it can't start: scsi0 is on nas, which is not defined"],
   ['storages hidden from the token', { definitions: undefined }, undefined],
   [
     'a storage that is not responding',
     { storages: [storage('nas', { nodes: ['a'], state: 'inactive' })] },
-    "CAN'T START: scsi0 is on nas, which is not reachable",
+    "it can't start: scsi0 is on nas, which is not reachable",
   ],
-  ['a missing disk', { lost: disks }, "CAN'T START: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
+  ['a missing disk', { lost: disks }, "it can't start: scsi0 nas:100/vm-100-disk-0.raw does not exist"],
   [
     'a device that another guest uses',
     { taken: [{ device: { key: 'hostpci0', device: '0000:01:00,pcie=1', mapping: undefined }, by: other }] },
-    "CAN'T START: hostpci0 (0000:01:00) is in use by 101",
+    "it can't start: hostpci0 (0000:01:00) is in use by 101",
   ],
   [
     'more memory than installed',
     { guest: { ...guest, maxMem: 64 * GIB } },
-    "CAN'T START: needs 64 GiB of memory but a has only 32 GiB",
+    "it can't start: needs 64 GiB of memory but a has only 32 GiB",
   ],
   [
     'more memory than is free',
     { guest: { ...guest, maxMem: 16 * GIB } },
-    'may not start: needs 16 GiB of memory but a has only 12 GiB free',
+    'it may not start: it needs 16 GiB of memory but a has only 12 GiB free',
   ],
   [
     'memory that the ZFS cache gives back',
@@ -70,13 +70,13 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   [
     'more CPUs than installed, though few are plugged in',
     { config: config('qemu', { sockets: 2, cores: 8, vcpus: 2 }) },
-    "CAN'T START: needs 16 CPUs but a has only 8",
+    "it can't start: needs 16 CPUs but a has only 8",
   ],
   ['a container takes memory as it needs it', { guest: { ...guest, type: 'lxc', maxMem: 64 * GIB } }, undefined],
   [
     'only the last start attempt shows the reason',
     { failure: { start: NOW - 7_200, why: 'Could not open: No such file' } },
-    "CAN'T START: Could not open: No such file (last attempt 2 h ago)",
+    "it can't start: Could not open: No such file (last attempt 2 h ago)",
   ],
   [
     'the last start failed for a reason that may no longer apply',
@@ -86,7 +86,7 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
   [
     'several obstacles at once',
     { guest: { ...guest, lock: 'migrate' }, lost: disks },
-    "CAN'T START: locked (migrate), scsi0 nas:100/vm-100-disk-0.raw does not exist",
+    "it can't start: locked (migrate), scsi0 nas:100/vm-100-disk-0.raw does not exist",
   ],
 ])('%s', (_, change, expected) => {
   expect(describeStartObstacles({ ...facts, ...change }, NOW * 1000)).toBe(expected);
@@ -95,6 +95,6 @@ test.each<[string, Partial<StartFacts>, string | undefined]>([
 test('a device that is in use rules out a start only if no hook script can free it', () => {
   const taken = [{ device: { key: 'hostpci0', device: '01:00', mapping: undefined }, by: other }];
   const isRuledOut = (raw: Readonly<Record<string, string>>) =>
-    describeStartObstacles({ ...facts, taken, config: config('qemu', raw) }, NOW)?.startsWith("CAN'T START");
+    describeStartObstacles({ ...facts, taken, config: config('qemu', raw) }, NOW)?.startsWith("it can't start");
   expect([isRuledOut({}), isRuledOut({ hookscript: 'local:snippets/gpu.sh' })]).toEqual([true, false]);
 });

@@ -104,7 +104,7 @@ export function shortMemory({ guest, node, zfsCaches }: Pick<StartFacts, 'guest'
 }
 
 /**
- * Returns text such as `CAN'T START: locked (backup)`. If there is no known blocker, reports a failed last start or insufficient
+ * Returns text such as `it can't start: locked (backup)`. If there is no known blocker, reports a failed last start or insufficient
  * memory.
  */
 export function describeStartObstacles(facts: StartFacts, nowMs: number): string | undefined {
@@ -114,18 +114,20 @@ export function describeStartObstacles(facts: StartFacts, nowMs: number): string
   const { failure, guest } = facts;
   // HA's error state is the result of a failure, not its cause.
   if (failure !== undefined && obstacles.length > 0 && obstacles.every(({ kind }) => kind === 'ha-error'))
-    return `CAN'T START: ${listed}; ${failedStartText(failure, nowMs)}`;
+    return `it can't start: ${listed}; ${failedStartText(failure, nowMs)}`;
   if (obstacles.length > 0)
-    return mayBeFreed ? `${listed}, but its hook script runs first and may free it` : `CAN'T START: ${listed}`;
+    return mayBeFreed
+      ? `it may not start: ${listed}, but its hook script runs first and may free it`
+      : `it can't start: ${listed}`;
   if (failure !== undefined) {
     const why = reasonOf(failure);
     // If the last start failed because a file or volume was missing, assume that the next one will fail too.
-    return saysIsGone(why) ? `CAN'T START: ${why} (last attempt${agoText(failure, nowMs)})` : failedStartText(failure, nowMs);
+    return saysIsGone(why) ? `it can't start: ${why} (last attempt${agoText(failure, nowMs)})` : failedStartText(failure, nowMs);
   }
   const free = shortMemory(facts);
   return free === undefined
     ? undefined
-    : `may not start: needs ${formatBytes(guest.maxMem ?? 0)} of memory but ${guest.node} has only ${formatBytes(free)} free`;
+    : `it may not start: it needs ${formatBytes(guest.maxMem ?? 0)} of memory but ${guest.node} has only ${formatBytes(free)} free`;
 }
 
 function failedStartText(failure: FailedStart, nowMs: number): string {

@@ -34,7 +34,7 @@ describe('addresses', () => {
     expect(notes).toContain('Configured but not reported by the guest: 2001:db8::10/64 (net0)');
     expect(notes).toContain('no matching network device in the configuration: "docker0"');
     expect(notes).toContain('No DHCP address is currently assigned to net1');
-    expect(notes).toContain('4 loopback and link-local');
+    expect(networkNotes({ ...network, addresses: [] }, guestOf()).join(' ')).toContain('4 loopback and link-local');
   });
 
   test('a stopped guest has only configured addresses, and its DHCP address is unknown', () => {

@@ -237,7 +237,8 @@ export function networkNotes(network: GuestNetwork, guest: Guest): readonly stri
   const unknown = network.liveSource === undefined ? withoutLease(network) : [];
   const whileOff = guest.status === 'running' ? '' : ' while the guest is not running';
   if (unknown.length > 0) notes.push(`No DHCP address is known for ${unknown.join(', ')}${whileOff}.`);
-  if (network.leftOut > 0)
+  // A link-local address alone shows that DHCP has failed.
+  if (network.leftOut > 0 && network.addresses.every(({ source }) => source === 'config'))
     notes.push(`${counted(network.leftOut, 'loopback or link-local address', 'loopback and link-local addresses')} omitted.`);
   return notes;
 }

@@ -1,3 +1,4 @@
+import { inSentence } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { attempt } from '../../api/reading.ts';
@@ -193,4 +194,13 @@ export function requireOnlineNode(inventory: Inventory, node: string): string {
   throw new ApiError('node-unreachable', phrase`Node ${variable('node', node)} is ${unreachedText(down)}`, {
     hint: see('get_node_status', `node=${node} shows its guests, and which of them have a backup or replica elsewhere.`),
   });
+}
+
+/** The node that a call names. A standalone node needs no name. */
+export async function resolveNodeName(call: Call, given: string | undefined): Promise<string> {
+  if (given !== undefined) return given;
+  const names = (await readInventory(call)).nodes.map(({ node }) => node).sort();
+  const [first] = names;
+  if (first !== undefined && names.length === 1) return first;
+  throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: `The nodes are ${inSentence(names, 'and', 16)}.` });
 }

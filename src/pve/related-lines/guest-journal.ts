@@ -34,6 +34,7 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
   // What every day has concerns a guest only if it is in trouble.
   const below = complaintsIn(about.below).filter(({ category }) => category !== 'chronic' || past.troubles.length > 0);
   const stoppedAt = digest.guestStops.get(guest.vmid);
+  const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
   const onsets = own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
@@ -58,6 +59,7 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
     chronic: about.chronic.filter(({ last }) => last > since),
     /** The last line that itself says that the guest was killed or crashed. */
     end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
+    settingChange: change !== undefined && change.time > since ? change : undefined,
     /** Its node's last boot, if no shutdown came before it. */
     crash: boot?.after === 'abrupt' ? boot : undefined,
   };

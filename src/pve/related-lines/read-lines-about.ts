@@ -32,14 +32,19 @@ export interface PickedLine {
  * Returns the lines in the order of time. Errors of every day count too: the trouble may be old.
  *
  * @param nodes the most important first
+ * @param topics likewise
  */
 export async function readLinesAbout(
   call: Call,
   nodes: readonly string[],
-  topic: Topic,
+  ...topics: readonly Topic[]
 ): Promise<Reading<readonly PickedLine[]>> {
   const digests = await readLastDayDigests(call, [...new Set(nodes)].slice(0, MAX_NODES));
-  const lines = pickLines(digests.data, ({ news, chronic }) => [...news, ...chronic].filter((group) => isAbout(group, topic)));
+  const lines = pickLines(digests.data, (digest) =>
+    topics
+      .map((topic) => digest.linesAbout((group) => isAbout(group, topic)))
+      .flatMap(({ news, chronic }) => [...news, ...chronic]),
+  );
   return withGaps(lines, digests);
 }
 

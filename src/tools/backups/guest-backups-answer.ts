@@ -78,7 +78,7 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
 }
 
 function describeNewest(backups: GuestBackups, nowMs: number): string {
-  if (backups.storages.length === 0) return 'backups unknown';
+  if (backups.storages.length === 0) return 'its backups are unknown';
   const good = backups.flaws.length > 0 ? 'good ' : '';
   const newest = backups.storages.find((s) => s.newest?.time !== undefined);
   if (newest?.newest?.time !== undefined) {
@@ -86,7 +86,7 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
     const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
-    return `newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
+    return `its newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
   }
   if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   // The storages that couldn't be read may hold a good backup.
@@ -97,9 +97,9 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
         : inSentence(backups.storages.map(placeOf), 'or');
     return `no ${good}backup found on ${read} (${counted(backups.unread, 'other storage')} couldn't be read)`;
   }
-  if (good !== '') return 'NO GOOD BACKUP on the storages checked';
-  if (backups.storages.some((s) => s.count > 0)) return 'backups of unknown age';
-  return backups.hidden ? 'no backup on the storages this token can see' : 'NO BACKUP on the storages checked';
+  if (good !== '') return 'it has no good backup on the storages checked';
+  if (backups.storages.some((s) => s.count > 0)) return 'its backups are of unknown age';
+  return backups.hidden ? 'no backup found on the storages this token can see' : 'it has no backup on the storages checked';
 }
 
 function placeOf({ storage, node }: StorageBackups): string {

@@ -1,14 +1,17 @@
 import { expect, test } from 'vitest';
-import { type Gaps, NO_GAPS } from '../../api/reading.ts';
-import { firstLine } from './first-line.ts';
-
-const broken = { what: 'n2 is unreachable', next: 'Check it.' };
-const OUTAGE: Gaps = { ...NO_GAPS, problems: [{ where: { node: 'n2' }, kind: 'unreachable', message: 'No route.', broken }] };
+import { asSentences, firstLine } from './first-line.ts';
 
 test.each([
-  [237, NO_GAPS, 240],
-  [238, NO_GAPS, 8],
-  [237, OUTAGE, 8],
-])('a wording of %d characters is taken only if the line, with its outages, has at most 240', (chars, gaps, length) => {
-  expect(firstLine('a', [['x'.repeat(chars), 'short']], gaps).headline).toHaveLength(length);
+  [156, 160],
+  [157, 9],
+])('a wording of %d characters is taken only if the line has at most 160', (chars, length) => {
+  expect(firstLine('a', [[], ['x'.repeat(chars), 'short']]).headline).toHaveLength(length);
+});
+
+test('what matters most stays in the first line, even if no wording fits', () => {
+  expect(firstLine('a', [['x'.repeat(300), 'x'.repeat(200)], ['other']]).headline).toHaveLength(204);
+});
+
+test('a quote keeps its own punctuation', () => {
+  expect(asSentences(["it failed: couldn't connect!", undefined, 'it is off'])).toBe("It failed: couldn't connect! It is off.");
 });

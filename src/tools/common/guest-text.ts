@@ -8,9 +8,25 @@ export function guestTitle(guest: Guest): string {
   return `${guest.name === undefined || guest.name === id ? id : `${guest.name} (${id})`} on ${guest.node}`;
 }
 
-/** Only the guest puts QEMU in the state `suspended`. Pausing a VM gives `paused`, and hibernating it `stopped` with a lock. */
-export function stateInWords(status: string): string {
-  return status === 'suspended' ? 'suspended (its own system went to sleep; resuming wakes it)' : status;
+const STATES: Readonly<Record<string, string>> = {
+  'io-error': 'paused by an I/O error',
+  'internal-error': 'halted by an internal error of QEMU',
+  'guest-panicked': 'halted by a kernel panic',
+  prelaunch: 'paused before its boot (prelaunch)',
+  // Pausing a VM gives `paused`, and hibernating it `stopped` with a lock.
+  suspended: 'suspended (its own system went to sleep; resuming wakes it)',
+  unknown: 'in an unknown state',
+};
+
+/** For example, `web-01 (VM 100) on pve1 is running and locked (backup)`. */
+export function guestAndState(guest: Guest): string {
+  const { status, template, lock } = guest;
+  const state = template ? 'a template' : (STATES[status] ?? status);
+  return `${guestTitle(guest)} is ${state}${lock === undefined ? '' : ` and locked (${lock})`}`;
+}
+
+export function onOfflineNode(guest: Guest): string {
+  return `The state of ${guestTitle(guest)} is unknown, because ${guest.node} is offline`;
 }
 
 /** In guest lists, Proxmox VE caps a guest's CPU count at that of its node, even if more are configured. */

@@ -1,13 +1,16 @@
 /** Shows what the checks have found about one thing: as sections, in the first line and as next steps. */
 
 import { long, table, text } from '../../answer/spec.ts';
-import { shortList } from '../../answer/units.ts';
+import { counted, shortList } from '../../answer/units.ts';
+import { hasNews } from '../../answer/weigh-gaps.ts';
+import type { Gaps } from '../../api/reading.ts';
 import { type Judged, shortId } from '../../findings/check.ts';
 import { evidenceByObject } from '../../findings/evidence.ts';
 import { titleOf } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
+import { headlineOf, sentenceOf, whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { isAbout, isFault, isOwn } from '../../health/subject/subject.ts';
+import { hinders, isAbout, isBackground, isFault, isOwn } from '../../health/subject/subject.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -26,31 +29,38 @@ export function isNotable({ severity, check }: Judged): boolean {
   return severity !== 'info' || check.bearsOnRunning === true;
 }
 
-export function worstFinding({ findings }: Pick<Examined, 'findings'>): Judged | undefined {
-  return findings.find(({ severity }) => severity !== 'info');
+type Findings = Pick<Examined, 'findings' | 'subject'>;
+
+export function worstFinding({ findings, subject }: Findings): Judged | undefined {
+  return findings.find((found) => found.severity !== 'info' && !isBackground(found, subject));
 }
 
 /** The worst fault that is critical or that guests feel now. Other findings can be months old, and explain little. */
-export function urgentFault({ findings, subject }: Pick<Examined, 'findings' | 'subject'>): Judged | undefined {
-  // Ceph's other findings are the same on every node.
-  const ofOwnDaemon = findings.find(
-    ({ finding, severity }) => severity === 'critical' && finding.on.runsOn === subject.needs.node,
-  );
-  if (subject.isNode === true && ofOwnDaemon !== undefined) return ofOwnDaemon;
-  return findings.find((found) => isFault(found) && (found.severity === 'critical' || found.check.bearsOnRunning === true));
+export function urgentFault({ findings, subject }: Findings): Judged | undefined {
+  const faults = findings.filter((found) => isFault(found) && !isBackground(found, subject));
+  return faults.find((found) => found.severity === 'critical' || hinders(found));
 }
 
 /** For an answer without a table of findings: only what has a fault or is missing. */
-export function faultRows({ dependencies, findings }: Examined, home?: string) {
+export function faultRows({ dependencies, findings, subject }: Examined, home?: string) {
+  const background = findings.filter((found) => isFault(found) && isBackground(found, subject));
+  const others = findings.filter((found) => isFault(found) && !background.includes(found));
   const rows = dependencies.flatMap((dependency) => {
-    const faults = findings.filter((found) => isFault(found) && isAbout(found, dependency));
-    if (faults.length === 0 && dependency.isMissing !== true) return [];
-    // The evidence of several wouldn't fit into a cell.
-    const evidenceOf = ({ finding }: Judged): string => (faults.length > 1 ? '' : ` (${finding.evidence})`);
-    const texts = faults.map((found) => `${found.severity}: ${found.check.what}${evidenceOf(found)}`);
-    return [dependencyRow(dependency, home, texts.join('; ') || dependency.figures)];
+    const isAllOfCeph = dependency.kind === 'Ceph' && dependency.storage === undefined;
+    const faults = [...others.filter((found) => isAbout(found, dependency)), ...(isAllOfCeph ? background : [])];
+    const [worst, ...rest] = faults;
+    if (worst === undefined) return dependency.isMissing === true ? [dependencyRow(dependency, home, dependency.figures)] : [];
+    const state = `${worst.severity}: ${whatHappened(worst)} (${worst.finding.evidence})${alsoText(worst, rest)}`;
+    return [dependencyRow(dependency, home, state)];
   });
   return nonEmpty(rows);
+}
+
+/** The evidence of several findings wouldn't fit into a cell. */
+function alsoText(worst: Judged, rest: readonly Judged[]): string {
+  const titles = unique(rest.map(whatHappened)).filter((title) => title !== whatHappened(worst));
+  if (titles.length > 0) return `; also: ${shortList(titles)}`;
+  return rest.length === 0 ? '' : `; and ${rest.length} more`;
 }
 
 /** Programs get everything. The text has each fact once, and what the subject rests on only while something is wrong. */
@@ -59,7 +69,7 @@ export function findingSections(examined: Examined) {
   const home = examined.subject.needs.node;
   const findingsOn = (dependency: Dependency) => findings.filter((found) => isNotable(found) && isAbout(found, dependency));
   const inData = dependencies.map((dependency) => {
-    const found = findingsOn(dependency).map(({ check, finding }) => `${check.what} (${finding.evidence})`);
+    const found = findingsOn(dependency).map((one) => `${whatHappened(one)} (${one.finding.evidence})`);
     return dependencyRow(dependency, home, found.length === 0 ? dependency.figures : found.join('; '));
   });
   const inText = dependencies
@@ -69,8 +79,20 @@ export function findingSections(examined: Examined) {
   const told = findings.filter((found) => isNotable(found) && !isRepeated(found, findings));
   return {
     sections: { findings: findingRows(findings, examined), depends_on: nonEmpty(inData) },
-    inText: { findings: foldedRows(findingRows(told, examined)), depends_on: nonEmpty(inText) },
+    inText: { findings: rowsInText(told, examined), depends_on: nonEmpty(inText) },
   };
+}
+
+/** The subject's own findings come first, and the background shares the last row. */
+function rowsInText(findings: readonly Judged[], { subject }: Examined) {
+  const rowsOf = (some: readonly Judged[]) => foldedRows(findingRows(some, { subject })) ?? [];
+  const own = findings.filter((found) => isOwn(found, subject));
+  const background = findings.filter((found) => isBackground(found, subject));
+  const below = findings.filter((found) => !own.includes(found) && !background.includes(found));
+  const [worst, ...rest] = background;
+  const last =
+    worst === undefined ? [] : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, rest) }));
+  return nonEmpty([...rowsOf(own), ...rowsOf(below), ...last]);
 }
 
 /** More objects than this share one row if their evidence is the same, as that of a dead node's OSDs is. */
@@ -112,7 +134,7 @@ export function findingRows(findings: readonly Judged[], { subject }: Pick<Exami
     evidenceByObject(members.map(({ finding }) => finding)).map(({ on, evidence }) => ({
       severity,
       id: check.id,
-      what: check.what,
+      what: whatHappenedTo(members.filter(({ finding }) => finding.on.name === on.name)),
       evidence,
       on: on.name === itself ? undefined : titleOf(on),
     })),
@@ -121,17 +143,41 @@ export function findingRows(findings: readonly Judged[], { subject }: Pick<Exami
 }
 
 /** Names the findings that have no row in the text. */
-export function infoNotes({ findings }: Examined): readonly string[] {
-  const titles = unique(findings.filter((found) => !isNotable(found)).map(({ check }) => check.what));
+export function infoNotes({ findings, subject }: Examined): readonly string[] {
+  const titles = unique(findings.filter((found) => !isNotable(found) && !isBackground(found, subject)).map(whatHappened));
   return titles.length === 0 ? [] : [`Minor findings: ${titles.join('; ')}.`];
 }
 
-/** For a first line, longest first: `critical: ZFS pool not healthy on pve1 tank (DEGRADED)`. */
-export function findingClauses(found: Judged | undefined, { subject }: Examined): readonly string[] {
+/** For a first line, longest first: `Storage fast is running out of space: 99% of 96 GiB`. */
+export function findingClauses(found: Judged | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (found === undefined) return [];
-  const { severity, check, finding } = found;
-  const title = `${severity}: ${isOwn(found, subject) ? '' : `${titleOf(finding.on)}: `}${check.what}`;
-  return [`${title} (${finding.evidence})`, title];
+  const { on, evidence } = found.finding;
+  const isItself =
+    subject.guest === undefined ? subject.isNode && on.name === subject.needs.node : on.vmid === subject.guest.vmid;
+  const title = isItself ? (headlineOf(found, titleOf(on)) ?? whatHappened(found)) : sentenceOf([found]);
+  return [`${title}: ${evidence}`, title];
+}
+
+/** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
+export function otherProblems({ findings, subject }: Findings, said: readonly (Judged | undefined)[]): readonly string[] {
+  const problems = findings.filter((found) => found.severity !== 'info' && !said.includes(found));
+  const worstOf = (lead: string, [worst, ...rest]: readonly Judged[]): readonly string[] => {
+    const more = rest.length === 0 ? '' : `, and ${counted(rest.length, 'more finding')}`;
+    return findingClauses(worst, { subject })
+      .slice(-1)
+      .map((clause) => `${lead}: ${clause}${more}`);
+  };
+  const own = problems.filter((found) => isOwn(found, subject));
+  const below = problems.filter((found) => !own.includes(found));
+  const nearestFirst = unique([...below.filter(hinders), ...below.filter((found) => !isBackground(found, subject)), ...below]);
+  const isOneThing = subject.guest !== undefined || subject.isNode === true;
+  return [...worstOf('also', own), ...worstOf(isOneThing ? 'among its dependencies' : 'also', nearestFirst)];
+}
+
+/** For a subject on which the checks have run, and that has no problem of its own. */
+export function allClear({ findings }: Findings, gaps: Gaps): string {
+  const problems = findings.some(({ severity }) => severity !== 'info') ? 'problems of its own' : 'problems';
+  return `no ${problems} found${hasNews(gaps) ? ' in what could be read' : ''}`;
 }
 
 /**

@@ -33,7 +33,7 @@ import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
@@ -225,9 +225,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
     };
   }
   if (scope === 'node') {
-    if (args.node === undefined)
-      throw new ApiError('bad-argument', 'Which node? Give node=.', { hint: see('list_nodes', 'shows the node names.') });
-    const target = requireOnlineNode(await readInventory(call), args.node);
+    const target = requireOnlineNode(await readInventory(call), await resolveNodeName(call, args.node));
     return { level: { scope, node: target }, label: `node ${target}`, notes: unused(scope, args, ['vmid', 'name', 'vnet']) };
   }
   const { guest: found, inventory, notes } = await resolveGuest(call, args);

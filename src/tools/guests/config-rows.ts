@@ -2,6 +2,7 @@
 
 import type { Cell } from '../../answer/spec.ts';
 import { bool, int, number, text } from '../../answer/spec.ts';
+import { counted, formatBytes, sum } from '../../answer/units.ts';
 import { propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
 import { defaultController, defaultCpuType, defaultsOf } from '../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
@@ -119,4 +120,14 @@ export function pendingRow(change: PendingChange, applies: string) {
 /** Adds the unit to memory sizes, which the configuration gives as a bare number of MiB. */
 function withUnit(key: string, value: string | undefined): string | undefined {
   return value !== undefined && /^(?:memory|balloon|swap)$/.test(key) && /^\d+$/.test(value) ? `${value} MiB` : value;
+}
+
+/** Volume kinds that appear in the disk list but don't count as disks. */
+const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
+
+export function describeDisks(config: GuestConfig): string {
+  const disks = config.disks.filter(({ kind }) => !NO_DISKS.has(kind));
+  const sizes = disks.flatMap(({ size }) => size ?? []);
+  const isSized = sizes.length > 0 && sizes.length === disks.length;
+  return `${counted(disks.length, 'disk')}${isSized ? ` (${formatBytes(sum(sizes))})` : ''}`;
 }

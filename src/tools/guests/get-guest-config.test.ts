@@ -13,7 +13,7 @@ describe('get_guest_config', () => {
   test("shows a VM's values with pending changes applied, and lists those changes", async () => {
     const { text, isError } = await h.call('get_guest_config', { vmid: 100 });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1: ');
+    expect(text.split('\n')[0]).toContain('web-01 (VM 100) on pve1 has 8 CPUs, 8 GiB of memory');
     expect(recordOf(text, 'config')).toMatchObject({
       cpus: '8',
       memory: '8 GiB',
@@ -31,7 +31,7 @@ describe('get_guest_config', () => {
     ]);
     // Two of the changes also appear in the list of pending cloud-init changes, and must not be counted twice.
     const pending = tableOf(text, 'pending');
-    expect(text.split('\n')[0]).toMatch(new RegExp(`; ${pending.length} pending changes \\(shown as if applied\\)$`));
+    expect(text.split('\n')[1]).toContain(`The values shown include ${pending.length} pending changes`);
     expect(pending.find((p) => p['key'] === 'searchdomain')).toMatchObject({
       applies: 'at next start, when the cloud-init image is regenerated',
     });
@@ -52,7 +52,7 @@ describe('get_guest_config', () => {
 
   test('a snapshot is read through an endpoint that hides its secrets', async () => {
     const { text } = await h.call('get_guest_config', { vmid: 101, snapshot: 'pre-pg17' });
-    expect(text.split('\n')[0]).toContain('as of snapshot "pre-pg17"');
+    expect(text.split('\n')[0]).toContain('In snapshot "pre-pg17"');
     expect(recordOf(text, 'config')).toMatchObject({ cpus: '8', memory: '32 GiB' });
     expect(recordOf(text, 'other')).toMatchObject({ cipassword: '[redacted]' });
     expect(h.demo.requests.some((r) => /\/snapshot\/[^/]+\/config/.test(r.path))).toBe(false);
@@ -76,7 +76,7 @@ describe('get_guest_config', () => {
 
   test('an empty configuration shows the defaults and marks them as not set', async () => {
     const { text } = await h.call('get_guest_config', { vmid: 105 });
-    expect(text).toContain('VM 105 on pve1: 0 disks');
+    expect(text).toContain('VM 105 on pve1 has 1 CPU, 512 MiB of memory, 0 disks');
     expect(text).toMatch(/^memory: 512 MiB$/m);
     expect(text).toMatch(/^not_set: memory, cores$/m);
   });
@@ -84,7 +84,7 @@ describe('get_guest_config', () => {
   test('explains the API error for a container with environment variables, and shows what is known', async () => {
     const { text, isError } = await h.call('get_guest_config', { vmid: 200 });
     expect(isError).toBe(false);
-    expect(text).toContain("configuration can't be read");
+    expect(text).toMatch(/^The configuration of .* can't be read/);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
     expect(text).toContain('a Proxmox VE bug');
     expect(text).toMatch(/^memory: 1 GiB$/m);

@@ -1,13 +1,12 @@
 import { z } from 'zod';
 import { bool, bytes, entries, int, list, number, prose, record, table, text, time } from '../../answer/spec.ts';
-import { counted, formatBytes } from '../../answer/units.ts';
+import { counted, formatBytes, inSentence } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, problemFrom } from '../../api/reading.ts';
 import { hasExpiredSecureBootKeys } from '../../health/guests/secure-boot.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { inheritedDnsKeys } from '../../pve/guests/config-defaults.ts';
-import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import {
   type ConfigQuery,
@@ -30,11 +29,8 @@ import { see, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
-import { diskRow, isTelling, nicColumns, nicRow, otherEntries, pendingRow, summaryRow } from './config-rows.ts';
+import { describeDisks, diskRow, isTelling, nicColumns, nicRow, otherEntries, pendingRow, summaryRow } from './config-rows.ts';
 import { MAX_NOTES_CHARS, shortNotes } from './short-notes.ts';
-
-/** Volume kinds that appear in the disk list but don't count as disks. */
-const NO_DISKS: ReadonlySet<GuestDisk['kind']> = new Set(['unused', 'cdrom', 'cloud-init', 'state']);
 
 export const getGuestConfig = defineTool({
   name: 'get_guest_config',
@@ -113,7 +109,8 @@ export const getGuestConfig = defineTool({
     const memoryNotes = args.snapshot === undefined && !isMultiGuest ? await readLostMemoryNotes(call, target, config) : [];
     const other = otherEntries(config).filter(([key]) => !isMultiGuest || isTelling(key));
     return {
-      headline: headline(guestTitle(target), config, waiting.length, args),
+      headline: headline(guestTitle(target), config, args.snapshot),
+      subline: pendingText(waiting, args.current === true),
       sections: {
         // The config endpoint omits tags with unexpected characters, so take the tags from the inventory.
         config: summaryRow(config, target.node, args.snapshot === undefined ? target.tags : []),
@@ -215,7 +212,9 @@ async function withoutConfig(call: Call, target: Guest, error: ApiError, notes: 
   const status = await attempt(where, () => readGuestStatus(call, target));
   const refused: Gaps = { problems: [problemFrom(error, where)], coverage: 'partial', hidden: [] };
   return {
-    headline: `${guestTitle(target)}: its configuration can't be read, so only its status is shown`,
+    headline: `The configuration of ${guestTitle(target)} can't be read, so only its status is shown.`,
+    said: refused,
+    asked: refused,
     sections: {
       config: {
         name: status.data?.name ?? target.name,
@@ -244,18 +243,23 @@ function pendingRows(changes: readonly PendingChange[], outdated: readonly Pendi
   return [...rows, ...inImage];
 }
 
-function headline(
-  title: string,
-  { disks, nics }: GuestConfig,
-  pending: number,
-  asked: { readonly snapshot?: string | undefined; readonly current?: boolean | undefined },
-): string {
-  const isCurrent = asked.current === true;
-  const values = isCurrent ? ', current values' : '';
-  const version = asked.snapshot === undefined ? values : `, as of snapshot "${asked.snapshot}"`;
-  const diskCount = disks.filter(({ kind }) => !NO_DISKS.has(kind)).length;
-  const devices = `${counted(diskCount, 'disk')}, ${counted(nics.length, 'network interface')}`;
-  const applied = isCurrent ? '' : ' (shown as if applied)';
-  const changes = pending === 0 ? '' : `; ${counted(pending, 'pending change')}${applied}`;
-  return `${title}${version}: ${devices}${changes}`;
+function headline(title: string, config: GuestConfig, snapshot: string | undefined): string {
+  const { cpus, memory } = summarizeConfig(config);
+  const parts = [
+    ...(cpus === undefined ? [] : [counted(cpus, 'CPU')]),
+    ...(memory === undefined ? [] : [`${formatBytes(memory)} of memory`]),
+    describeDisks(config),
+    counted(config.nics.length, 'network interface'),
+  ];
+  return `${snapshot === undefined ? '' : `In snapshot "${snapshot}", `}${title} has ${inSentence(parts)}.`;
+}
+
+function pendingText(changes: readonly { readonly key: string }[], isCurrent: boolean): string | undefined {
+  if (changes.length === 0) return undefined;
+  const keys = inSentence(
+    changes.map(({ key }) => key),
+    'and',
+    4,
+  );
+  return `The values shown ${isCurrent ? 'leave out' : 'include'} ${counted(changes.length, 'pending change')}: ${keys}.`;
 }

@@ -20,7 +20,7 @@ describe('get_guest_network', () => {
     ]);
     // net1 won't be removed until the next start, so it is still listed.
     expect(tableOf(text, 'nics').map((n) => n['nic'])).toEqual(['net0', 'net1']);
-    expect(text).toContain('3 loopback and link-local addresses omitted');
+    expect(text).toMatch(/^web-01 .* has the IP addresses 192\.0\.2\.10\/24, /);
     // Two of them show that no backup is using the agent.
     expect(stats.requests).toBeLessThanOrEqual(5);
   });
@@ -48,7 +48,7 @@ describe('get_guest_network', () => {
 
   test('does not report missing addresses for a guest with no interfaces', async () => {
     const { text } = await h.call('get_guest_network', { vmid: 103 });
-    expect(text.split('\n')[0]).toMatch(/: no network interface configured$/);
+    expect(text.split('\n')[0]).toMatch(/has no network interface configured\.$/);
     expect(text).not.toContain('Coverage:');
   });
 

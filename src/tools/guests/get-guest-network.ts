@@ -1,12 +1,12 @@
 import { table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { inSentence } from '../../answer/units.ts';
 import { cloudInitNotes } from '../../pve/guests/read-cloud-init.ts';
 import { type GuestNetwork, networkNotes, readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { guestTitle } from '../common/guest-text.ts';
+import { guestAndState, guestTitle } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
 import { nicColumns, nicRow } from './config-rows.ts';
 
@@ -34,35 +34,42 @@ export const getGuestNetwork = defineTool({
     requireOnlineNode(inventory, target.node);
     const reading = await readGuestNetwork(call, target);
     const { data: network } = reading;
+    const subject = target.status === 'running' ? guestTitle(target) : `${guestAndState(target)}. It`;
+    const lacksAddress = target.status === 'running' && network.addresses.every(({ source }) => source === 'config');
     return {
-      headline: `${guestTitle(target)}, ${target.status}: ${describeAddresses(network)}`,
+      headline: `${subject} has ${describeAddresses(network)}.`,
+      inShort: network.addresses.length === 0 ? 'without a known IP address' : 'with an IP address',
       sections: { addresses: network.addresses, nics: network.nics.length === 0 ? undefined : network.nics.map(nicRow) },
       gaps: reading,
+      asked: reading,
       notes: [...notes, ...cloudInitNotes(target, network.config), ...networkNotes(network, target)],
       next: isMultiGuest
         ? []
         : [
-            see(
-              'get_guest',
-              `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
-            ),
-            see('get_guest', `vmid=${target.vmid} runs the health checks on it`),
+            ...(lacksAddress ? [see('get_guest', `vmid=${target.vmid} checks its agent, bridges and firewall`)] : []),
             ...sdnSteps(inventory, target.node, network.nics),
           ],
     };
   },
 });
 
-/**
- * Summarises the addresses, e.g. `3 IP addresses reported by the agent, 1 more in its configuration`. Never claims that a guest has no
- * addresses just because it couldn't be queried.
- */
-export function describeAddresses(network: GuestNetwork): string {
-  const live = network.addresses.filter((a) => a.source !== 'config').length;
-  const configured = network.addresses.length - live;
-  if (network.liveSource === undefined) {
-    if (configured > 0) return counted(configured, 'configured IP address', 'configured IP addresses');
-    return network.nicsKnown && network.nics.length === 0 ? 'no network interface configured' : 'no known IP address';
+/** Follows "has". Never claims that a guest has no addresses just because it couldn't be queried. */
+export function describeAddresses({ addresses, nics, nicsKnown, liveSource }: GuestNetwork): string {
+  if (addresses.length === 0) {
+    if (liveSource !== undefined) return `no IP address, according to the ${liveSource}`;
+    return nicsKnown && nics.length === 0 ? 'no network interface configured' : 'no known IP address';
   }
-  return `${counted(live, 'IP address', 'IP addresses')} reported by the ${network.liveSource}${configured === 0 ? '' : `, ${configured} more in its configuration`}`;
+  const live = addresses.filter(({ source }) => source !== 'config');
+  // Those of its inner bridges, such as Docker's, come last.
+  const shown = (live.length > 0 ? live : addresses).toSorted(
+    (a, b) => Number(a.nic === undefined) - Number(b.nic === undefined),
+  );
+  const list = inSentence(
+    shown.map(({ address }) => address),
+    'and',
+    2,
+  );
+  const named = `the IP ${shown.length === 1 ? 'address' : 'addresses'} ${list}`;
+  if (live.length > 0) return named;
+  return `${named} in its configuration${liveSource === undefined ? '' : ', but reports none'}`;
 }

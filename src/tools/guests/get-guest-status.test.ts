@@ -14,7 +14,7 @@ describe('get_guest_status', () => {
 
   test('compares several guests in one table; get_guest_network and get_guest_config also accept several guests', async () => {
     const { text } = await h.call('get_guest_status', { vmid: '100, 203' });
-    expect(text).toMatch(/^web-01 \(VM 100\) on pve1: running/m);
+    expect(text).toMatch(/^web-01 \(VM 100\) on pve1 is running/m);
     expect(tableOf(text, 'status_by_guest').map((r) => [r['vmid'], r['disk']])).toEqual([
       ['100', ''],
       ['203', '94%'],
@@ -35,7 +35,10 @@ describe('get_guest_status', () => {
     expect(json).toContain(String(guest?.maxmem));
     expect(text).toContain('running');
     const plain = (await h.call('get_guest_status', { vmid: 100 })).text;
-    expect(plain.split('\n')[0]).toBe('web-01 (VM 100) on pve1: running; 6 pending changes');
+    expect(plain.split('\n').slice(0, 2)).toEqual([
+      expect.stringMatching(/^web-01 \(VM 100\) on pve1 is running\. It has been up for 12 d/),
+      'It has 6 pending changes.',
+    ]);
     expect(lineOf(plain, 'pending_changes')).toBe([...(guest?.detail.changes.keys() ?? [])].sort().join(', '));
     expect(lineOf(plain, 'mem_reported_by')).toContain('balloon driver');
     expect(lineOf(plain, 'ha')).toBe('started');
@@ -51,13 +54,13 @@ describe('get_guest_status', () => {
   });
 
   test.each([
-    [102, 'prelaunch'],
+    [102, 'paused before its boot (prelaunch)'],
     [125, 'suspended (its own system went to sleep; resuming wakes it)'],
-    [107, 'stopped, locked (suspended)'],
-    [103, 'stopped, template'],
+    [107, 'stopped and locked (suspended)'],
+    [103, 'a template'],
   ])('guest %i is %s', async (vmid, state) => {
     expect((await h.call('get_guest_status', { vmid })).text.split('\n')[0]).toMatch(
-      new RegExp(`: ${state.replace(/[()]/g, '\\$&')}$`),
+      new RegExp(` is ${state.replace(/[()]/g, '\\$&')}\\.$`),
     );
   });
 
@@ -71,7 +74,7 @@ describe('get_guest_status', () => {
     const before = h.demo.requests.length;
     const { text, isError } = await h.call('get_guest_status', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text).toContain('state unknown (pve3 is offline)');
+    expect(text).toContain('is unknown, because pve3 is offline');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(lineOf(text, 'ha')).toBe('fence');
     expect(h.demo.requests.slice(before).some((r) => r.path.startsWith('/nodes/pve3'))).toBe(false);
@@ -91,7 +94,7 @@ describe('get_guest_status', () => {
 
   test("reports that a container's pending changes can't be read", async () => {
     const { text } = await h.call('get_guest_status', { vmid: 200 });
-    expect(text).toContain('Hidden: pending changes: needs VM.Config.Options on /vms/200');
+    expect(text).toMatch(/^Not checked: .*pending changes/m);
   });
 
   test('returns an error for hidden guests and invalid arguments', async () => {

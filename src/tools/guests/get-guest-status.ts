@@ -1,5 +1,5 @@
 import { bool, bytes, deprecated, duration, int, list, number, percent, record, text } from '../../answer/spec.ts';
-import { counted, formatDuration, shareOf } from '../../answer/units.ts';
+import { counted, formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { silenceOf } from '../../health/guests/signs-of-life.ts';
 import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../pve/guests/guest-memory.ts';
@@ -7,14 +7,15 @@ import { ageOfCache, withLiveGuests, withLiveStatus } from '../../pve/guests/liv
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
-import { isFrozen } from '../../pve/inventory/guest-state.ts';
+import { isFrozen, statusOf } from '../../pve/inventory/guest-state.ts';
 import { readAhead } from '../../pve/inventory/read-ahead.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { cpuNotes, guestTitle, stateInWords } from '../common/guest-text.ts';
+import { asSentences, firstLine, only } from '../common/first-line.ts';
+import { cpuNotes, guestAndState, onOfflineNode } from '../common/guest-text.ts';
 import { guest } from '../common/params.ts';
 
 const LEFT_OUT_OF_SEVERAL = 'Ask for one guest to see its traffic, disk I/O, swap, balloon and versions.';
@@ -75,10 +76,13 @@ export const getGuestStatus = defineTool({
     });
     const { guest: target, inventory, notes } = await resolveGuest(call, args);
     if (isOffline(inventory, target.node)) {
+      const offline = offlineGaps(inventory, new Set([target.node]));
       return {
-        headline: `${guestTitle(target)}: state unknown (${target.node} is offline)`,
+        headline: `${onOfflineNode(target)}.`,
+        inShort: 'on an offline node',
+        said: offline,
         sections: { status: inventoryRow(target) },
-        gaps: offlineGaps(inventory, new Set([target.node])),
+        gaps: offline,
         notes: [
           ...notes,
           ...(hasStaleMetrics(target)
@@ -94,7 +98,9 @@ export const getGuestStatus = defineTool({
     const [status, pending] = await readLive(target);
     if (status.data === undefined) {
       return {
-        headline: `${guestTitle(target)}: ${target.status} according to the cluster; its node returned no live status`,
+        headline: `${guestAndState(target)} according to the cluster, but its node returned no live status.`,
+        inShort: 'without a live status',
+        said: status,
         sections: { status: inventoryRow(target) },
         gaps: mergeGaps(status, pending),
         notes,
@@ -107,19 +113,21 @@ export const getGuestStatus = defineTool({
     const isSilent = current.vitals?.isMonitorSilent === true;
     const silence = silenceOf(current, inventory.clockAhead);
     const isStill = silence?.isFromBoot === false && (silence.areDisksStill || silence.areDisksLongIdle);
-    const state = [
-      describeState(current),
+    const [first, ...rest] = [
       ...(isSilent
         ? [`QEMU didn't answer its monitor${isFrozen(current) ? ' and uses no CPU' : ''}, so its state is unconfirmed`]
         : []),
       ...(isStill ? [`its balloon driver last reported ${formatDuration(silence.seconds)} ago, and its disks are idle`] : []),
       describeBalloon(status.data),
+      isMultiGuest ? undefined : usageText(status.data, current),
       ...describeHostMemory(current, call.session.health.thresholds),
-      ...(changes.length === 0 ? [] : [counted(changes.length, 'pending change')]),
-    ];
+      ...(changes.length === 0 ? [] : [`it has ${counted(changes.length, 'pending change')}`]),
+    ].flatMap(only);
     const isDown = (current.status !== 'running' || isSilent || isStill) && !current.template;
     return {
-      headline: `${guestTitle(current)}: ${state.filter(Boolean).join('; ')}`,
+      headline: firstLine(guestAndState(current), [only(first)]).headline,
+      subline: asSentences(rest),
+      inShort: isSilent || isStill ? 'possibly hung' : statusOf(current),
       sections: {
         status: {
           ...(isMultiGuest ? shortRow : statusRow)(status.data, current),
@@ -155,8 +163,11 @@ function hasStaleMetrics(guest: Guest): boolean {
   return guest.maxMem !== undefined;
 }
 
-function describeState({ status, template, lock }: Guest): string {
-  return `${stateInWords(status)}${template ? ', template' : ''}${lock === undefined ? '' : `, locked (${lock})`}`;
+function usageText(live: GuestStatus, { status, cpu }: Guest): string | undefined {
+  const memory = memoryShare(live);
+  if (status !== 'running' || live.uptime === undefined || memory === undefined) return undefined;
+  const ofCpus = cpu === undefined ? '' : `${wholePercent(cpu)} of its CPUs and `;
+  return `it has been up for ${formatDuration(live.uptime)}, and uses ${ofCpus}${wholePercent(memory)} of its memory`;
 }
 
 /** Picks the values that are useful for comparing guests. */

@@ -4,7 +4,6 @@ import { callAs, type Harness, openHarness } from '../../../test/support/harness
 import { headlineOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { openTasks } from '../../pve/tasks/read-guest-tasks.ts';
 import { parseTasks } from '../../pve/tasks/read-tasks.ts';
-import { FIRST_LINE_CHARS } from '../common/first-line.ts';
 
 const NO_SNAPSHOTS = 'no snapshots';
 
@@ -26,7 +25,7 @@ describe('get_guest', () => {
       // Nearly all of the demo's guests rest on something that is broken, so the others' configurations are read too.
       expect(stats.requests, `requests for ${vmid}`).toBeLessThanOrEqual(70 + guests.size);
       expect(text.length, `characters for ${vmid}`).toBeLessThanOrEqual(6_000);
-      expect(headlineOf(text).length, `first line of ${vmid}`).toBeLessThanOrEqual(FIRST_LINE_CHARS);
+      expect(headlineOf(text).length, `first line of ${vmid}`).toBeLessThanOrEqual(240);
       expect(headlineOf(text)).not.toMatch(/…$/);
       for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
     }
@@ -35,10 +34,10 @@ describe('get_guest', () => {
   test('several guests get a line and a row each, and an unknown one does not affect the others', async () => {
     const { text, isError } = await h.call('get_guest', { vmid: [203, '106', 999] });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toBe('2 of 3 guests');
-    expect(text).toMatch(/^pihole \(CT 203\) on pve1: running; /m);
+    expect(text.split('\n')[0]).toContain('2 of 3 guests: 1 running with a problem (203) and 1 stopped with a problem (106).');
+    expect(text).toMatch(/^pihole \(CT 203\) on pve1 is running\. /m);
     expect(tableOf(text, 'guest_details')[0]?.['addresses']).toContain('10.20.0.53/24');
-    expect(text).toMatch(/^broken \(VM 106\) on pve1: stopped/m);
+    expect(text).toMatch(/^broken \(VM 106\) on pve1 is stopped/m);
     expect(tableOf(text, 'guest_details').map((row) => [row['vmid'], row['root_disk']])).toEqual([
       ['203', '94%'],
       ['106', ''],
@@ -54,16 +53,16 @@ describe('get_guest', () => {
 
   test("explains in the first line why a guest can't start", async () => {
     const first = async (harness: Harness, vmid: number) => (await harness.call('get_guest', { vmid })).text.split('\n')[0];
-    expect(await first(h, 106)).toContain("stopped; CAN'T START: scsi0 is on nosuchstore, which is not defined");
-    expect(await first(h, 110)).toContain("stopped; CAN'T START: locked (backup)");
+    expect(await first(h, 106)).toContain("stopped. It can't start: scsi0 is on nosuchstore, which is not defined");
+    expect(await first(h, 110)).toContain("stopped. It can't start: locked (backup)");
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
-    expect(await first(h, 107)).toMatch(/CAN'T START: .*Could not open: No such file or directory \(last attempt 2 d ago\)$/);
+    expect(await first(h, 107)).toMatch(/It can't start: .*Could not open: No such file or directory \(last attempt 2 d ago\)\./);
     expect(await first(h, 108)).toMatchInlineSnapshot(
-      `"büro-srv-ñ (VM 108) on pve1: stopped; its disk move failed 1.2 d ago: received interrupt"`,
+      `"büro-srv-ñ (VM 108) on pve1 is stopped; its disk move failed 1.2 d ago: received interrupt"`,
     );
-    expect(await first(h, 108)).not.toContain("CAN'T START");
+    expect(await first(h, 108)).not.toContain("It can't start");
     const full = h.as('full');
-    expect(await first(full, 107)).toContain("CAN'T START: scsi0 local:107/vm-107-disk-0.qcow2 does not exist");
+    expect(await first(full, 107)).toContain("It can't start: scsi0 local:107/vm-107-disk-0.qcow2 does not exist");
   });
 
   test('reports a device that another running guest uses, and a missing ISO image', async () => {
@@ -74,7 +73,7 @@ describe('get_guest', () => {
     const { text } = await own.call('get_guest', { vmid: 108 });
     await own.close();
     expect(text.split('\n')[0]).toContain(
-      "CAN'T START: ide2 local:iso/gone.iso does not exist, hostpci0 (01:00) is in use by 101",
+      "It can't start: ide2 local:iso/gone.iso does not exist, hostpci0 (01:00) is in use by 101",
     );
   });
 
@@ -83,9 +82,9 @@ describe('get_guest', () => {
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
     const { text } = await older.call('get_guest', { name: 'web-01' });
-    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage');
+    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. Disk on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1: running; critical: Disk on an unavailable storage (scsi1 is on nas-media, which is not reachable)"`,
+      `"web-01 (VM 100) on pve1 is running; critical: Disk on an unavailable storage (scsi1 is on nas-media, which is not reachable)"`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
       cpus: String(guest?.cpus),
@@ -196,7 +195,7 @@ describe('get_guest', () => {
     const before = older.demo.requests.length;
     const { text, isError } = await older.call('get_guest', { vmid: 130 });
     expect(isError).toBe(false);
-    expect(text.split('\n')[0]).toContain('state unknown (pve3 is offline); critical: HA resource being fenced or recovered');
+    expect(text.split('\n')[0]).toContain('is unknown, because pve3 is offline. HA ');
     expect(tableOf(text, 'backups')).not.toEqual([]);
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(text).toContain('Problem: pve3/local (node-unreachable)');
@@ -209,7 +208,7 @@ describe('get_guest', () => {
   test('the first line says how many storages were not searched for backups', async () => {
     const { text } = await h.call('get_guest', { vmid: 104, sections: ['backups'] });
     expect(text.split('\n')[0]).toMatch(
-      /; newest logged backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/,
+      /\. Its newest logged backup is [\d.]+ \w+ old, on [\w-]+; 2 storages not checked for newer backups/,
     );
   });
 
@@ -226,19 +225,19 @@ describe('get_guest', () => {
     expect(world.storages.some((s) => world.backups(s.storage, 'pve1').some((b) => b.vmid === 102))).toBe(false);
     const { text } = await older.call('get_guest', { vmid: 102 });
     expect(text).toMatch(/^Problem: storage pbs-offsite/m);
-    expect(text).toMatch(/^Coverage: .*backups on other nodes' local storages were not checked/m);
+    expect(text).toMatch(/^Not checked: .*other nodes' local storages/m);
     const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
-    expect(headlineOf(thorough.text)).toMatch(/no backup found on the \d storages checked \(2 other storages couldn't be read\)/);
+    expect(headlineOf(thorough.text)).toMatch(/No backup found on the \d storages checked \(2 other storages couldn't be read\)/);
     expect(thorough.text).toContain('local (pve2)');
     const scoped = await openHarness({ demo: older.demo, role: 'scoped' });
     try {
       for (const vmid of [105, 200]) {
         const short = await scoped.call('get_guest', { vmid });
-        expect(short.text).not.toContain('NO BACKUP');
+        expect(short.text).not.toContain('It has no backup');
         expect(short.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
       }
       const seen = await scoped.call('get_guest', { vmid: 105, sections: ['backups'] });
-      expect(headlineOf(seen.text)).toContain('no backup found on local (pve1) or local (pve2)');
+      expect(headlineOf(seen.text)).toContain('No backup found on local (pve1) or local (pve2)');
       expect(seen.text).toMatch(/^Hidden: storages: needs Datastore\.Audit on \/storage/m);
     } finally {
       await scoped.close();
@@ -254,7 +253,7 @@ describe('get_guest', () => {
       { job: '112-0', target: 'pve2', state: 'failing', failures: '4' },
     ]);
     const failed = await h.call('get_guest', { vmid: 103 });
-    expect(failed.text.split('\n')[0]).toMatch(/; its clone failed [\d.]+ \w+ ago: \S/);
+    expect(failed.text.split('\n')[0]).toMatch(/\. Its clone failed [\d.]+ \w+ ago: \S/);
     expect(tableOf(failed.text, 'notable_tasks')[0]).toMatchObject({
       state: 'failed',
       upid: expect.stringContaining('UPID:pve1:'),
@@ -313,7 +312,7 @@ describe('get_guest', () => {
       for (const line of ['memory: 4 GiB', 'ha: started']) expect(text.split('\n')).toContain(line);
       expect(text).toMatch(/^Problem: .*\(timeout\)/m);
       expect(text).not.toContain(NO_SNAPSHOTS);
-      expect(headlineOf(text)).toContain('on pve1: running');
+      expect(headlineOf(text)).toContain('on pve1 is running');
       expect(tableOf(text, 'backups')).not.toEqual([]);
     } finally {
       off();

@@ -1,7 +1,9 @@
 import { z } from 'zod';
-import { mergeGaps, NOT_ASKED, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
+import { statusOf } from '../../pve/inventory/guest-state.ts';
+import { offlineGaps } from '../../pve/inventory/read-inventory.ts';
 import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guest } from '../common/params.ts';
@@ -44,17 +46,18 @@ export const getGuest = defineTool({
     const { data: review } = reviewed;
     const { data: migration } = moving;
     const gaps = mergeGaps(reviewed, moving);
-    const line = guestHeadline(review, migration, gaps);
-    const notes = [...resolved.notes, ...line.notes];
+    const { said, hasProblem, ...lines } = guestHeadline(review, migration, gaps);
+    const { notes } = resolved;
     const more = new More(target.vmid);
     if (isBrief) {
       const brief = briefSections(review, more);
-      return { headline: line.headline, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
+      const inShort = hasProblem ? `${statusOf(target)} with a problem` : statusOf(target);
+      return { ...lines, inShort, sections: brief, gaps, notes: [...notes, LEFT_OUT_OF_SEVERAL, ...more.notes()] };
     }
     const shown = guestSections(call, review, migration, more);
     const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
     return {
-      headline: line.headline,
+      ...lines,
       subject: {
         kind: 'guest',
         id: String(target.vmid),
@@ -64,16 +67,27 @@ export const getGuest = defineTool({
         condition: conditionOf(review),
       },
       sections: shown,
-      inText: shortenedForText(shown, review, line.said),
+      inText: shortenedForText(shown, review, said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
+      asked: hiddenBy('VM.Config.Options', gaps),
+      said: offlineGaps(inventory, new Set([target.node])),
+      // The sizes of its backups don't bear on how it is doing.
+      aside:
+        sections === undefined && review.details.backups?.best !== undefined
+          ? hiddenBy('Datastore.AllocateSpace', gaps)
+          : undefined,
       notes: [
         ...notes,
         ...(migration === undefined ? [] : migrationNotes(migration)),
-        ...guestNotes(review, line.said, call.session.health.thresholds),
+        ...guestNotes(review, said, call.session.health.thresholds),
         ...more.notes(),
       ],
       next: [...(await readServerSideSteps(call, [...review.failed, ...missedBy])), ...guestNext(review)],
     };
   },
 });
+
+function hiddenBy(privilege: string, gaps: Gaps): Gaps {
+  return { ...NO_GAPS, hidden: deniedAsHidden(gaps).hidden.filter((needs) => needs.privilege === privilege) };
+}

@@ -3,6 +3,7 @@
 import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import type { LineGroup } from '../../logs/digest.ts';
+import { shortenError } from '../../logs/error-line.ts';
 import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../pve/tasks/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
@@ -18,6 +19,7 @@ import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, type LoggedTrouble } from './read-logged-trouble.ts';
 
 const MAX_TASKS = 3;
+const SETTINGS_CHARS = 140;
 
 /** One clause for each event that no section shows. */
 export function guestEvents(review: GuestReview): readonly string[] {
@@ -75,12 +77,18 @@ export function lastChangeSummary(review: GuestReview): string | undefined {
   const isExplained = crash !== undefined || endOfLastRun(review) !== undefined || wentWithFenced;
   const staysOff = wentDownWithNode(lastChange) && details.config !== undefined && !startsByItself(details.config, guest);
   return [
-    crash && `${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
+    crash && `node ${guest.node} went down without a shutdown, and booted ${formatAge(crash.time, nowMs)}; `,
     describeLastChange(lastChange, guest, inventory.readAt, isExplained),
     staysOff && ", and it isn't set to start at boot",
   ]
     .filter(Boolean)
     .join('');
+}
+
+export function settingChangeText({ journal, nowMs }: GuestReview): string | undefined {
+  if (journal?.settingChange === undefined) return undefined;
+  const { time, user, settings } = journal.settingChange;
+  return `its settings were changed ${formatAge(time, nowMs)} by ${user}: ${shortenError(settings, SETTINGS_CHARS)}`;
 }
 
 export function loopText({ loop, nowMs }: GuestReview): string | undefined {

@@ -1,51 +1,84 @@
-/** The first line of get_guest's answer. */
+/** The first two lines of get_guest's answer. */
 
 import type { Subject } from '../../answer/answer.ts';
-import { counted, formatAge, formatDuration } from '../../answer/units.ts';
+import { formatAge, formatDuration } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
-import { rankOf } from '../../findings/severity.ts';
 import { deadVmChecks } from '../../health/guests/dead-vms.ts';
-import { isFault, isOwn, isPressing } from '../../health/subject/subject.ts';
+import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import { NOTHING_LEFT_OUT } from '../../models/backups/left-out.ts';
 import { observationText } from '../../models/metrics/observation-text.ts';
-import { describeMigration, type Migration } from '../../models/placement/migration.ts';
+import type { Migration } from '../../models/placement/migration.ts';
 import { describeStartObstacles, startObstacles } from '../../models/placement/start-obstacles.ts';
-import { isFailing } from '../../pve/ha/replication-status.ts';
-import { isActive } from '../../pve/inventory/guest-state.ts';
+import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import { isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { wentDownUnasked } from '../../pve/tasks/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { describeBackups } from '../backups/guest-backups-answer.ts';
-import { type Clauses, type FirstLine, firstLine, firstLineOfList, only } from '../common/first-line.ts';
-import { guestTitle, stateInWords } from '../common/guest-text.ts';
-import { findingClauses, isNotable } from '../common/show-findings.ts';
-import { describeAddresses } from './get-guest-network.ts';
+import { asSentences, type Clauses, firstLine, only } from '../common/first-line.ts';
+import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
+import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
-import { endOfLastRun, lastChangeText, loopText } from './guest-events.ts';
+import { endOfLastRun, lastChangeText, loopText, settingChangeText } from './guest-events.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
-import { describeSnapshots } from './list-snapshots.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-trouble.ts';
+import { sectionSummaries } from './section-summaries.ts';
 
 const QUOTED_CHARS = 140;
-/** A name can be as long as a host's. */
-const NAME_CHARS = 63;
+/** A name can be far longer than a line. */
+const NAME_CHARS = 40;
 
-export function guestHeadline(review: GuestReview, migration: Migration | undefined, gaps: Gaps): FirstLine {
-  const { guest, sections } = review;
-  const title = guestTitle({ ...guest, name: guest.name && shorten(guest.name, NAME_CHARS) });
-  const opening = `${title}: ${stateText(review)}`;
-  if (sections !== undefined) return firstLineOfList(opening, sectionSummaries(review, migration), gaps);
-  return firstLine(opening, inOrderOfImportance(review), gaps);
+interface GuestLines {
+  readonly headline: string;
+  readonly subline: string | undefined;
+  /** The longest wording of each thing that they say. */
+  readonly said: readonly string[];
+  readonly hasProblem?: boolean;
+}
+
+export function guestHeadline(review: GuestReview, migration: Migration | undefined, gaps: Gaps): GuestLines {
+  if (review.sections === undefined) return defaultLines(review, gaps);
+  const troubles = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
+  const said = sectionSummaries(review, migration, troubles);
+  return { headline: firstLine(opening(review), [only(said[0])]).headline, subline: asSentences(said.slice(1)), said };
+}
+
+function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
+  const { guest, examination, figures, details } = review;
+  const trouble = inOrderOfImportance(review).find(({ length }) => length > 0);
+  const isJudged =
+    examination !== undefined && details.live !== undefined && details.config !== undefined && !HALTED.has(guest.status);
+  const verdict = isJudged && trouble === undefined ? allClear(examination, gaps) : undefined;
+  const change = lastChangeText(review);
+  const backups = trouble === undefined ? backupsText(review) : undefined;
+  const state = guest.status === 'running' ? undefined : change;
+  const line = firstLine(opening(review), [trouble ?? [], only(state), only(verdict), only(backups)]);
+  const told = examination?.findings.filter((found) => isToldByState(found, review) || clausesOf(found, review)[0] === line.said);
+  const second = unique([
+    guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
+    settingChangeText(review),
+    verdict,
+    trouble === undefined || review.lastChange?.event !== 'started' ? change : undefined,
+    ...(examination === undefined ? [] : otherProblems(examination, told ?? [])),
+    figures.find(({ isSlight }) => trouble === undefined || isSlight !== true)?.text,
+    backups,
+  ]).filter((clause) => clause !== line.said);
+  return {
+    headline: line.headline,
+    subline: asSentences(second),
+    said: [line.said, ...second].flatMap(only),
+    hasProblem: trouble !== undefined,
+  };
 }
 
 export function conditionOf({ guest, examination, lastChange }: GuestReview): Subject['condition'] {
@@ -55,40 +88,48 @@ export function conditionOf({ guest, examination, lastChange }: GuestReview): Su
   return examination?.findings.some(saysItHangs) === true ? 'not responding' : undefined;
 }
 
-/** Stopped writes and its own trouble come first, then faults in what it rests on, and only then what protects it. */
+/** What explains its state comes first, then its own trouble, what hinders it, and only then what protects it. */
 function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
-  const { guest, isBrief, examination, figures, history, journal } = review;
-  const findings = examination?.findings ?? [];
-  const finding = (found: Judged | undefined): Clauses => {
-    const clauses = examination === undefined ? [] : findingClauses(found, examination);
-    // The evidence of several guests' findings stands in their table.
-    return isBrief ? clauses.slice(-1) : clauses;
-  };
-  const own = findings.filter((found) => examination !== undefined && isOwn(found, examination.subject));
-  const below = findings.filter((found) => isNotable(found) && !own.includes(found)).length;
+  const { examination, figures, history, journal } = review;
+  const finding = (found: Judged | undefined): Clauses => clausesOf(found, review);
+  const allOwn = examination?.findings.filter((found) => isOwn(found, examination.subject)) ?? [];
+  const own = allOwn.filter((found) => !isToldByState(found, review));
+  const causes = allOwn.filter((found) => !own.includes(found)).flatMap((found) => found.causes);
   const severe = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
   const ongoing = severe.find(({ observation }) => observation.isOngoing);
   return [
     startClauses(review),
     endClauses(review),
-    writeStopClauses(review, finding(worstFault(review))),
-    own.some(isFault) ? finding(worstFault(review)) : [],
+    writeStopClauses(review),
+    finding(examination?.findings.find((found) => causes.some((cause) => cause.finding === found.finding))),
+    finding(own.find(isFault)),
     only(loopText(review)),
     downClauses(review),
     ...taskClauses(review),
-    finding(worstFault(review)),
+    finding(hindrance(review)),
     only(figures.find(({ isSlight }) => isSlight !== true)?.text),
     only(ongoing && observationText(ongoing.observation)),
-    quoting('in the journal', journal?.own.find(isSymptom)),
+    quoting('its node logged', journal?.own.find(isSymptom)),
     finding(own.find(({ check }) => check.bearsOnRunning)),
-    only(figures[0]?.text),
     finding(own.find(isNotable)),
-    guest.status === 'running' ? [] : only(lastChangeText(review)),
-    only(severe[0] && observationText(severe[0].observation)),
-    only(below === 0 ? undefined : `${counted(below, 'finding')} about what it rests on`),
-    only(lastChangeText(review)),
-    examination?.isWrong === true ? [] : only(backupsText(review)),
+    only(figures.find(({ symptom }) => symptom !== 'clock')?.text),
+    quoting('its node logged', journal?.below.find(isSymptom)),
+    only(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
   ];
+}
+
+function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestReview): Clauses {
+  // The opening says that it is not responding.
+  if (found !== undefined && deadVmChecks.some(({ id }) => id === found.check.id)) return [found.finding.evidence];
+  const clauses = examination === undefined ? [] : findingClauses(found, examination);
+  // The evidence of several guests' findings stands in their table.
+  return isBrief ? clauses.slice(-1) : clauses;
+}
+
+/** That a guest is halted, or is down and why, the first line says in its own words. */
+function isToldByState({ check }: Judged, review: GuestReview): boolean {
+  if (check.id === 'PVE-G37') return wentDownUnasked(review.lastChange) || review.start?.failure !== undefined;
+  return check.id === 'PVE-G02';
 }
 
 function startClauses(review: GuestReview): Clauses {
@@ -98,10 +139,9 @@ function startClauses(review: GuestReview): Clauses {
 }
 
 /** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
-function writeStopClauses({ guest, examination }: GuestReview, cause: Clauses): Clauses {
+function writeStopClauses({ guest, examination }: GuestReview): Clauses {
   const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined && writeStop.extent !== 'maybe');
-  if (stopped === undefined || !isActive(guest)) return [];
-  return cause.flatMap((clause) => [`storage ${stopped.name} is ${stopped.figures}; ${clause}`, clause]);
+  return stopped === undefined || !isActive(guest) ? [] : [`its storage, ${stopped.name}, is ${stopped.figures}`];
 }
 
 /** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */
@@ -114,12 +154,16 @@ function downClauses(review: GuestReview): Clauses {
   return guest.status === 'stopped' ? only(lastChangeText(review)) : recoveryClauses(review);
 }
 
-/** The worst fault that it can feel now. Of equally severe ones, its own. */
-export function worstFault({ examination }: GuestReview): Judged | undefined {
-  if (examination === undefined) return undefined;
-  const faults = examination.findings.filter((found) => isPressing(found, examination.subject));
-  const worst = faults.filter(({ severity }) => rankOf(severity) === rankOf(faults[0]?.severity ?? 'info'));
-  return worst.find((found) => isOwn(found, examination.subject)) ?? worst[0];
+/** The worst fault in what it depends on that stops or slows it. A busy node slows only the guests that run. */
+function hindrance({ guest, examination }: GuestReview): Judged | undefined {
+  const faults = examination?.findings.filter((found) => hinders(found) && !isOwn(found, examination.subject));
+  return faults?.find(({ check }) => isActive(guest) || check.bearsOnRunning !== true);
+}
+
+/** Its own worst fault, or else the worst that it feels. */
+export function worstFault(review: GuestReview): Judged | undefined {
+  const { examination } = review;
+  return examination?.findings.find((found) => isFault(found) && isOwn(found, examination.subject)) ?? hindrance(review);
 }
 
 /** What its backups leave out is a finding. */
@@ -127,25 +171,22 @@ export function backupsText({ details: { backups }, nowMs }: GuestReview): strin
   return backups && describeBackups({ ...backups, leftOut: NOTHING_LEFT_OUT }, nowMs);
 }
 
-function stateText(review: GuestReview): string {
-  const { guest, inventory, start } = review;
-  const state =
-    conditionOf(review) === 'not responding' ? 'not responding, although shown as running' : stateInWords(guest.status);
+function opening(review: GuestReview): string {
+  const { inventory, start } = review;
+  const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
+  if (isOffline(inventory, guest.node)) return onOfflineNode(guest);
+  if (conditionOf(review) === 'not responding') return `${guestTitle(guest)} is not responding, although shown as running`;
   // A lock that keeps it from starting is named among those reasons.
   const isLockNamed = start !== undefined && startObstacles(start).some(({ kind }) => kind === 'lock');
-  return [
-    isOffline(inventory, guest.node) ? `state unknown (${guest.node} is offline)` : state,
-    ...(guest.template ? ['template'] : []),
-    ...(guest.lock === undefined || isLockNamed ? [] : [`locked (${guest.lock})`]),
-  ].join(', ');
+  return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);
 }
 
 function endClauses(review: GuestReview): Clauses {
   const end = endOfLastRun(review);
   if (end === undefined) return [];
   const ago = formatAge(end.last, review.nowMs);
-  if (faultTypeOf(end)?.part === 'memory') return [`${review.guest.node} ran out of memory and killed it ${ago}`];
-  return [...quoting(`it crashed ${ago}`, end), `it crashed ${ago}`];
+  if (faultTypeOf(end)?.part === 'memory') return [`node ${review.guest.node} ran out of memory and killed it ${ago}`];
+  return quoting(`it crashed ${ago}`, end);
 }
 
 function quoting(lead: string, group: LineGroup | undefined): Clauses {
@@ -154,7 +195,7 @@ function quoting(lead: string, group: LineGroup | undefined): Clauses {
 
 /** The sections have the whole of what is quoted. */
 function withQuote(lead: string, quote: string): Clauses {
-  return [QUOTED_CHARS, QUOTED_CHARS / 2].map((chars) => `${lead}: ${shortenError(quote, chars)}`);
+  return [`${lead}: ${shortenError(quote, QUOTED_CHARS)}`];
 }
 
 /** A task that is at work on it, the newest failure that still stands, and one that only a log shows. */
@@ -173,23 +214,4 @@ function taskClauses({ guest, open, failed, logged, causes, nowMs }: GuestReview
     ...failures,
     only(serious && describeLogged(serious, nowMs)),
   ];
-}
-
-/** For someone who asked for sections: what those hold. */
-function sectionSummaries(review: GuestReview, migration: Migration | undefined): readonly string[] {
-  const { guest, details, nowMs } = review;
-  const { backups, snapshots, pending, replication = [], network } = details;
-  const failing = replication.filter(isFailing).length;
-  const changes = pending?.changes.length ?? 0;
-  return [
-    strandedClauses(review)[0],
-    migration && describeMigration(migration),
-    ...taskClauses(review).map(([longest]) => longest),
-    failing === 0 ? undefined : `${counted(failing, 'replication job')} failing`,
-    // For a stopped guest, only static addresses are known.
-    network && (isActive(guest) || network.addresses.length > 0) ? describeAddresses(network) : undefined,
-    backups && describeBackups(backups, nowMs),
-    snapshots && describeSnapshots(snapshots, nowMs),
-    changes === 0 ? undefined : counted(changes, 'pending change'),
-  ].filter((part) => part !== undefined);
 }

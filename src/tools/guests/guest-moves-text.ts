@@ -24,7 +24,7 @@ export function recoveryClauses({ recovered, nowMs }: GuestReview): Clauses {
   const when = formatAge(fencing.time, nowMs);
   const outcome =
     start !== undefined && hasSucceeded(start) ? `HA restarted it on ${recovery.to}` : `HA moved it to ${recovery.to}`;
-  return [`${fencingText(fencing, when)}; ${outcome}`, `it went down with ${fencing.node} ${when}; ${outcome}`];
+  return [`${fencingText(fencing, when)}. ${outcome}`];
 }
 
 /** Only a migration takes local disks along. HA's recovery, like a move by hand, takes just the configuration. */
@@ -56,7 +56,7 @@ export function strandedClauses(review: GuestReview): Clauses {
   const { node, volumes } = strandedOf(review) ?? {};
   if (node === undefined) return [];
   const moved = review.recovered === undefined ? 'it came here' : `when ${node} was lost, HA moved it here`;
-  return [volumes, 'they'].map((what) => `CAN'T START: ${moved} without its local disks; ${what} should still be on ${node}`);
+  return [`it can't start: ${moved} without its local disks; ${volumes} should still be on ${node}`];
 }
 
 /** One clause for each. */

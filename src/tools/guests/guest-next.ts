@@ -1,5 +1,6 @@
 /** The next steps of get_guest's answer. */
 
+import { isBackground } from '../../health/subject/subject.ts';
 import { historyNext } from '../../models/metrics/read-recent-history.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
 import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/node-lines.ts';
@@ -9,7 +10,7 @@ import { DAY, HOUR } from '../../util/time/durations.ts';
 import { widened } from '../../util/time/period.ts';
 import { asClause, see, toolOf, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/facts-step.ts';
-import { findingSteps, isNotable, stepToAdvice, stepToFacts } from '../common/show-findings.ts';
+import { findingSteps, isNotable, stepToAdvice, stepToFacts, urgentFault } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { timeArguments } from '../metrics/metrics-period.ts';
 import { isOffline, offlineNodeHint } from './get-guest-status.ts';
@@ -26,13 +27,18 @@ export function guestNext(review: GuestReview): readonly Words[] {
   if (isOffline(inventory, guest.node)) return [asClause(offlineNodeHint(guest))];
   if (examination === undefined) return taskStep(review).map(asClause);
   const shown = journal === undefined ? [] : [...journal.own, ...journal.below, ...journal.ofBoot, ...journal.nearby];
-  const fault = worstFault(review);
-  const ofFinding = findingSteps(fault ?? examination.findings.find(isNotable), 'get_guest').slice(0, 1);
+  const near = examination.findings.filter((found) => !isBackground(found, examination.subject));
+  const fault = worstFault(review) ?? urgentFault(examination);
+  const ofFinding = findingSteps(fault ?? near.find(isNotable), 'get_guest').slice(0, 1);
   const ofJournal = unquotedStep(guest.node, shown);
-  if (!examination.isWrong)
-    return [...fencingStep(review), ...ofFinding, ...ofJournal, ...backupStep(review), ...costlyChecksSteps(review)].map(
-      asClause,
-    );
+  if (examination.symptoms.every((symptom) => symptom === 'clock'))
+    return [
+      ...fencingStep(review),
+      ...ofFinding,
+      ...ofJournal,
+      ...backupStep(review),
+      ...optionalSteps(examination.findings),
+    ].map(asClause);
   const steps = [
     ...(isOldFencing(review) ? [] : fencingStep(review)),
     ...downStep(review),
@@ -43,7 +49,9 @@ export function guestNext(review: GuestReview): readonly Words[] {
     ...ofJournal,
     ...stepToAdvice(fault),
     see('get_incident_timeline', `vmid=${guest.vmid} since=${RECENT / DAY}d shows who changed what.`),
-    ...(examination.symptoms.includes('unexplained') ? [] : costlyChecksSteps(review).slice(0, 1)),
+    ...(examination.symptoms.includes('unexplained')
+      ? []
+      : [see('check_health', `vmid=${guest.vmid} compares it with other guests.`)]),
   ];
   const isFirstForItsTool = (step: Words): boolean => steps.find((other) => toolOf(other) === toolOf(step)) === step;
   const optional = [
@@ -57,13 +65,6 @@ export function guestNext(review: GuestReview): readonly Words[] {
 function historyStep({ guest, history, figures }: GuestReview): readonly Words[] {
   const steps = historyNext([...history.filter(({ isOfHost }) => isOfHost), ...history]);
   return steps.length > 0 || figures.length === 0 ? steps : [see('get_metrics', `vmid=${guest.vmid} shows its history.`)];
-}
-
-function costlyChecksSteps({ guest: { vmid, node } }: GuestReview): readonly Words[] {
-  return [
-    see('check_health', `vmid=${vmid} compares it with other guests.`),
-    see('get_node_status', `node=${node} adds its services.`),
-  ];
 }
 
 function backupStep({ interruption }: GuestReview): readonly Words[] {

@@ -16,15 +16,16 @@ import { infoNotes, isNotable } from '../common/show-findings.ts';
 import { hookStatusMeaning } from '../tasks/hook-status.ts';
 import { guestEvents } from './guest-events.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
+import { wants } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { snapshotBlockers } from './snapshot-blockers.ts';
 
 export const LEFT_OUT_OF_SEVERAL = 'Ask for one guest, or name sections=, to see more.';
 
-/** @param said what the first line says */
+/** @param said what the first lines say */
 export function guestNotes(
   review: GuestReview,
-  said: string | undefined,
+  said: readonly string[],
   thresholds: HealthSettings['thresholds'],
 ): readonly string[] {
   const { guest, details, sections, excerpt, open, journal, examination } = review;
@@ -36,14 +37,14 @@ export function guestNotes(
     ...guestEvents(review),
     hookStatusMeaning(excerpt?.text ?? '', config),
     chronicText(journal?.chronic ?? []),
-    ...describeHostMemory(guest, thresholds),
+    ...(wants(review, 'agent') ? describeHostMemory(guest, thresholds) : []),
     ...(details.backups === undefined ? [] : ownershipClauses(details.backups)),
     snapshotText(review),
   ];
   return [
     ...clauses
       .filter((clause) => clause !== undefined)
-      .filter((clause) => said?.includes(clause) !== true)
+      .filter((clause) => !said.includes(clause))
       .map(asSentence),
     ...replicaNotes(review),
     ...shutdownNotes(open, config),

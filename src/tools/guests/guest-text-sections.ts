@@ -19,8 +19,8 @@ const USUAL_OPTIONS: ReadonlySet<string> = new Set(['arch: amd64', 'numa: 0']);
 /** These lines only repeat the task's status. */
 const STATUS_LINE = /^\d+: TASK (?:ERROR|WARNINGS):/;
 
-/** @param said what the first line says */
-export function shortenedForText(shown: Sections, review: GuestReview, said: string | undefined): TextSections {
+/** @param said what the first lines say */
+export function shortenedForText(shown: Sections, review: GuestReview, said: readonly string[]): TextSections {
   const { examination, excerpt } = review;
   if (examination === undefined) return { last_change: undefined };
   const addsToStatus = excerpt?.text?.split('\n').some((line) => !STATUS_LINE.test(line)) === true;
@@ -35,7 +35,7 @@ export function shortenedForText(shown: Sections, review: GuestReview, said: str
       isQuoted(task.upid) ? { ...task, status: 'see log_excerpt', why: undefined } : task,
     ),
     log_excerpt: addsToStatus ? shown.log_excerpt : undefined,
-    ...(!examination.isWrong && whileHealthy(shown, said !== undefined && said === backupsText(review))),
+    ...(!examination.isWrong && whileHealthy(shown, said.includes(backupsText(review) ?? ''))),
   };
 }
 

@@ -34,7 +34,7 @@ describe('list_snapshots', () => {
 
   test('lists all snapshots, oldest first, with one request per guest, if no guest is given', async () => {
     const { text, stats } = await h.call('list_snapshots');
-    expect(text).toMatch(/^\d+ guests: \d+ snapshots, the oldest 610 d old; 2 UNFINISHED/);
+    expect(text).toMatch(/^\d+ of \d+ guests have \d+ snapshots, the oldest 610 d old, with 2 unfinished/);
     expect(text).toContain('pve3 (node-unreachable)');
     const rows = tableOf(text);
     const made = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').flatMap((g) => g.detail.snapshots);
@@ -67,7 +67,7 @@ describe('list_snapshots', () => {
 
   test('stuck snapshots are reported in the first line', async () => {
     const { text } = await h.call('list_snapshots', { vmid: 109 });
-    expect(text.split('\n')[0]).toContain('2 UNFINISHED ("no-time" in the delete state, "half-done" in the prepare state)');
+    expect(text.split('\n')[0]).toContain('2 unfinished ("no-time" in the delete state, "half-done" in the prepare state)');
     expect(text).toContain('locked (snapshot)');
     expect(tableOf(text).find((r) => r['name'] === 'no-time')?.['time']).toBe('');
   });
@@ -86,7 +86,7 @@ describe('list_snapshots', () => {
   });
 
   test('an offline node, a hidden guest or a failing node is never reported as "no snapshots"', async () => {
-    expect((await callAs(h.demo, 'noacl', 'list_snapshots')).text).toMatch(/^0 visible guests$/m);
+    expect((await callAs(h.demo, 'noacl', 'list_snapshots')).text).toMatch(/^No guest's snapshots were read\./);
     expect(await h.call('list_snapshots', { vmid: 130 })).toMatchObject({ isError: true, errorKind: 'node-unreachable' });
     expect(await callAs(h.demo, 'noacl', 'list_snapshots', { vmid: 100 })).toMatchObject({
       isError: true,

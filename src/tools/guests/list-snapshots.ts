@@ -5,9 +5,11 @@ import type { Call } from '../../pve/api/call.ts';
 import { readableGuests } from '../../pve/guests/config-scan.ts';
 import { readSnapshots, type Snapshot, type SnapshotTree } from '../../pve/guests/read-snapshots.ts';
 import { readByGuest, unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { readAhead } from '../../pve/inventory/read-ahead.ts';
 import { type GuestType, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
@@ -49,7 +51,8 @@ export const listSnapshots = defineTool({
     const unfinished = tree.snapshots.filter((s) => s.state !== undefined);
     const position = new Map(tree.snapshots.map((snapshot, index) => [snapshot.name, index]));
     return {
-      headline: `${guestTitle(target)}: ${describeSnapshots(tree, call.now())}`,
+      headline: `${guestTitle(target)} has ${describeSnapshots(tree, call.now())}.`,
+      inShort: tree.snapshots.length === 0 ? 'without snapshots' : 'with snapshots',
       sections: { snapshots: { rows: tree.snapshots.map(snapshotRow), key: (row) => [position.get(row.name ?? '') ?? 0] } },
       gaps: NO_GAPS,
       notes: [
@@ -89,10 +92,20 @@ async function listAllSnapshots(
   const all = scan.results.flatMap(({ guest: { vmid, name, node }, data }) =>
     data.snapshots.map((snapshot) => ({ ...snapshot, vmid, guest: name, node })),
   );
+  const read = counted(scan.results.length, `${visiblePrefix(visible)}guest`);
   const unread = guests.length - scan.results.length;
-  const ofUnread = all.length === 0 && unread > 0 ? `; the snapshots of ${counted(unread, 'guest')} weren't read` : '';
+  const ofUnread = unread > 0 && scan.results.length > 0 ? ` Those of ${counted(unread, 'guest')} weren't read.` : '';
+  const owners = unique(
+    all.toSorted((a, b) => (a.time ?? 0) - (b.time ?? 0)).map(({ vmid, guest: name }) => labelOf({ vmid, name })),
+  );
+  const none = scan.results.length === 0 ? "No guest's snapshots were read." : `No snapshots found on ${read}.`;
+  const found = `${owners.length} of ${read} ${owners.length === 1 ? 'has' : 'have'} ${describeSnapshots({ snapshots: all }, call.now())}.`;
   return {
-    headline: `${counted(scan.results.length, `${visiblePrefix(visible)}guest`)}${scan.results.length === 0 ? '' : `: ${describeSnapshots({ snapshots: all }, call.now())}`}${ofUnread}`,
+    headline: all.length === 0 ? `${none}${ofUnread}` : found,
+    subline:
+      all.length === 0
+        ? undefined
+        : `${all.length === 1 ? 'It belongs' : 'Oldest first, they belong'} to ${inSentence(owners, 'and', 5)}.`,
     sections: {
       snapshots: {
         // Parent and depth only make sense in the tree of a single guest.
@@ -114,7 +127,7 @@ async function listAllSnapshots(
   };
 }
 
-/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old; 1 UNFINISHED ("half-done" in the prepare state)`. */
+/** Summarises the snapshots, e.g. `3 snapshots, the oldest 52 d old, with 1 unfinished ("half-done" in the prepare state)`. */
 export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: number): string {
   const { snapshots } = tree;
   if (snapshots.length === 0) return 'no snapshots';
@@ -127,7 +140,7 @@ export function describeSnapshots(tree: Pick<SnapshotTree, 'snapshots'>, nowMs: 
   const unfinishedText =
     unfinished.length === 0
       ? ''
-      : `; ${unfinished.length} UNFINISHED (${unfinished.map((s) => `"${s.name}" in the ${s.state} state`).join(', ')})`;
+      : `, with ${unfinished.length} unfinished (${unfinished.map((s) => `"${s.name}" in the ${s.state} state`).join(', ')})`;
   return `${counted(snapshots.length, 'snapshot')}${oldest}${unfinishedText}`;
 }
 

@@ -5,7 +5,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { type GuestQuery, requireNode, requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import type { MetricsTarget } from '../../pve/metrics/read-metrics.ts';
 import { readDisabledStorages } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
@@ -52,7 +52,8 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
     };
   }
   if (query.storage !== undefined) return storageTarget(call, await readInventory(call), query.storage, query.node);
-  if (query.node === undefined) {
+  const inventory = await readInventory(call);
+  if (query.node === undefined && inventory.nodes.length !== 1) {
     throw new ApiError('bad-argument', 'Metrics for what? Give node, vmid, name or storage.', {
       hint: joinWords(
         [
@@ -63,8 +64,7 @@ export async function resolveMetricsTarget(call: Call, query: MetricsQuery): Pro
       ),
     });
   }
-  const inventory = await readInventory(call);
-  const node = requireNode(inventory, query.node);
+  const node = requireNode(inventory, await resolveNodeName(call, query.node));
   return {
     target: { kind: 'node', node },
     words: `node ${node}`,

@@ -3,7 +3,7 @@ import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, linesOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, recordOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
 import { FIRST_PAGE, stubCall } from '../../../test/support/stub-call.ts';
 import { formatBytes } from '../../answer/units.ts';
 import { getNodeStatus } from './get-node-status.ts';
@@ -37,7 +37,7 @@ describe('get_node_status', () => {
       load: node?.loadavg.map(String).join(', '),
       boot: 'efi',
     });
-    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online, up 41 d; /);
+    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online\. Disk worn out/);
   });
 
   test('sections=backup_defaults shows the backup defaults, with nested settings on one line', async () => {
@@ -113,10 +113,11 @@ describe('get_node_status', () => {
     const { text, isError } = await older.call('get_node_status', { node: 'pve3' });
     await older.close();
     expect(isError).toBe(false);
-    expect(text).toMatch(/^Node pve3 is offline: its current state can't be read/);
+    expect(text).toMatch(/^Node pve3 is offline\./);
     const guests = [...worldOf(older.demo).guests.values()].filter((g) => g.node === 'pve3').map((g) => String(g.vmid));
-    expect(text).toContain(
-      `; ${guests.length} guests on it, 1 managed by HA; no backup or replica of guest 230 found on the storages that could be read; guest 131 may have a replica, but no backup was found`,
+    expect(headlineOf(text)).toContain(`It has ${guests.length} guests, 1 managed by HA.`);
+    expect(sublineOf(text)).toBe(
+      'No backup or replica of guest 230 was found on the storages that could be read. Guest 131 may have a replica, but no backup was found.',
     );
     const lost = tableOf(text, 'guests_on_node');
     // Guests with no backup or replica come first.
@@ -177,7 +178,7 @@ describe('get_node_status', () => {
   ] as const)('%s: hidden guests on %s are reported, and never counted as zero', async (role, node, guests) => {
     const { text } = await callAs(h.demo, role, 'get_node_status', { node });
     expect(
-      /^guests: (.*)$|(\d+) visible guests? on it/m
+      /^guests: (.*)$|(\d+) visible guests?,/m
         .exec(text)
         ?.slice(1)
         .find((n) => n !== undefined),
@@ -209,7 +210,7 @@ describe('get_node_status', () => {
     const old = await openHarness({ release: '7.4' });
     const { text } = await old.call('get_node_status', { node: 'pve1', sections: ['status', 'time', 'pressure'] });
     expect(recordOf(text, 'status')['kernel']).toBe('5.15.158-2-pve');
-    expect(text).toContain('Note: Pressure: no samples');
+    expect(text).toContain('It has no pressure samples');
     expect(text).not.toContain('Problem');
     await old.close();
   });
@@ -229,11 +230,11 @@ test('for an offline node, hidden backups and unread replication jobs are not re
   const h = await openHarness({ release: '9.2.11' });
   const pve3 = { node: 'pve3' };
   expect((await h.as('scoped').call('get_node_status', pve3)).text).toContain(
-    'of guest 130 found on the storages that could be read',
+    'of guest 130 was found on the storages that could be read',
   );
   h.demo.faults.add({ kind: 'status-500', match: '/cluster/replication' });
   const { text } = await h.call('get_node_status', pve3);
   expect(text).toContain('131, 230 may have a replica');
-  expect(text).toMatch(/^Hidden: backup size/m);
+  expect(text).toMatch(/^Not checked: .*backup size/m);
   await h.close();
 });

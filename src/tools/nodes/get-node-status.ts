@@ -6,15 +6,16 @@ import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
 import { isReachable } from '../../pve/inventory/node-state.ts';
 import { readInventoryAbout } from '../../pve/inventory/out-of-cluster.ts';
 import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
-import { requireNode } from '../../pve/inventory/resolve.ts';
+import { requireNode, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { hasZfs } from '../../pve/nodes/node-memory.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { asSentence } from '../common/first-line.ts';
 import { node } from '../common/params.ts';
 import { findingSections, infoNotes } from '../common/show-findings.ts';
-import { nodeHeadline, usageText } from './node-headline.ts';
+import { nodeHeadline } from './node-headline.ts';
 import { describeMemoryUse, memoryUse } from './node-memory-use.ts';
 import { nextForNode } from './node-next.ts';
 import { nodeOutput } from './node-output.ts';
@@ -29,6 +30,9 @@ import { describeReboot } from './reboot-headline.ts';
 
 type NodeRecord = NonNullable<SectionsOf<typeof nodeOutput>['status']>;
 
+/** To be quick, the checks leave these out while a node looks healthy. */
+const SKIPPED: Gaps = { ...NO_GAPS, limits: [{ what: 'its disks, updates and firewall' }] };
+
 export const getNodeStatus = defineTool({
   name: 'get_node_status',
   title: 'Node status',
@@ -38,7 +42,7 @@ export const getNodeStatus = defineTool({
   searchHint:
     'host server load io delay iowait laggy slow services daemon kernel version uptime ntp clock swap pressure down dead lost guests reboot restart maintenance evacuate',
   params: {
-    node,
+    node: node.optional(),
     sections: z
       .array(z.enum([...SECTIONS, 'all', 'reboot']))
       .max(14)
@@ -46,29 +50,32 @@ export const getNodeStatus = defineTool({
   },
   output: nodeOutput,
   async run(args, call) {
-    const inventory = await readInventoryAbout(call, args.node);
-    requireNode(inventory, args.node);
-    const known = inventory.nodes.find((n) => n.node === args.node);
-    if (known === undefined || !isReachable(known)) return readOfflineAnswer(call, inventory, args.node, known);
+    const name = await resolveNodeName(call, args.node);
+    const inventory = await readInventoryAbout(call, name);
+    requireNode(inventory, name);
+    const known = inventory.nodes.find((n) => n.node === name);
+    if (known === undefined || !isReachable(known)) return readOfflineAnswer(call, inventory, name, known);
     const wanted = wantedSections(args.sections);
     const wantsStatus = wanted.includes('status');
     const [own, seen, corosync, reboot] = await Promise.all([
-      readNodeSections(call, args.node, wanted),
+      readNodeSections(call, name, wanted),
       wantsStatus ? guestCoverage(call) : NO_GAPS,
-      wantsStatus ? readCorosyncAddresses(call, inventory, args.node) : NOT_ASKED,
-      args.sections?.includes('reboot') === true
-        ? readReboot(call, inventory, args.node, readBootFindings(call, args.node))
-        : NOT_ASKED,
+      wantsStatus ? readCorosyncAddresses(call, inventory, name) : NOT_ASKED,
+      args.sections?.includes('reboot') === true ? readReboot(call, inventory, name, readBootFindings(call, name)) : NOT_ASKED,
     ]);
     const { status, services, clockFault: clock } = own;
     // A node that doesn't even report its status is asked for nothing more.
     const current = status === undefined ? NOT_ASKED : await readNodeState(call, inventory, known, status, own.clock);
     const { data: state } = current;
     const told = mergeGaps(seen, own.gaps, current, corosync, reboot);
-    const gaps = mergeGaps(told, uncheckedGaps(state?.examination.unchecked ?? [], told));
+    const gaps = mergeGaps(
+      told,
+      uncheckedGaps(state?.examination.unchecked ?? [], told),
+      state?.examination.isWrong === false ? SKIPPED : NO_GAPS,
+    );
     const facts = { node: known, inventory, wantsStatus, status, services, clock, state, gaps };
     const verdict = reboot.data && describeReboot(reboot.data);
-    const line = verdict ? { ...verdict, said: undefined, notes: [] } : nodeHeadline(facts, call.now());
+    const lines = verdict ?? nodeHeadline(facts, own.summaries, call.now());
     const found = state && stateSections(state, call.now());
     const record = {
       ...statusRecord(status, known, inventory, seen),
@@ -76,14 +83,14 @@ export const getNodeStatus = defineTool({
       last_boot: state && lastBootText(state.past),
       io_delay: state?.ioDelay,
       // Without the node's reports, its guests would seem to use nothing.
-      mem_used_by: known.reports ? memoryText(args.node, status, state, inventory, seen) : undefined,
+      mem_used_by: known.reports ? memoryText(name, status, state, inventory, seen) : undefined,
     };
     const { time, services_not_running: stopped = [] } = own.sections;
-    const mayBeStandalone = inventory.nodes.length === 1 && stopped.some(({ service }) => service === 'corosync');
+    // corosync runs only in a cluster.
+    const unexpected = stopped.filter(({ service }) => service !== 'corosync' || inventory.nodes.length > 1);
     return {
-      broken: outagesBeside(inventory, args.node, gaps),
-      headline: line.headline,
-      subline: verdict?.subline,
+      broken: outagesBeside(inventory, name, gaps),
+      ...lines,
       sections: {
         ...(reboot.data && rebootSections(reboot.data)),
         ...found?.sections,
@@ -93,20 +100,18 @@ export const getNodeStatus = defineTool({
       },
       inText: {
         ...found?.inText,
-        ...(status && reboot.data === undefined && { status: briefStatus(record, line.said === usageText(facts)) }),
-        services_not_running: nonEmpty(stopped),
+        ...(status && reboot.data === undefined && { status: briefStatus(record) }),
+        services_not_running: nonEmpty(unexpected),
         time: time && { ...time, clock_offset_from_api_node: time.clock_offset_from_api_node || undefined },
       },
       gaps,
       notes: [
-        ...line.notes,
         ...(state === undefined ? [] : pastNotes(state.past, status?.uptime)),
         ...(reboot.data === undefined ? [] : rebootNotes(reboot.data)),
         // The headline is about the reboot then.
-        ...(reboot.data === undefined || clock === undefined ? [] : [`${args.node}: ${clockText(clock)}.`]),
+        ...(reboot.data === undefined || clock === undefined ? [] : [`${name}: ${clockText(clock)}.`]),
         ...(state?.examination.isWrong === true ? infoNotes(state.examination) : []),
-        ...own.notes,
-        ...(mayBeStandalone ? ['corosync runs only in a cluster.'] : []),
+        ...(verdict === undefined ? [] : own.summaries.map(asSentence)),
       ],
       next: nextForNode(facts),
     };
@@ -116,13 +121,9 @@ export const getNodeStatus = defineTool({
 /** From this share on, it matters what a node's used memory consists of. */
 const MUCH_MEMORY = 0.5;
 
-/** Leaves out what the first line says, and what says nothing. */
-function briefStatus(record: NodeRecord, isUsageSaid: boolean): NodeRecord {
-  const { status, responds, uptime, ksm, ...rest } = record;
-  const brief = { ...rest, ksm: ksm || undefined };
-  if (!isUsageSaid) return brief;
-  const usedBy = (record.mem ?? 0) < MUCH_MEMORY ? undefined : record.mem_used_by;
-  return { ...brief, cpu: undefined, mem: undefined, mem_used_by: usedBy };
+/** Leaves out what the first lines say, and what says nothing. */
+function briefStatus({ status, responds, uptime, cpu, mem, ksm, mem_used_by: usedBy, ...rest }: NodeRecord): NodeRecord {
+  return { ...rest, ksm: ksm || undefined, mem_used_by: (mem ?? 0) < MUCH_MEMORY ? undefined : usedBy };
 }
 
 function stateSections({ examination, past, loads, running, waitsForDisks }: NodeState, nowMs: number) {

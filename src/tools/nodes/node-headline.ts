@@ -1,17 +1,19 @@
-/** The first line of get_node_status for a node that is online, or responds although it isn't. */
+/** The first two lines of get_node_status for a node that is online, or responds although it isn't. */
 
-import { formatDuration, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { formatDuration, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
-import { isFault } from '../../health/subject/subject.ts';
+import type { Examined } from '../../health/subject/examine-subject.ts';
+import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
 import { downCoreServices, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { asSentence, type Clauses, type FirstLine, firstLine, only } from '../common/first-line.ts';
-import { findingClauses, urgentFault, worstFinding } from '../common/show-findings.ts';
+import { asSentences, type Clauses, firstLine, only } from '../common/first-line.ts';
+import { allClear, findingClauses, otherProblems } from '../common/show-findings.ts';
 import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
 import { pastClauses } from './read-node-past.ts';
@@ -30,20 +32,23 @@ export interface NodeFacts {
   readonly gaps: Gaps;
 }
 
-export function nodeHeadline(facts: NodeFacts, nowMs: number): FirstLine {
+/** @param summaries of the sections that were asked for by name */
+export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], nowMs: number) {
   const { node, inventory, wantsStatus, services = [], clock, state, gaps } = facts;
   const silence = silenceOf(node);
-  const ofOutsider = node.status === 'online' ? [] : [only(stoppedServices(services))];
+  const ofOutsider = node.status === 'online' ? [] : only(stoppedServices(services));
   const halted = wantsStatus ? haltedGuests(node, inventory) : undefined;
   const ofClock = only(clock && clockText(clock));
   const candidates =
     state === undefined
-      ? [only(silence), ofClock, only(failedServices(services))]
-      : [only(silence), ...inOrderOfImportance(facts, state, [only(halted), ofClock], nowMs)];
-  const line = firstLine(opening(facts), [...ofOutsider, ...candidates], gaps);
-  // No section has these.
-  const unsaid = [silence, halted].flatMap((clause) => (clause === undefined || clause === line.said ? [] : asSentence(clause)));
-  return { ...line, notes: [...line.notes, ...unsaid] };
+      ? [ofClock, only(failedServices(services)), only(summaries[0])]
+      : [...inOrderOfImportance(state, [only(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
+  const { headline, said } = firstLine(opening(facts), [ofOutsider, only(silence), ...candidates]);
+  const { examination } = state ?? {};
+  const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === said);
+  const others = examination === undefined ? [] : otherProblems(examination, [told]);
+  const second = [silence, halted, ...others, ...summaries, usageText(facts)];
+  return { headline, subline: asSentences(second.filter((clause) => clause !== said)) };
 }
 
 function silenceOf({ status, reports }: Node): string | undefined {
@@ -54,56 +59,62 @@ function silenceOf({ status, reports }: Node): string | undefined {
 
 function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
   const lead = `Node ${node.node} is ${stateText(node)}`;
-  if (node.status !== 'online') return lead;
-  if (status !== undefined) return status.uptime === undefined ? lead : `${lead}, up ${formatDuration(status.uptime)}`;
-  if (!wantsStatus) return lead;
+  if (node.status !== 'online' || status !== undefined || !wantsStatus) return lead;
   if (gaps.problems.some(({ kind }) => kind === 'forbidden')) return `${lead}, but this token can't read its status`;
-  return `Node ${node.node}: ${node.status} according to the cluster, but its own status can't be read right now`;
+  return `${lead} according to the cluster, but its own status can't be read right now`;
+}
+
+/** Its own worst finding that is critical or that its guests feel, or else a lost quorum. */
+export function leadingFault({ findings, subject }: Examined): Judged | undefined {
+  const own = findings.find((found) => isOwn(found, subject) && (found.severity === 'critical' || hinders(found)));
+  return own ?? findings.find((found) => found.check.area === 'cluster' && hinders(found));
 }
 
 /** What its guests feel now comes first. */
 function inOrderOfImportance(
-  facts: NodeFacts,
   { examination, past, loads }: NodeState,
   oddities: readonly Clauses[],
   nowMs: number,
 ): readonly Clauses[] {
-  const { findings } = examination;
+  const own = examination.findings.filter((found) => found.severity !== 'info' && isOwn(found, examination.subject));
   return [
-    findingClauses(urgentFault(examination), examination),
+    findingClauses(leadingFault(examination), examination),
     ...oddities,
     ...loads.map((load) => [loadText(load), load.what]),
-    findingClauses(findings.find(isFault), examination),
+    findingClauses(own.find(isFault), examination),
+    findingClauses(examination.findings.find(hinders), examination),
     ...pastClauses(past, nowMs),
-    findingClauses(worstFinding(examination), examination),
-    only(usageText(facts)),
+    findingClauses(own[0], examination),
   ];
 }
 
-export function usageText({ node, status }: NodeFacts): string | undefined {
+function usageText({ node, status }: NodeFacts): string | undefined {
+  if (status?.uptime === undefined) return undefined;
   const shares = {
     CPU: node.cpu,
-    memory: shareOf(status?.memory.used, status?.memory.total),
-    'root disk': shareOf(status?.root.used, status?.root.total),
+    memory: shareOf(status.memory.used, status.memory.total),
+    'root disk': shareOf(status.root.used, status.root.total),
   };
-  const parts = Object.entries(shares).flatMap(([what, share]) => (share === undefined ? [] : `${what} ${wholePercent(share)}`));
-  return parts.join(', ') || undefined;
+  const parts = Object.entries(shares).flatMap(([what, share]) =>
+    share === undefined ? [] : `${what} at ${wholePercent(share)}`,
+  );
+  return `up ${formatDuration(status.uptime)}${parts.length === 0 ? '' : `, with ${inSentence(parts)}`}`;
 }
 
 /** Guests that are neither running nor stopped, and that the counts would hide. */
 function haltedGuests({ node }: Node, { guests }: Inventory): string | undefined {
   const halted = guests.filter((guest) => guest.node === node && HALTED.has(guest.status));
   const named = halted.map((guest) => `${labelOf(guest)} (${guest.status})`);
-  return named.length === 0 ? undefined : `halted: ${shortList(named, 3)}`;
+  return named.length === 0 ? undefined : `halted guests: ${shortList(named, 3)}`;
 }
 
 function stoppedServices(services: readonly Service[]): string | undefined {
   const down = downCoreServices(services, { isClustered: true, usesHa: false });
   const named = down.map((one) => `${one.service} ${serviceVerdict(one) === 'failed' ? 'failed' : 'is stopped'}`);
-  return named.length === 0 ? undefined : shortList(named);
+  return named.length === 0 ? undefined : `service ${shortList(named)}`;
 }
 
 function failedServices(services: readonly Service[]): string | undefined {
   const failed = services.filter((one) => serviceVerdict(one) === 'failed').map(({ service }) => service);
-  return failed.length === 0 ? undefined : `${shortList(failed)} failed`;
+  return failed.length === 0 ? undefined : `service ${shortList(failed)} failed`;
 }

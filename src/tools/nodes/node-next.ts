@@ -6,9 +6,9 @@ import { serviceStep } from '../../pve/inventory/steps.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { asClause, see, type Words } from '../../util/words/phrase.ts';
 import { optionalSteps } from '../common/facts-step.ts';
-import { stepToAdvice, stepToFacts, urgentFault, worstFinding } from '../common/show-findings.ts';
+import { stepToAdvice, stepToFacts, worstFinding } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
-import type { NodeFacts } from './node-headline.ts';
+import { leadingFault, type NodeFacts } from './node-headline.ts';
 import type { NodeState } from './read-node-state.ts';
 
 const MAX_STEPS = 3;
@@ -19,7 +19,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
   if (state === undefined) return [];
   const { examination, past } = state;
   const hasBooted = (status?.uptime ?? DAY) < DAY;
-  const found = urgentFault(examination) ?? worstFinding(examination);
+  const found = leadingFault(examination) ?? worstFinding(examination);
   const steps = [
     ...outsiderSteps(facts),
     ...(hasBooted ? [see('get_incident_timeline', `node=${node} since=24h shows what led up to its boot.`)] : []),
@@ -30,8 +30,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
     ...(hasBooted ? [] : journalStep(node, state)),
     ...stepToAdvice(found),
   ];
-  const ofSkipped = examination.isWrong ? [] : [see('check_health', `node=${node} checks disks, updates and firewall.`)];
-  return [...[...steps, ...ofSkipped].slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
+  return [...steps.slice(0, MAX_STEPS), ...optionalSteps(examination.findings)].map(asClause);
 }
 
 function outsiderSteps({ node, inventory }: NodeFacts): readonly Words[] {

@@ -1,6 +1,6 @@
 /** The records, rows and notes of get_node_status's sections. */
 
-import { formatDuration, isoTime, shareOf } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence, isoTime, shareOf } from '../../answer/units.ts';
 import type { Gaps } from '../../api/reading.ts';
 import type { ClockFault } from '../../health/nodes/clock-fault.ts';
 import { guestCounts } from '../../pve/inventory/guest-state.ts';
@@ -50,11 +50,10 @@ export function serviceRows(services: readonly Service[]) {
     .map((s) => ({ ...s, unit_state: s.unit }));
 }
 
-export function serviceNote(services: readonly Service[]): string {
-  const count = (verdict: string): number => services.filter((s) => serviceVerdict(s) === verdict).length;
-  const absent = services.filter((s) => serviceVerdict(s) === 'absent').map(({ service }) => service);
-  const ofAbsent = absent.length === 0 ? '' : `; not installed: ${absent.join(', ')}`;
-  return `Services: ${count('running')} running, ${count('failed')} failed, ${count('stopped')} stopped${ofAbsent}.`;
+export function servicesText(services: readonly Service[]): string {
+  const running = services.filter((one) => serviceVerdict(one) === 'running').length;
+  const down = serviceRows(services).map(({ service }) => service);
+  return `it runs ${counted(running, 'service')}, ${down.length === 0 ? 'and none is stopped or has failed' : `but not ${inSentence(down, 'or', 4)}`}`;
 }
 
 export function clockRecord(clock: NodeClock) {
@@ -90,11 +89,10 @@ export function packageRows(v: NodeVersions) {
     .map((p) => ({ package: p.name, installed: p.installed, available: p.candidate === p.installed ? undefined : p.candidate }));
 }
 
-export function versionNotes(v: NodeVersions): readonly string[] {
-  if (kernelPending(v.runningKernel, v.newestKernel) !== true) return [];
-  return [
-    `Kernel ${v.newestKernel} is installed, but ${v.runningKernel} is running: reboot the node, unless the kernel is pinned.`,
-  ];
+export function versionClauses({ manager = '(version unknown)', runningKernel, newestKernel }: NodeVersions): readonly string[] {
+  const running = `it runs Proxmox VE ${manager}${runningKernel === undefined ? '' : ` with kernel ${runningKernel}`}`;
+  if (kernelPending(runningKernel, newestKernel) !== true) return [running];
+  return [running, `kernel ${newestKernel} is installed: reboot the node, unless the kernel is pinned`];
 }
 
 export function subscriptionRecord(s: Subscription) {

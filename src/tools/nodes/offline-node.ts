@@ -11,7 +11,7 @@ import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../util/words/phrase.ts';
-import { firstLineOfList } from '../common/first-line.ts';
+import { asSentences, firstLine } from '../common/first-line.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
 
@@ -36,20 +36,19 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   const elsewhere = (gaps: Gaps): Gaps => ({ ...gaps, problems: gaps.problems.filter(({ where }) => where.node !== name) });
   const searched =
     elsewhere(lost).problems.length === 0 && lost.hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
-  const gaps = mergeGaps(offlineGaps(inventory, new Set([name])), seen, elsewhere(lost), elsewhere(history), journal, corosync);
-  const opening = `Node ${name} is ${known ? stateText(known) : 'unknown'}: its current state can't be read`;
-  const parts = [
-    ...(lost.data.length === 0
-      ? []
-      : [`${counted(lost.data.length, `${visiblePrefix(seen)}guest`)} on it, ${managed} managed by HA`]),
-    ...(gone.length === 0 ? [] : [`no backup or ${copy} of ${vmidsOf(gone)} found ${searched}`]),
-    ...(unsure.length === 0 ? [] : [`${vmidsOf(unsure)} may have a replica, but no backup was found`]),
-  ];
-  const { headline, notes } = firstLineOfList(opening, parts, gaps);
+  const offline = offlineGaps(inventory, new Set([name]));
+  const gaps = mergeGaps(offline, seen, elsewhere(lost), elsewhere(history), journal, corosync);
+  const opening = `Node ${name} is ${known ? stateText(known) : 'in an unknown state'}`;
+  const guests = `it has ${counted(lost.data.length, `${visiblePrefix(seen)}guest`)}, ${managed} managed by HA`;
   return {
     broken: outagesBeside(inventory, name, gaps),
-    headline,
-    notes: [...notes, ...lostSourceNotes(jobs, inventory.nodes)],
+    notes: lostSourceNotes(jobs, inventory.nodes),
+    headline: firstLine(opening, [lost.data.length === 0 ? [] : [guests]]).headline,
+    subline: asSentences([
+      gone.length === 0 ? undefined : `no backup or ${copy} of ${vmidsOf(gone)} was found ${searched}`,
+      unsure.length === 0 ? undefined : `${vmidsOf(unsure)} may have a replica, but no backup was found`,
+    ]),
+    said: offline,
     sections: {
       status: { status: known?.status ?? 'unknown', responds: known?.responds },
       corosync: corosync.data,

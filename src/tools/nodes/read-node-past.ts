@@ -78,8 +78,8 @@ export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clau
   const crash = journal?.boots.findLast(({ after }) => after === 'abrupt');
   const error = journal?.lines.find(({ level }) => level === 'error');
   return [
-    only(crash && `booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
-    only(error && `logged ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`),
+    only(crash && `it booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
+    only(error && `it logged an error ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`),
   ];
 }
 

@@ -1,5 +1,6 @@
-/** Reads the sections of get_node_status that take a request or two each, and turns them into records and notes. */
+/** Reads the sections of get_node_status that take a request or two each, and turns them into records and summaries. */
 
+import { formatDuration, inSentence } from '../../answer/units.ts';
 import { attempt, gather, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { clockFault } from '../../health/nodes/clock-fault.ts';
@@ -22,10 +23,10 @@ import {
   clockRecord,
   packageRows,
   pressureRecord,
-  serviceNote,
   serviceRows,
+  servicesText,
   subscriptionRecord,
-  versionNotes,
+  versionClauses,
   versionRecord,
 } from './node-records.ts';
 
@@ -73,11 +74,13 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
     backup: readIf(wants('backup_defaults'), readBackupDefaults),
   });
   const { status, services, clock, versions, subscription, dns, pressure, config, hosts, netstat, backup } = data;
+  const fault = clock && clockFault(clock, (name) => thresholdOf(call.session.health.thresholds, name));
+  const lacksPressure = wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0;
   return {
     status,
     services,
     clock,
-    clockFault: clock && clockFault(clock, (name) => thresholdOf(call.session.health.thresholds, name)),
+    clockFault: fault,
     sections: {
       services_not_running: services && serviceRows(services),
       time: clock && clockRecord(clock),
@@ -92,13 +95,19 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
       netstat,
       backup_defaults: backup && Object.fromEntries(backup),
     },
-    notes: [
-      ...(services === undefined ? [] : [serviceNote(services)]),
-      ...(versions === undefined ? [] : versionNotes(versions)),
-      ...(wants('pressure') && pressure === undefined && (await pressureRead).problems.length === 0
-        ? ['Pressure: no samples on this node. Releases before 9.0 never have any.']
-        : []),
-    ],
+    summaries: [
+      ...(versions === undefined ? [] : versionClauses(versions)),
+      subscription?.status &&
+        (subscription.status === 'notfound' ? 'it has no subscription' : `its subscription is ${subscription.status}`),
+      dns && (dns.servers.length === 0 ? 'it has no name server' : `it resolves names with ${inSentence(dns.servers)}`),
+      // With the status, the checks judge these two.
+      !wants('status') && services && servicesText(services),
+      !wants('status') &&
+        clock?.ahead !== undefined &&
+        fault === undefined &&
+        `its clock is within ${formatDuration(Math.max(1, Math.abs(clock.ahead)))} of this MCP server's`,
+      lacksPressure && 'it has no pressure samples, which only release 9.0 and later record',
+    ].filter((clause) => typeof clause === 'string'),
     gaps,
   };
 }

@@ -78,11 +78,13 @@ export async function readConfiguredDisks(
     .sort((a, b) => (b.size ?? 0) - (a.size ?? 0));
   const withSnapshots = unique(disks.flatMap((row) => (row.snapshot === undefined ? [] : [row.vmid]))).toSorted((a, b) => a - b);
   const read = readCount(scan);
-  const snapshots =
-    withSnapshots.length === 0 ? '' : `; ${counted(withSnapshots.length, 'guest')} with snapshots: ${shortList(withSnapshots)}`;
+  const snapshots = withSnapshots.length === 0 ? '' : `. Guests with snapshots: ${shortList(withSnapshots)}`;
   const filter = [storage === undefined ? 'list=disks' : `storage=${storage}`, ...(home === undefined ? [] : [`node=${home}`])];
   return {
-    summary: read === 0 ? undefined : `in ${counted(read, 'guest configuration')}: ${disksText(disks)}${snapshots}`,
+    summary:
+      read === 0
+        ? undefined
+        : `Going by ${counted(read, 'guest configuration')}, ${storage === undefined ? 'the storages hold' : `${storage} holds`} ${disksText(disks)}${snapshots}.`,
     sections: disks.length === 0 ? {} : { configured_totals: totalsOf(disks, inventory), configured_disks: disks },
     gaps: mergeGaps(
       await guestCoverage(call),

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { openWorkers } from '../../../test/support/node-workers.ts';
-import { headlineOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
 
 describe('list_storage_content', () => {
   let h: Harness;
@@ -31,7 +31,9 @@ describe('list_storage_content', () => {
 
   test('backups of all storages are grouped by guest, flawed ones first', async () => {
     const { text } = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup' });
-    expect(text).toMatch(/^Incomplete listing: (\d+) volumes on 5 storages; 2 of \1 empty or damaged$/m);
+    expect(text).toMatch(
+      /^Found at least (\d+) backups on 5 storages\. Of the \1 that could be checked, 2 are empty or damaged\./,
+    );
     const rows = tableOf(text);
     expect(rows.slice(0, 2).map((r) => [r['vmid'], r['issues']])).toEqual([
       ['200', expect.stringMatching(/^failed verification \(pbs-main, /)],
@@ -41,7 +43,7 @@ describe('list_storage_content', () => {
     expect(text.length).toBeLessThan(3_000);
     // The default token can't see backup sizes, so the answer must not claim that any backup is intact.
     expect((await h.call('list_storage_content', { content: 'backup' })).text).toMatch(
-      /; their size and verification state are hidden$/m,
+      /^.* Their size and verification state are hidden\./,
     );
     const one = await callAs(h.demo, 'logs', 'list_storage_content', { content: 'backup', vmid: 220 });
     expect(tableOf(one.text).map((r) => r['size'])).toContain('161 B');
@@ -67,8 +69,14 @@ describe('list_storage_content', () => {
         .map((b) => b.volid)
         .sort(),
     );
-    expect(text).toMatch(/^Hidden: backup size, verification, encryption and notes: needs .*VM\.Backup on \/vms/m);
+    expect(text).toMatch(/^Not checked: .*backup size/m);
     expect(headlineOf(text)).toMatchInlineSnapshot(`"44 volumes on nas-backup (shared)"`);
+  });
+
+  test('many backups without sizes take one row per guest in the text, under their retention', async () => {
+    const { text } = await h.call('list_storage_content', { storage: 'nas-backup' });
+    expect(tableOf(text)).toHaveLength(new Set(backupsIn('nas-backup', 'pve1').map(({ vmid }) => vmid)).size);
+    expect(sublineOf(text)).toContain('keep-last=3');
   });
 
   test('T5 backups on PBS are reported as hidden, and can be found by guest', async () => {
@@ -82,10 +90,10 @@ describe('list_storage_content', () => {
   });
 
   test.each([{ storage: 'local-lvm' }, { storage: 'pbs-main', content: 'backup' }, { storage: 'local' }])(
-    '%j as auditor: the first line counts visible volumes, as others are hidden',
+    '%j as auditor: the first lines count visible volumes, as others are hidden',
     async (args) => {
       const { text } = await h.call('list_storage_content', args);
-      expect(text).toMatch(/^\d+ visible volumes/);
+      expect(text).toMatch(/^Found (?:no visible volumes|at least) /m);
       expect(text).toContain('Hidden: ');
     },
   );
@@ -105,7 +113,7 @@ describe('list_storage_content', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
-    expect(text).toMatch(/^Incomplete listing: 0 volumes on nas-backup/);
+    expect(text).toMatch(/^Found no readable volumes on nas-backup/);
     expect(text).toContain('Problem: pve1/nas-backup');
   });
 

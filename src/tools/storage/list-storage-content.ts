@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts';
-import { counted, inSentence } from '../../answer/units.ts';
+import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import {
   type Gaps,
@@ -22,8 +22,10 @@ import { hiddenDetails, mayRefuseDryRun } from '../../pve/storage/read-backups.t
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { asSentences, firstLine, only } from '../common/first-line.ts';
 import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
@@ -76,19 +78,18 @@ export const listStorageContent = defineTool({
         : NO_CONFIGURED_DISKS;
     const retention = await readRetentionNote(call, page.after === undefined ? args : {});
     const { volumes } = listing.sections;
-    const summary = disks.summary === undefined ? [] : [disks.summary];
-    // A list of volumes has the same headline on every page, and only the first reads the configurations.
-    const hasPages = volumes !== undefined && 'rows' in volumes && volumes.rows.length > 1;
+    const isListEmpty = volumes !== undefined && 'rows' in volumes && volumes.rows.length === 0;
+    const leadsWithDisks = isListEmpty && disks.sections.configured_disks !== undefined;
+    const [headline = listing.headline, second] = leadsWithDisks
+      ? [disks.summary, listing.headline]
+      : [listing.headline, disks.summary];
     return {
-      headline: [listing.headline, ...(hasPages ? [] : summary)].join('; '),
+      ...listing,
+      headline,
+      subline: asSentences([second, page.after === undefined ? listing.subline : undefined, ...retention.data]),
       sections: { ...listing.sections, ...disks.sections },
       gaps: mergeGaps(listing.gaps, disks.gaps, retention),
-      notes: [
-        ...(listing.notes ?? []),
-        ...retention.data,
-        ...(hasPages ? summary.map((found) => `Found ${found}.`) : []),
-        ...disks.notes,
-      ],
+      notes: [...(listing.notes ?? []), ...disks.notes],
       next: [...(listing.next ?? []), ...disks.next],
     };
   },
@@ -97,10 +98,8 @@ export const listStorageContent = defineTool({
 async function listVolumes(call: Call, args: Filters, page: PageRequest): Promise<Answer<typeof output>> {
   const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
   const all = mergeStorages(inventory, definitions.data);
-  if (args.storage === undefined) {
-    const isFirst = page.limit === undefined && page.fields === undefined && page.after === undefined;
-    return listAllContent(call, { ...args, summed: isFirst && args.vmid === undefined }, inventory, withGaps(all, definitions));
-  }
+  const summed = [page.limit, page.fields, page.after, args.vmid].every((given) => given === undefined);
+  if (args.storage === undefined) return listAllContent(call, { ...args, summed }, inventory, withGaps(all, definitions));
   checkSegment('storage', args.storage);
   const candidates = all.filter((s) => s.storage === args.storage);
   // If there are several candidates, this is a local storage that exists on several nodes, so read it on each one.
@@ -121,12 +120,24 @@ async function listVolumes(call: Call, args: Filters, page: PageRequest): Promis
   const byGuest =
     args.vmid === undefined && !mayRefuseDryRun(await call.release()) ? nextFor(place.storage, reading, inventory) : [];
   const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
+  const where = place.storage.shared ? args.storage : `${args.storage} (${place.node})`;
+  const largest = backupsByGuestNote(reading.data);
+  // Without sizes, a row for each of many backups says little more than their number.
+  const isCondensed =
+    summed &&
+    !isFiltered &&
+    largest.length > 0 &&
+    reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
   return {
-    headline: `${describe(reading)} on ${args.storage}${place.storage.shared ? ' (shared)' : ` (${place.node})`}${orphansClause(orphans)}${doubt === undefined ? '' : `; ${doubt.text}`}`,
+    headline: firstLine(`Found ${describe(reading)} on ${where}${orphansClause(orphans)}`, [only(doubt?.text)]).headline,
+    subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },
+    inText: isCondensed ? { volumes: undefined, backups: backupsByGuest(volumes.rows, call.now() / 1000) } : undefined,
+    asked: reading,
     gaps: mergeGaps(reading, gaps, await detailsOf(call, reading.data)),
-    notes: [...notesFor(place, args), ...backupsByGuestNote(reading.data)],
+    notes: notesFor(place, args),
     next: [
+      ...(isCondensed ? [see('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
       ...(doubt === undefined ? [] : [doubt.next]),
       ...(byGuest.length > 0
         ? byGuest
@@ -157,11 +168,13 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   const headline =
     read === 0 && places > 0
       ? `None of ${counted(places, 'storage')} could be read`
-      : `${describe({ data: volumes, ...all })} on ${args.storage ?? counted(read, 'storage')}`;
+      : `Found ${describe({ data: volumes, ...all })} on ${args.storage ?? counted(read, 'storage')}`;
   const withDetails = mergeGaps(all, await detailsOf(call, volumes));
   if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
     return {
-      headline,
+      headline: `${headline}.`,
+      subline: largestText(volumes),
+      asked: all,
       sections: { kinds: results.flatMap((r) => kindRows(r.storage, r.volumes)) },
       gaps: withDetails,
       next: results
@@ -181,7 +194,9 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
     const judged = volumes.filter((v) => v.backup?.source === 'content').length;
     return {
-      headline: `${headline}; ${judged === 0 ? 'their size and verification state are hidden' : `${flawed} of ${judged} empty or damaged`}`,
+      headline: `${headline}.${judged === 0 ? ' Their size and verification state are hidden.' : ` Of the ${judged} that could be checked, ${flawed || 'none'} ${flawed > 1 ? 'are' : 'is'} empty or damaged.`}`,
+      subline: backupsByGuestNote(volumes)[0],
+      asked: all,
       sections: { backups: rows },
       gaps: mergeGaps(withDetails, owners),
       next: rows
@@ -191,10 +206,12 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
     };
   }
   return {
-    headline: `${headline}${orphansClause(orphans)}`,
+    headline: `${headline}${orphansClause(orphans)}.`,
+    subline: backupsByGuestNote(volumes)[0] ?? largestText(volumes),
+    asked: all,
     sections: { volumes: table },
     gaps: mergeGaps(withDetails, owners),
-    notes: [...emptyNotes(results), ...backupsByGuestNote(volumes)],
+    notes: emptyNotes(results),
     next: toCoverage,
   };
 }
@@ -307,14 +324,32 @@ async function readLocation(
   return { ...listed, data: listed.data.map((volume): Volume => ({ ...volume, backup: marked.get(volume.volid) })) };
 }
 
-/** Counts the volumes, and says that the count is partial if some content is hidden or couldn't be read. */
+const NOUNS: Readonly<Record<string, string>> = {
+  backup: 'backup',
+  images: 'VM disk',
+  rootdir: 'container volume',
+  iso: 'ISO image',
+  vztmpl: 'container template',
+  snippets: 'snippet',
+};
+
+/** Counts the volumes of each kind, with their size if all have one. */
 function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
-  const word = visiblePrefix(gaps);
-  const partly = word === '' && gaps.problems.length > 0 ? 'Incomplete listing: ' : '';
-  const counts = new Map<string, number>();
-  for (const v of volumes) counts.set(v.content, (counts.get(v.content) ?? 0) + 1);
-  const kinds = [...counts].map(([kind, n]) => `${kind}: ${n}`);
-  return `${partly}${counted(volumes.length, `${word}volume`)}${kinds.length > 1 ? ` (${kinds.join(', ')})` : ''}`;
+  const visible = visiblePrefix(gaps);
+  const kinds = [...groupBy(volumes, ({ content }) => content)].map(([kind, same]) => {
+    const sizes = same.flatMap(({ size }) => size ?? []);
+    // Backups on a backup server share their chunks, so their sizes don't add up.
+    const addsUp = sizes.length === same.length && !same.some(({ format }) => format?.startsWith('pbs-'));
+    return `${counted(same.length, NOUNS[kind] ?? `${kind} file`)}${addsUp ? ` (${formatBytes(sum(sizes))})` : ''}`;
+  });
+  if (kinds.length === 0) return `no ${visible || (gaps.problems.length > 0 ? 'readable ' : '')}volumes`;
+  return `${visible !== '' || gaps.problems.length > 0 ? 'at least ' : ''}${inSentence(kinds)}`;
+}
+
+function largestText(volumes: readonly Volume[]): string | undefined {
+  if (volumes.length < 2 || volumes.some(({ size }) => size === undefined)) return undefined;
+  const [largest] = volumes.toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
+  return largest && `The largest is ${largest.volid} (${formatBytes(largest.size ?? 0)}).`;
 }
 
 function notesFor({ storage: { storage: id, content: kinds, namespace } }: StorageLocation, { content }: Filters): string[] {

@@ -71,11 +71,11 @@ describe('list_storage', () => {
     expect((await rowsFor({ content: 'backup' })).every((r) => r['content']?.includes('backup'))).toBe(true);
   });
 
-  test('takes at most 11 requests while no storage is in trouble, and leads to the checks of the disks', async () => {
+  test('takes at most 11 requests while no storage is in trouble, and needs no next step', async () => {
     const healthy = await openHarness({ demo: await createLocalCluster({ frozenClock: true }, createScene({})) });
     const { text } = await healthy.call('list_storage');
     await healthy.close();
-    expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('check_health')]);
+    expect(linesOf(text, 'Next')).toEqual([]);
     expect(healthy.demo.requests.length).toBeLessThanOrEqual(11);
   });
 

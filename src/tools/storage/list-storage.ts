@@ -1,16 +1,16 @@
 import { z } from 'zod';
 import { bytes, extra, list, percent, prose, type SortKey, table, text } from '../../answer/spec.ts';
-import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { counted, inSentence, shareOf } from '../../answer/units.ts';
+import { mergeGaps, withGaps } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { isAbout } from '../../health/subject/subject.ts';
+import { isAbout, isBackground } from '../../health/subject/subject.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
-import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
+import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
 import {
@@ -27,11 +27,9 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { optionalSteps } from '../common/facts-step.ts';
-import { asSentence, firstLine } from '../common/first-line.ts';
 import { node } from '../common/params.ts';
 import {
   dependencyColumns,
-  findingClauses,
   findingSections,
   findingsTable,
   infoNotes,
@@ -39,10 +37,15 @@ import {
   stepToFacts,
   worstFinding,
 } from '../common/show-findings.ts';
+import { countByName, storageHeadline } from './storage-headline.ts';
 import { copiesNotes } from './storage-on-ceph.ts';
 
 const WRITE_STOPS = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
 const STATES = ['available', 'inactive', 'disabled', 'unknown'] as const;
+/** From here on, it matters that a storage shares the root file system. */
+const HALF_FULL = 0.5;
+/** The errors of Ceph's clients name no storage. */
+const CEPH_CLIENT_ERRORS = ['rados_connect', 'rbd error'];
 
 export const listStorage = defineTool({
   name: 'list_storage',
@@ -113,18 +116,12 @@ export const listStorage = defineTool({
     const asked = new Set(node === undefined ? found.flatMap((s) => (s.shared ? [] : s.nodes)) : [node]);
     const everyNode = inventory.nodes.length;
     const sharing = byFileSystem(found).flatMap((group) => (group.length < 2 ? [] : group.map(storageLabel).join(', ')));
-    const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes));
+    const onRoot = found.filter((s) => isOnRoot(s, inventory.nodes) && (shareOf(s.used, s.total) ?? 0) >= HALF_FULL);
     const away = found.filter((s) => hasState(s, 'inactive'));
     const lost = examined.dependencies.filter(({ kind, name }) => kind === 'storage' && away.some((s) => s.storage === name));
     const journal = await readStorageLines(call, away, lost, examined);
     const gaps = mergeGaps(definitions, live, reportGaps(inventory, asked), unexamined, journal);
     const worst = worstFinding(examined);
-    const isInDoubt = examined.findings.some(({ severity, finding }) => severity === 'critical' || finding.state !== undefined);
-    const space = room(found, free);
-    // The inventory goes on calling a storage available for five minutes after it has stopped answering.
-    const states = args.state === undefined ? counts(found, stateOf, isInDoubt || !isConfirmed) : ` (state: ${args.state})`;
-    const opening = `${amount(found, all, definitions)}${states}${isConfirmed ? '' : "; some states couldn't be confirmed"}`;
-    const line = firstLine(opening, [findingClauses(worst, examined), space], gaps);
     const shown = examinedSections(examined, lost);
     const rows = found.map((s) => ({
       ...s,
@@ -142,20 +139,28 @@ export const listStorage = defineTool({
       options: nonEmpty(notableOptions(row.options)),
     }));
     return {
-      headline: line.headline,
-      sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data },
+      ...storageHeadline({
+        found,
+        all,
+        stateOf,
+        free,
+        examined,
+        isConfirmed,
+        definitions,
+        state: args.state,
+        error: journal.data.error,
+      }),
+      sections: { storages: { rows, key: sortKey }, ...shown.sections, journal: journal.data.text },
       inText: { ...(page.fields === undefined && { storages: { rows: briefRows, key: sortKey } }), ...shown.inText },
       gaps,
       next: [
         ...stepToFacts(worst, 'list_storage'),
         ...outageStep(lost),
-        ...(worst === undefined ? disksStep(found) : stepToAdvice(worst)),
+        ...stepToAdvice(worst),
         ...optionalSteps(examined.findings),
       ],
       notes: [
-        ...line.notes,
         ...copiesNotes(measured?.data.map, defined),
-        ...(worst === undefined ? [] : space.map(asSentence)),
         ...infoNotes(examined),
         ...(sharing.length === 0
           ? []
@@ -165,7 +170,9 @@ export const listStorage = defineTool({
           : [`Filling up ${inSentence(onRoot.map(storageLabel), 'or')} would also fill the node's root file system.`]),
         ...(unsure.length === 0
           ? []
-          : [`The state of ${counted(names(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`]),
+          : [
+              `The state of ${counted(countByName(unsure), 'more storage')} is currently unknown; use state=unknown to list them.`,
+            ]),
       ],
     };
   },
@@ -199,12 +206,6 @@ function examinedSections(examined: Examined, lost: readonly Dependency[]) {
   return findingSections({ ...examined, dependencies });
 }
 
-/** The disks under the pools weren't read. */
-function disksStep(storages: readonly Storage[]): readonly Words[] {
-  const isOnPool = storages.some(({ plugin }) => ['zfspool', 'lvm', 'lvmthin', 'rbd', 'cephfs'].includes(plugin ?? ''));
-  return isOnPool ? [see('check_health', 'checks the disks under them.')] : [];
-}
-
 /** A task that has failed on a storage often says why it is away. */
 function outageStep([first]: readonly Dependency[]): readonly Words[] {
   return first === undefined ? [] : [see('get_incident_timeline', `node=${first.node} since=24h shows what else failed there.`)];
@@ -215,50 +216,18 @@ async function readStorageLines(
   call: Call,
   away: readonly Storage[],
   lost: readonly Dependency[],
-  { dependencies, findings }: Examined,
-): Promise<Reading<string | undefined>> {
+  { dependencies, findings, subject }: Examined,
+) {
+  const near = findings.filter((found) => !isBackground(found, subject));
   const below = dependencies.filter(
-    (one) => one.kind !== 'storage' && (one.isMissing === true || findings.some((found) => isAbout(found, one))),
+    (one) => one.kind !== 'storage' && (one.isMissing === true || near.some((found) => isAbout(found, one))),
   );
   const servers = away.flatMap(({ shared, place }) => (shared ? (place?.split(':')[0] ?? []) : []));
-  const names = [...[...lost, ...below].map(({ name }) => name), ...servers];
+  const isOnCeph = away.some(({ plugin }) => plugin === 'rbd' || plugin === 'cephfs');
+  const own = { names: [...lost.map(({ name }) => name), ...servers, ...(isOnCeph ? CEPH_CLIENT_ERRORS : [])] };
   const nodes = lost.flatMap(({ node }) => node ?? []);
-  const lines = await readLinesAbout(call, nodes, { names, hardware: away.every(({ shared }) => shared) ? 'network' : 'disk' });
-  return withGaps(pickedText(lines.data, call.now()), lines);
-}
-
-/** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */
-function names(storages: readonly Storage[]): number {
-  return new Set(storages.map((s) => s.storage)).size;
-}
-
-/** For example, `2 of 9 storages`. */
-function amount(found: readonly Storage[], all: readonly Storage[], definitions: Gaps): string {
-  const total = counted(names(all), `${visiblePrefix(definitions)}storage`);
-  return found.length === all.length ? total : `${names(found)} of ${total}`;
-}
-
-/** The free space, with each file system counted once; nothing if there is none or it is unknown. */
-function room(storages: readonly Storage[], free: ReadonlyMap<Storage, number | undefined>): readonly string[] {
-  const sum = (of: readonly Storage[]): number => byFileSystem(of).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
-  const left = sum(storages);
-  if (left === 0) return [];
-  const forBackups = sum(storages.filter((s) => s.content.includes('backup')));
-  const least = storages.some((s) => s.state === 'available' && free.get(s) === undefined) ? 'at least ' : '';
-  const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
-  return [`${least}${formatBytes(left)} free in total${backups}`];
-}
-
-/** Builds a suffix such as `: 2 inactive, 1 disabled` or `, all available`; empty if there are no storages. */
-function counts(storages: readonly Storage[], stateOf: (storage: Storage) => string, isInDoubt: boolean): string {
-  const parts: string[] = ['inactive', ...WRITE_STOPS, 'disabled', 'unknown'].flatMap((state) => {
-    const n = names(storages.filter((s) => stateOf(s) === state));
-    return n === 0 ? [] : [`${n} ${state}`];
-  });
-  const halfway = storages.filter((s) => s.unreachableFrom.length > 0).length;
-  if (halfway > 0) parts.push(`${halfway} unreachable from some nodes`);
-  if (storages.length === 0) return '';
-  if (parts.length > 0) return `: ${parts.join(', ')}`;
-  if (isInDoubt) return '';
-  return names(storages) === 1 ? ', available' : ', all available';
+  const hardware = away.every(({ shared }) => shared) ? 'network' : 'disk';
+  const lines = await readLinesAbout(call, nodes, own, { names: below.map(({ name }) => name), hardware });
+  const [error] = lines.data.filter(({ group }) => isLineAbout(group, own)).sort((a, b) => b.group.last - a.group.last);
+  return withGaps({ text: pickedText(lines.data, call.now()), error }, lines);
 }

@@ -15,7 +15,5 @@ export function copiesNotes(map: CephMap | undefined, definitions: readonly Stor
     ([text, same]) => `${text} on ${same.map(({ storage }) => storage).join(', ')}`,
   );
   if (texts.length === 0) return [];
-  return [
-    `Ceph keeps ${texts.join('; ')}. A total counts the data once, and pools share the free space, which their fullest OSD limits.`,
-  ];
+  return [`Ceph keeps ${texts.join('; ')}. Sizes count the data once, and its pools share their free space.`];
 }

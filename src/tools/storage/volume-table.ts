@@ -64,7 +64,7 @@ export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], 
 
 export function orphansClause(orphans: readonly Volume[]): string {
   const size = formatBytes(orphans.reduce((sum, v) => sum + (v.size ?? 0), 0));
-  return orphans.length === 0 ? '' : `; ${counted(orphans.length, 'orphaned disk')} (${size})`;
+  return orphans.length === 0 ? '' : `, including ${counted(orphans.length, 'orphaned disk')} (${size})`;
 }
 
 export type PlacedVolume = Volume & { readonly node?: string | undefined };

@@ -194,8 +194,9 @@ export const getTask = defineTool({
     const { lockHolder } = before.data ?? {};
     const gaps = mergeGaps(...[whole, shown, examined, config, journal, before, outcome].filter((r) => r !== undefined));
     const ofHa = { isOfHa: isLogOfHa(searched), outcome: outcome.data };
-    const line = taskHeadline({ ...parts, ...ofHa, status, cause, errors: underOk, guests: inventory.guests }, gaps);
-    const unlessSaid = (error: string | undefined) => (error !== undefined && line.headline.includes(error) ? undefined : error);
+    const line = taskHeadline({ ...parts, ...ofHa, status, cause, errors: underOk, guests: inventory.guests });
+    const unlessSaid = (error: string | undefined) =>
+      error !== undefined && (line.subline ?? line.headline).includes(error) ? undefined : error;
     const inText = {
       task: { ...sections.task, exit_status: unlessSaid(status.exitStatus) },
       why: sections.why && unlessEmpty({ ...sections.why, reason: unlessSaid(sections.why.reason) }),
@@ -208,7 +209,6 @@ export const getTask = defineTool({
       sections: { ...sections, log: log.length === 0 ? undefined : numbered(log) },
       inText,
       notes: [
-        ...line.notes,
         ...(lockHolder === undefined ? [] : [`When it began, ${lockHolderText(lockHolder, task)}.`]),
         ...notesFor(search, log, whole, shown),
         ...(matching === undefined && log.length < lines.length ? [`Only the last ${log.length} lines fit.`] : []),
@@ -217,7 +217,7 @@ export const getTask = defineTool({
       ],
     });
     return {
-      headline: line.headline,
+      ...line,
       ...page(lines),
       gaps,
       // If the log says what went wrong, a fault nearby is likelier to be chance than the cause.

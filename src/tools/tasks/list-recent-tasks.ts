@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatAge, formatDuration, inSentence, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import {
   errorOf,
@@ -14,12 +14,14 @@ import {
   withGaps,
 } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
+import { shortenError } from '../../logs/error-line.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
+import { withJournal } from '../../pve/inventory/steps.ts';
 import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
@@ -39,13 +41,16 @@ import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../..
 import { does } from '../../pve/tasks/task-types.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { type MissingTools, phrase, see, textFor } from '../../util/words/phrase.ts';
+import { type MissingTools, phrase, see, textFor, type Words } from '../../util/words/phrase.ts';
+import { shellWord } from '../../util/words/shell-word.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { asSentences, firstLine, only } from '../common/first-line.ts';
 import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
 import { foldRoutine } from './routine.ts';
+import { taskTitle } from './task-headline.ts';
 
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * DAY;
@@ -53,6 +58,7 @@ const ROW_SPAN = 30 * DAY;
 const MAX_CAUSES = 10;
 /** An older task's log may be gone, in seconds. */
 const LOG_KEPT = 7 * DAY;
+const REASON_CHARS = 140;
 const STATES = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;
 
 /** The words before and after "tasks" in the headline. */
@@ -146,13 +152,15 @@ export const listRecentTasks = defineTool({
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
     const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
-    const total = counted(tasks.length, `${visiblePrefix(reading)}${adjective}task`);
-    const caveat = reading.problems.length === 0 ? '' : ' (from the nodes that responded)';
+    const noun = `${visiblePrefix(reading)}${adjective}task`;
+    const total = tasks.length === 0 ? `no ${noun}s` : counted(tasks.length, noun);
+    const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
     const hasDropped =
       state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
-    const reach = hasDropped ? '; the oldest tasks of this period are no longer listed' : '';
-    const byState = state === undefined || state === 'problem' ? summary(tasks) : '';
-    const stuck = hung.length === 0 ? '' : `; ${counted(hung.length, 'running task')} may be stuck`;
+    const reach = hasDropped ? 'the oldest tasks of this period are no longer listed' : undefined;
+    const byState =
+      state === undefined || tasks.some((task) => state === 'problem' && task.state !== 'failed') ? summary(tasks) : '';
+    const stuck = hung.length === 0 ? undefined : `${counted(hung.length, 'running task')} may be stuck`;
     const nearMiss = tasks.length === 0 ? nearMissClause(args, reading.data.tasks.filter(isInSpan), inventory) : '';
     const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
       ...t,
@@ -165,8 +173,23 @@ export const listRecentTasks = defineTool({
     });
     const recoveries = new Map(rows.map(({ last, recovery }) => [last, recovery]));
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
+    const newestFirst = tasks.toSorted(newestTaskFirst);
+    const named = newestFirst.find((task) => FAILURES.includes(task.state)) ?? newestFirst[0];
+    const latest = named && latestText(named, inventory, call.now());
+    const reason =
+      named && isTroubled(named) && after === undefined
+        ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
+        : undefined;
     return {
-      headline: `${total}${rest}${caveat}${byState}${nearMiss}${reach}${stuck}${lockHolder.data ?? ''}`,
+      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${nearMiss}`, [only(latest), only(stuck)]).headline,
+      subline: asSentences([
+        reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
+        named && recoveries.get(named) && 'a later run succeeded',
+        lockHolder.data,
+        latest && stuck,
+        reach,
+        args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
+      ]),
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: examined.data && faultRows(examined.data, args.node),
@@ -210,11 +233,26 @@ export const listRecentTasks = defineTool({
         ...(toOpen === undefined ? [] : [see('get_task', `upid=${toOpen.upid} shows its log and what it needed.`)]),
         ...(newest === undefined ? [] : [see('get_task', `upid=${newest.upid} shows the newest log.`)]),
         ...stepToFacts(examined.data && urgentFault(examined.data), 'list_recent_tasks'),
+        ...(args.user === undefined ? [] : [stepToSettings(args.user, from ?? page.asked - DAY)]),
         ...(args.node === undefined ? stepToAbsentNode(inventory) : []),
       ],
     };
   },
 });
+
+function latestText(task: Task, { guests }: Inventory, nowMs: number): string {
+  const when = task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`;
+  if (FAILURES.includes(task.state)) return `the latest to fail was the ${taskTitle(task, guests)}${when && `,${when}`}`;
+  return `the latest is the ${taskTitle(task, guests)}, begun${when} by ${task.user ?? 'an unknown user'}`;
+}
+
+function stepToSettings(user: string, since: number): Words {
+  const step = see(
+    'get_incident_timeline',
+    `grep=${shellWord(user)} since=${isoTime(since)} also shows the settings that this user changed.`,
+  );
+  return withJournal(undefined, step);
+}
 
 /** The newest task that failed or warned. A list of all tasks doesn't dwell on a failure that is over. */
 function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Task & Streak) | undefined {
@@ -303,12 +341,15 @@ function matchesType(type: string, word: string | undefined): boolean {
   return word === 'backup' ? type === 'vzdump' : ['', 'qm', 'vz', 'q'].some((prefix) => type === `${prefix}${word}`);
 }
 
+const COUNTED_AS = { failed: 'failed', unknown: 'without a result', warning: 'with warnings', running: 'running' };
+
 function summary(tasks: readonly Task[]): string {
-  const count = (state: TaskState): number => tasks.filter((t) => t.state === state).length;
-  const parts = (['running', 'failed', 'warning', 'unknown'] as const).flatMap((s) =>
-    count(s) === 0 ? [] : [`${count(s)} ${s === 'warning' ? 'with warnings' : s}`],
-  );
-  return parts.length === 0 ? '' : `: ${parts.join(', ')}`;
+  const parts = Object.entries(COUNTED_AS).flatMap(([state, words]) => {
+    const { length } = tasks.filter((task) => task.state === state);
+    return length === 0 ? [] : [`${length} ${words}`];
+  });
+  if (parts.length > 0) return `: ${inSentence(parts)}`;
+  return tasks.length === 0 ? '' : ', and no failure';
 }
 
 /** Names the task that held the lock which a failed one met. */
@@ -317,5 +358,5 @@ async function readLockHolderClause(call: Call, task: Task, listed: readonly Tas
   const failed = { ...task, start: task.start };
   const ofNode = listed.filter(({ node }) => node === task.node);
   const { data: lockHolder, ...gaps } = await readLockHolder(call, failed, ofNode);
-  return withGaps(lockHolder && `; when the failed ${nameOfTask(task)} began, ${lockHolderText(lockHolder, failed)}`, gaps);
+  return withGaps(lockHolder && `when the failed ${nameOfTask(task)} began, ${lockHolderText(lockHolder, failed)}`, gaps);
 }

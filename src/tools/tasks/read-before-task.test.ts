@@ -1,7 +1,7 @@
 import { TaskList, type TaskSpec } from 'fake-proxmox/world/tasks-data.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, linesOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, sublineOf } from '../../../test/support/read-answer.ts';
 import type { Task, TaskState } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { mentionsServer } from './examine-task.ts';
@@ -123,7 +123,7 @@ describe("get_task's notes", () => {
     const upid = list.tasks.find(({ status }) => status === ENDINGS.fails.status)?.upid;
     const { text: answer } = await h.call('get_task', { upid });
     const clauses = answer.split('\n').flatMap((line) => /^Note: When it began, (.*)\.$/.exec(line)?.[1] ?? []);
-    expect(headlineOf(answer)).toMatch(/got timeout$/);
+    expect(headlineOf(answer)).toMatch(/got timeout\.$/);
     expect(clauses.filter((text) => text.includes('this guest'))).toEqual(clause ? [expect.stringMatching(clause)] : []);
   });
 
@@ -170,7 +170,7 @@ describe("get_task's notes", () => {
   ])('is joined by that of list_recent_tasks after "%s": %s', async (status, isNamed) => {
     failAfter([{ id: '102' }], { status });
     const { text } = await h.call('list_recent_tasks', { node: 'pve1', state: 'problem' });
-    expect(/\b102\b/.test(headlineOf(text))).toBe(isNamed);
+    expect(/\b102\b/.test(sublineOf(text))).toBe(isNamed);
   });
 
   test.each<[string, string, string, boolean, boolean]>([
@@ -189,7 +189,7 @@ describe("get_task's notes", () => {
     h.session.clearCache();
     const { text } = await h.call('list_recent_tasks', { vmid: 101, state: 'problem' });
     h.demo.world.tasks.set('pve2', before);
-    expect(headlineOf(text).includes('qmclone')).toBe(isNamed);
+    expect(sublineOf(text).includes('qmclone')).toBe(isNamed);
   });
 
   async function eventsOfGuest(): Promise<string> {

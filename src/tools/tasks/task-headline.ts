@@ -1,15 +1,14 @@
 /** The first line of get_task's answer: how the task ended, in its own words. */
 
+import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
-import type { Gaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { labelled } from '../../pve/inventory/guest-names.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { RequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
-import type { TaskState, TaskStatus } from '../../pve/tasks/read-tasks.ts';
+import { type Task, type TaskState, type TaskStatus, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { actionName } from '../../pve/tasks/task-types.ts';
-import { FIRST_LINE_CHARS, type FirstLine, firstLine } from '../common/first-line.ts';
 
 interface TaskFacts {
   readonly type: string;
@@ -39,18 +38,26 @@ const ENDINGS: Readonly<Record<TaskState, string>> = {
 export const IGNORES_RESULTS: ReadonlySet<string> = new Set(['migrateall', 'stopall', 'suspendall']);
 
 /** The sections have the whole of a quote that is shortened. */
-const QUOTED_CHARS = [FIRST_LINE_CHARS, 200, 170, 140, 100];
+const QUOTED_CHARS = 180;
+/** A longer reason gets the second line. */
+const SHORT_REASON_CHARS = 100;
 
-export function taskHeadline(task: TaskFacts, gaps: Gaps): FirstLine {
-  const { type, id, node, isOfHa, outcome } = task;
+export function taskHeadline(task: TaskFacts): { readonly headline: string; readonly subline?: string } {
+  const { isOfHa, outcome, guests } = task;
   const { ending, quote } = outcome === undefined ? resultOf(task) : resultOfRequest(outcome);
-  const wordings = quote === undefined ? [] : QUOTED_CHARS.map((chars) => shortenError(quote, chars));
-  return firstLine(
-    `Task ${type}${id === '' ? '' : ` ${id}`} on ${node}${isOfHa ? ', run by HA,' : ''} ${ending}`,
-    [wordings],
-    gaps,
-    ': ',
-  );
+  const verdict = `The ${taskTitle(task, guests)}${isOfHa ? ', run by HA,' : ''} ${ending}`;
+  if (quote === undefined) return { headline: `${verdict}.` };
+  const reason = sentences([shortenError(quote, QUOTED_CHARS)]);
+  if (reason.length <= SHORT_REASON_CHARS) return { headline: `${verdict}: ${reason}` };
+  return { headline: `${verdict}.`, subline: `Reason: ${reason}` };
+}
+
+/** Follows "the": `migration of 107 terminal on hv1`. */
+export function taskTitle(task: Pick<Task, 'type' | 'id' | 'node'>, guests: readonly Guest[]): string {
+  const vmid = taskVmid(task);
+  const object = vmid === undefined ? task.id : labelled(vmid, guests);
+  const action = actionName(task) === task.type ? `task ${task.type}` : actionName(task);
+  return `${action}${object ? ` of ${object}` : ''} on ${task.node}`;
 }
 
 function resultOfRequest({ task, cause }: RequestOutcome): { ending: string; quote: string | undefined } {
@@ -74,7 +81,7 @@ function resultOf({ type, status, cause, errors, guests }: TaskFacts): { ending:
     };
   }
   if (state === 'ok' && IGNORES_RESULTS.has(type))
-    return { ending: "finished; each guest's own task has its result", quote: cause };
+    return { ending: "finished, and each guest's own task has its result", quote: cause };
   const saysMore = warnings === undefined && exitStatus !== '' && exitStatus !== 'OK';
   return { ending, quote: cause ?? (saysMore ? exitStatus.replace(/^\d+$/, 'exit status $&') : undefined) };
 }

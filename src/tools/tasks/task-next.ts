@@ -28,7 +28,7 @@ export function subjectSteps(
     ...vmids.map(
       (vmid) => isMigration && see('get_guest', `vmid=${vmid} sections=migration shows what keeps it from each node.`),
     ),
-    ...vmids.map((vmid) => see('get_guest', `vmid=${vmid} shows its settings, and what it rests on.`)),
+    ...vmids.map((vmid) => see('get_guest', `vmid=${vmid} shows its settings, and what it depends on.`)),
     ...ends.map((name) => nodeStep(name, 'status,versions', 'shows that end of the migration')),
     does(task, 'backup') && nodeStep(node, 'backup_defaults', 'shows the settings that its backups start from'),
     does(task, 'update-packages', 'renew-certificate', 'transfer') && nodeStep(node, 'dns,hosts', 'shows how it resolves names'),

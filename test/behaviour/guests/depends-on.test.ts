@@ -10,7 +10,7 @@ import { readInventory } from '../../../src/pve/inventory/read-inventory.ts';
 import { mergeStorages } from '../../../src/pve/storage/read-storage.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { readTaskConfig } from '../../../src/tools/tasks/read-task-config.ts';
-import { headlineOf, sectionsOf, tableOf } from '../../support/read-answer.ts';
+import { headlineOf, sectionsOf, sublineOf, tableOf } from '../../support/read-answer.ts';
 import { GIB, responsesOf, type SmallCluster } from '../../support/small-cluster.ts';
 import { stubCall } from '../../support/stub-call.ts';
 import { toolNamed } from '../../support/tool-named.ts';
@@ -101,7 +101,7 @@ describe('a node', () => {
   test('without the journal, an answer that finds nothing says so, and offers no timeline', async () => {
     const { structured, next } = await ask({}, {}, 'get_node_status', { node: 'n1' });
     expect(structured['hidden']).toMatchObject([{ privilege: 'Sys.Syslog' }]);
-    expect(next).toEqual(['check_health']);
+    expect(next).toEqual([]);
   });
 
   test('shows a broken pool and a storage that is away, and neither lists a storage nor wakes a disk', async () => {
@@ -196,7 +196,7 @@ describe('a node', () => {
       'text',
     );
     expect(headlineOf(text).length).toBeLessThanOrEqual(240);
-    expect(text).toMatch(/^Note: .*no backup/im);
+    expect(sublineOf(text)).toMatch(/^No backup/);
   });
 });
 
@@ -262,7 +262,7 @@ describe('a failed task', () => {
   test('leads with its own error, whatever else is wrong, and has that error once before its log', async () => {
     const { text } = await ask({ guests: { 100: onTank } }, { ...responses, ...degraded('n1') }, 'get_task', { upid }, 'text');
     const [beforeLog = ''] = text.split('## log');
-    expect(headlineOf(text)).toMatch(/QEMU exited with code 1$/);
+    expect(headlineOf(text)).toMatch(/QEMU exited with code 1\.$/);
     expect(beforeLog.match(/QEMU exited with code 1/g)).toHaveLength(1);
     expect(tableOf(text, 'findings').map((row) => row['id'])).toEqual(['PVE-D03']);
   });
@@ -270,7 +270,7 @@ describe('a failed task', () => {
   test('with an error of any length has a first line of at most 240 characters, which ends as the error does', async () => {
     const long = failedTask('qmstart', `${'a step went wrong: '.repeat(30)}no such device`);
     const summary = String((await ask({}, long.responses, 'get_task', { upid: long.upid })).structured['summary']);
-    expect([summary.length <= 240, summary.endsWith('no such device')]).toEqual([true, true]);
+    expect([summary.length <= 240, summary.endsWith('no such device.')]).toEqual([true, true]);
   });
 
   test('leads to the timeline only if its log leaves the cause open', async () => {

@@ -4,8 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { MAX_OTHER_GUESTS } from '../../../src/health/subject/other-guests.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
-import { FIRST_LINE_CHARS } from '../../../src/tools/common/first-line.ts';
-import { headlineOf, linesOf, sectionsOf, tableOf } from '../../support/read-answer.ts';
+import { headlineOf, linesOf, sectionsOf, sublineOf, tableOf } from '../../support/read-answer.ts';
 import { GIB, responsesOf, type SmallCluster } from '../../support/small-cluster.ts';
 import { stubCall } from '../../support/stub-call.ts';
 import { toolNamed } from '../../support/tool-named.ts';
@@ -102,13 +101,10 @@ describe('a healthy guest', () => {
     expect(few.paths.filter(isCostly)).toEqual([]);
   });
 
-  test('has no section about what it rests on, and steps to the checks that were left out', async () => {
+  test('has no section about what it rests on, and no next step', async () => {
     const { text } = await ask({ guests: { 100: onTank } });
     expect(sectionsOf(text)[0]).toBe('guest');
-    expect(linesOf(text, 'Next').map((line) => line.match(/\b(?:get|check)_\w+/g))).toEqual([
-      ['check_health'],
-      ['get_node_status'],
-    ]);
+    expect(linesOf(text, 'Next')).toEqual([]);
   });
 
   test("shows a warning about its storage, but doesn't lead with it or ask for the services", async () => {
@@ -134,7 +130,9 @@ describe('what it rests on', () => {
   ])('a fault of %s', async (_, changes, ids) => {
     const { text, alarms } = await ask({ guests: { 100: onTank } }, changes);
     expect(alarms).toEqual(ids);
-    expect(/; (?:critical|warning): n1/.test(headlineOf(text))).toBe(ids.length > 0);
+    // Load slows the guest, and a degraded pool doesn't.
+    expect(headlineOf(text).includes('No problems')).toBe(!ids.includes('PVE-N06'));
+    expect(sublineOf(text).includes('tank is degraded')).toBe(ids.includes('PVE-D03'));
   });
 
   test.each([
@@ -272,21 +270,21 @@ describe('the first line', () => {
   test('has a failed task, and not the missing backup beside it', async () => {
     const noBackup = { '/nodes/n1/storage/dumps/prunebackups': [], '/cluster/backup': [] };
     const { text } = await ask({ guests: { 100: onTank } }, { ...noBackup, ...failedTask('qmshutdown', 'got timeout') });
-    expect(headlineOf(text)).toMatch(/got timeout$/);
+    expect(headlineOf(text)).toMatch(/got timeout\.$/);
   });
 
   test('has a peak that is over, and not the backup beside it', async () => {
     const cpuAt = (at: number) => (at > 1_000 && at < 1_200 ? 1 : 0.05);
     const points = Array.from({ length: 1_440 }, (_, at) => ({ time: NOW - (1_440 - at) * 60, cpu: cpuAt(at) }));
     const { text } = await ask({ guests: { 100: onTank } }, { '/nodes/n1/qemu/100/rrddata': points });
-    expect(headlineOf(text)).toMatch(/; CPU peaked/);
+    expect(headlineOf(text)).toMatch(/\. CPU peaked/);
   });
 
   test('stays within its limit, whatever the name and the error', async () => {
     const name = { '/nodes/n1/qemu/100/status/current': { status: 'running', name: 'long-name.'.repeat(25) } };
     const { text } = await ask({ guests: { 100: onTank } }, { ...name, ...failedTask('qmmove', 'a long error, '.repeat(40)) });
-    expect(headlineOf(text).length).toBeLessThanOrEqual(FIRST_LINE_CHARS);
-    expect(headlineOf(text)).toMatch(/a long error,$/);
+    expect(headlineOf(text).length).toBeLessThanOrEqual(240);
+    expect(headlineOf(text)).toMatch(/a long error,\.$/);
   });
 
   test.each(['running', 'stopped'])('of a guest that is %s names its lock once', async (status) => {

@@ -39,7 +39,7 @@ describe('guest tools with responses recorded from a real API', () => {
   test('shows two snapshots of VM 101, one of them stuck', async () => {
     const { text } = await ask('readonly', 'list_snapshots', { vmid: 101 });
     expect(text.split('\n')[0]).toContain('2 snapshots');
-    expect(text.split('\n')[0]).toContain('1 UNFINISHED ("initial" in the prepare state)');
+    expect(text.split('\n')[0]).toContain('1 unfinished ("initial" in the prepare state)');
     const old = await ask('readonly', 'get_guest_config', { vmid: 101, snapshot: 'before-upgrade' });
     expect(recordOf(old.text, 'config')).toMatchObject({ cpus: '8', memory: '32 GiB' });
   });

@@ -71,7 +71,7 @@ test.each([
   serve(/\/101\/status\/current/, { status: 'running', maxmem: 4 * GIB, ballooninfo: { actual } });
   const { text } = await h.call('get_guest', { vmid: VM });
   expect(recordOf(text, 'guest')['balloon']).toBe(shown);
-  expect(headlineOf(text).includes('ballooning')).toBe(shown !== undefined);
+  expect(headlineOf(text).includes('Ballooning')).toBe(shown !== undefined);
 });
 
 test.each([

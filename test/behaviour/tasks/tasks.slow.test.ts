@@ -25,17 +25,17 @@ describe('list_recent_tasks and get_task', () => {
 
   test('the headline describes the state as an administrator would', async () => {
     const about = async (state: string) => (await h.call('list_recent_tasks', { state })).text.split('\n')[0];
-    expect(await about('failed')).toMatch(/^\d+ failed tasks \(from the nodes that responded\)$/);
-    expect(await about('warning')).toMatch(/^\d+ tasks? with warnings \(from the nodes that responded\)$/);
+    expect(await about('failed')).toMatch(/^Found \d+ failed tasks on the nodes that responded\. The latest to fail /);
+    expect(await about('warning')).toMatch(/^Found \d+ tasks? with warnings on the nodes that responded\./);
     expect(await about('problem')).toMatch(
-      /^\d+ tasks with problems \(from the nodes that responded\): \d+ failed, \d+ unknown$/,
+      /^Found \d+ tasks with problems on the nodes that responded: \d+ failed and \d+ without a result\./,
     );
   });
 
   test('with a node offline, the headline counts only tasks (from the nodes that responded)', async () => {
     const { text } = await h.call('list_recent_tasks', { type: 'no-such-type' });
-    expect(text).toMatch(/^0 tasks \(from the nodes that responded\)/);
-    expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'no-such-type' })).text).toMatch(/^0 tasks$/m);
+    expect(text).toMatch(/^Found no tasks on the nodes that responded/);
+    expect((await h.call('list_recent_tasks', { node: 'pve1', type: 'no-such-type' })).text).toMatch(/^Found no tasks\.$/m);
   });
 
   test('if no node responds, the result is an error, not an empty list', async () => {
@@ -59,7 +59,7 @@ describe('list_recent_tasks and get_task', () => {
 
   test('an empty result of nodes that have dropped no tasks has no such remark', async () => {
     const { text } = await h.call('list_recent_tasks', { vmid: 9999 });
-    expect(text).toMatch(/^0 tasks/);
+    expect(text).toMatch(/^Found no tasks/);
     expect(text).not.toContain('reaches back');
   });
 
@@ -135,7 +135,7 @@ describe('list_recent_tasks and get_task', () => {
 
   test("without privileges, other users' tasks are reported as hidden", async () => {
     expect((await callAs(h.demo, 'noacl', 'list_recent_tasks')).text).toMatch(
-      /^0 visible tasks[\s\S]*Hidden: other users' tasks: needs Sys\.Audit/,
+      /^Found no visible tasks[\s\S]*Hidden: other users' tasks: needs Sys\.Audit/,
     );
   });
 
@@ -202,7 +202,7 @@ test("get_task's headline counts the warnings", async () => {
   const harness = await openHarness();
   const [task] = tableOf((await harness.call('list_recent_tasks', { vmid: 204, type: 'vzcreate' })).text);
   expect((await harness.call('get_task', { upid: task?.['upid'] })).text).toMatch(
-    /^Task vzcreate 204 on pve1 ended with 2 warnings: Systemd 257 detected/,
+    /^The creation of 204 docker-host on pve1 ended with 2 warnings: Systemd 257 detected/,
   );
   await harness.close();
 });

@@ -92,7 +92,7 @@ test("check_health names every guest that get_guest says can't start, and no oth
     }),
     async ({ storage, image, cores }) => {
       configure({ cores, onboot: 1, scsi0: `${storage}:vm-${VMID}-disk-0,size=32G`, ide2: `${image},media=cdrom` }, 'stopped');
-      const isStuck = (await ask('get_guest', { vmid: VMID })).summary.includes("CAN'T START");
+      const isStuck = (await ask('get_guest', { vmid: VMID })).summary.includes("It can't start");
       expect((await troubles(...START_CHECKS)).length > 0).toBe(isStuck);
       return isStuck;
     },

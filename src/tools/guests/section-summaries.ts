@@ -1,0 +1,73 @@
+/** What the sections that get_guest was asked for hold, for its first two lines. */
+
+import { counted, formatAge, inSentence, wholePercent } from '../../answer/units.ts';
+import { describeMigration, isStopped, type Migration } from '../../models/placement/migration.ts';
+import { decisive, detailsOf } from '../../models/placement/verdict.ts';
+import { fullness } from '../../pve/guests/read-agent.ts';
+import { isFailing } from '../../pve/ha/replication-status.ts';
+import { actionName } from '../../pve/tasks/task-types.ts';
+import { describeBackups } from '../backups/guest-backups-answer.ts';
+import { describeDisks } from './config-rows.ts';
+import { describeAddresses } from './get-guest-network.ts';
+import { firewallRow } from './guest-rows.ts';
+import { describeSnapshots } from './list-snapshots.ts';
+import { wants } from './read-guest-details.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+const MAX_REFUSING_NODES = 2;
+
+/** @param troubles what its tasks say went wrong */
+export function sectionSummaries(
+  review: GuestReview,
+  migration: Migration | undefined,
+  troubles: readonly string[],
+): readonly string[] {
+  const { details, inherited, nowMs } = review;
+  const { backups, snapshots, pending, network, config, agent, tasks: [task] = [] } = details;
+  const firewall = wants(review, 'firewall') ? firewallRow(details, inherited?.firewall) : undefined;
+  const [fullest] = agent?.fileSystems ?? [];
+  const share = fullest && fullness(fullest);
+  const changes = pending?.changes.map(({ key }) => key) ?? [];
+  return [
+    ...(migration === undefined ? [] : [describeMigration(migration), ...refusals(migration)]),
+    ...troubles,
+    replicationText(review),
+    network && `it has ${describeAddresses(network)}`,
+    backups && describeBackups(backups, nowMs),
+    snapshots && `it has ${describeSnapshots(snapshots, nowMs)}`,
+    config && wants(review, 'disks') && `it has ${describeDisks(config)}`,
+    agent && wants(review, 'agent') && `its guest agent is ${agent.state}`,
+    share !== undefined && `its fullest file system is ${wholePercent(share)} full`,
+    firewall && `its firewall is ${firewall.state}`,
+    changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', 4)}`,
+    pending && wants(review, 'pending') && changes.length === 0 && 'it has no pending changes',
+    task?.start !== undefined &&
+      troubles.length === 0 &&
+      `its latest task (${actionName(task)}) began ${formatAge(task.start, nowMs)}`,
+  ].filter((part) => typeof part === 'string');
+}
+
+/** Why it can't move live, and why some nodes won't take it at all. */
+function refusals({ obstacles, targets, offline, ifNodeFails }: Migration): readonly string[] {
+  if (targets.length === 0) return [];
+  const way = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
+  const own = detailsOf(decisive(obstacles, way).filter((obstacle) => obstacle[way] !== 'unknown'));
+  const ofNodes = targets.flatMap(({ host, obstacles: there }) => {
+    const blockers = there.filter((obstacle) => obstacle.offline === 'no');
+    return blockers.length === 0 ? [] : [`not to ${host.node}: ${detailsOf(blockers)}`];
+  });
+  return [
+    ...(own === '' ? [] : [`in the way${way === 'offline' ? '' : ' of a live migration'}: ${own}`]),
+    ...ofNodes.slice(0, MAX_REFUSING_NODES),
+  ];
+}
+
+function replicationText({ details: { replication }, nowMs }: GuestReview): string | undefined {
+  if (replication === undefined) return undefined;
+  const shown =
+    replication.find(isFailing) ?? replication.toSorted((a, b) => (a.state?.lastSync ?? 0) - (b.state?.lastSync ?? 0))[0];
+  if (shown === undefined) return 'it has no replication job';
+  const lastSync = shown.state?.lastSync;
+  const sync = lastSync === undefined ? 'has no known sync' : `last synced ${formatAge(lastSync, nowMs)}`;
+  return `its replication to ${shown.job.target} ${isFailing(shown) ? 'is failing, and ' : ''}${sync}`;
+}

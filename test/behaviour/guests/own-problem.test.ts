@@ -1,0 +1,51 @@
+/** On the mill, Ceph has a scrub error that stops nothing, while guests, nodes and storages have problems of their own. */
+
+import { afterAll, expect, test } from 'vitest';
+import { openRecording } from '../../recorded/open-recording.ts';
+
+const [mill, shed, garage] = [openRecording('mill'), openRecording('shed'), openRecording('garage')];
+afterAll(() => Promise.all([mill.close(), shed.close(), garage.close()]));
+
+const linesOf = async (tool: string, args: Record<string, unknown>, from = mill) =>
+  (await from.call(tool, args)).text.split('\n');
+
+test.each([
+  ['get_guest', { vmid: 107 }, /No task has stopped it/, /HA state is "ignored"/],
+  ['get_guest', { vmid: 108 }, /waits for that node's LRM/, /pve-ha-lrm/],
+  ['get_guest', { vmid: 104 }, /backup failed/, /^Its settings were changed 21 min ago by desk1@pve: -net0 \S+tag=3\./],
+  ['get_guest', { vmid: 105 }, /is running/, /migrated 22 min ago by HA\./],
+  ['get_guest', { vmid: 103 }, /No problems of its own/, /pve-ha-lrm/],
+  ['get_guest', { vmid: [100, 107] }, /1 stopped with a problem \(107\)/, /guests/],
+  ['get_node_status', { node: 'mill3' }, /pve-ha-lrm/, /ceph-archive/],
+  ['list_storage', {}, /^Storage ceph-archive is inactive/, /rados_connect failed - Permission denied/],
+  ['list_recent_tasks', { user: 'desk1' }, /3 tasks/, /changes of settings are not tasks/],
+])('%s %j leads with its own subject', async (tool, args, first, second) => {
+  expect((await linesOf(tool, args)).slice(0, 2)).toEqual([expect.stringMatching(first), expect.stringMatching(second)]);
+});
+
+test('Ceph has one row in the text, and all of its findings in the data', async () => {
+  expect((await linesOf('get_guest', { vmid: 107 })).filter((line) => line.includes('PVE-E'))).toHaveLength(1);
+  expect((await linesOf('list_recent_tasks', { state: 'problem' })).filter((line) => line.startsWith('Ceph'))).toHaveLength(1);
+  const { text } = await mill.call('get_guest', { vmid: 107 }, { form: 'structured' });
+  expect(text.match(/PVE-E/g)?.length).toBeGreaterThan(4);
+});
+
+test('a storage that has halted its guest leads', async () => {
+  expect((await linesOf('get_guest', { vmid: 105 }, garage))[0]).toMatch(/is paused by an I\/O error\. .*fast.* 99%/);
+});
+
+test('a healthy guest hears so, and needs no next step', async () => {
+  const lines = await linesOf('get_guest', { vmid: 103 }, shed);
+  expect(lines[0]).toBe('pihole (CT 103) on pve is running. No problems found.');
+  expect(lines.filter((line) => line.startsWith('Next:'))).toEqual([]);
+});
+
+test.each([
+  ['get_node_status', {}],
+  ['get_node_log', {}],
+  ['get_metrics', {}],
+  ['get_firewall_rules', { scope: 'node' }],
+])('%s needs a name only in a cluster', async (tool, args) => {
+  expect((await linesOf(tool, args, garage))[0]).toBe((await linesOf(tool, { ...args, node: 'lab1' }, garage))[0]);
+  expect((await linesOf(tool, args))[0]).toMatch(/^Error \(bad-argument\).*Give node/);
+});
