@@ -1,7 +1,8 @@
+import { freshnessText } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
-import { byName, count, thousands } from './format.ts';
+import { byName, thousands } from './format.ts';
 import { part, partOf, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 
@@ -44,19 +45,9 @@ export function isByLogs(row: Row): boolean {
 
 export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
-  if (guests.length === 0) return `Guests: ${emptyMessage(answer)}`;
-  const countOf = (kind: BackupKind): number => guests.filter((row) => backupKind(row) === kind).length;
-  const [unseen, partial, doubtful] = [countOf('u'), countOf('p'), countOf('db')];
-  if (unseen === guests.length) return `The backups of ${count(unseen, 'guest')} can't be seen`;
+  if (guests.length === 0) return `Guests: ${emptyMessage(answer)}.`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
-  const asked = answer['cursor'] === undefined ? '' : ' checked';
-  const source = guests.some((row) => isByLogs(row) && row['today'] !== 'unseen') ? ', going by the task logs' : '';
-  return [
-    `${thousands(countOf('f') + partial + doubtful)} of ${thousands(guests.length)} guests${asked} have a fresh backup${source}`,
-    ...(doubtful === 0 ? [] : [`${thousands(doubtful)} of those in doubt`]),
-    ...(partial === 0 ? [] : [`${thousands(partial)} with volumes left out`]),
-    ...(unseen === 0 ? [] : [`${thousands(unseen)} can't be seen`]),
-  ].join('; ');
+  return freshnessText(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
 }
 
 /** @param all the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */

@@ -29,7 +29,7 @@ export function backupsCard(place: ViewContext, answer: Answer): Child {
     return those.length > 0 && part(place, count(those.length, 'guest'), words, list(those));
   });
   return [
-    headerOf(place, { Answer: { answer } }, isSelection ? summary : `${backupHeading(answer)}.`, filtersOf(asked)),
+    headerOf(place, { Answer: { answer } }, isSelection ? summary : backupHeading(answer), filtersOf(asked)),
     // The answer has no findings, so the card can't tell a fault from a choice.
     !isSelection && h('div.mp', backupMap(place, guests, alarmsOf(undefined))),
     guests.length <= FEW ? list(guests) : byKind,

@@ -41,7 +41,7 @@ export function backupQuestions(node: string | undefined): Readonly<Record<strin
 
 export function drawBackups(place: ViewContext, replies: Replies, node?: string): readonly Element[] {
   const answer = answerOf(replies['Backups']);
-  const title = answer === undefined ? titleWithout(replies['Backups'], 'the backups') : `${backupHeading(answer)}.`;
+  const title = answer === undefined ? titleWithout(replies['Backups'], 'the backups') : backupHeading(answer);
   return [headerOf(place, besideFindings(replies), title, node !== undefined && `${node} · `), backupsBody(place, replies)];
 }
 

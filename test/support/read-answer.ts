@@ -50,3 +50,8 @@ export function sectionsOf(text: string): string[] {
 export function linesOf(text: string, label: 'Problem' | 'Hidden' | 'Note' | 'Next'): string[] {
   return text.split('\n').flatMap((line) => (line.startsWith(`${label}: `) ? [line.slice(label.length + 2)] : []));
 }
+
+/** The first two lines: the verdict, and what follows it. */
+export function openingOf(text: string): string {
+  return text.split('\n', 2).join(' ');
+}

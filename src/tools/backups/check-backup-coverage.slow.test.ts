@@ -45,7 +45,7 @@ describe('check_backup_coverage', () => {
     // The only job that selects guest 124 (through its pool) is disabled, so the guest isn't covered.
     expect((await as(role, { vmid: 124, fields: ['jobs', 'vmid'] })).rows).toEqual([{ jobs: '', vmid: '124' }]);
     expect(rows.find((r) => r['vmid'] === '100')?.['excluded']).toBe('scsi1');
-    expect(text).toContain('8 no-job');
+    expect(text).toContain('8 guests are in no backup job');
     expect(text.length).toBeLessThan(6_000);
   });
 
@@ -92,8 +92,7 @@ describe('check_backup_coverage', () => {
     expect(full.rows.find((r) => r['vmid'] === '200')?.['issues']).toContain('failed verification');
     const auditor = await as('auditor');
     expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_storage: 'backup-dir' });
-    expect(auditor.text).toMatch(/^Hidden: backup size, verification, encryption and notes: needs .*VM\.Backup on \/vms/m);
-    expect(auditor.text).toContain("can't see a backup's size and verification state, the backup is assumed to be usable");
+    expect(auditor.text).toMatch(/^Not checked: .*backup size.*verification/m);
   });
 
   test('orphans on the backup server are only found with the backup privileges', async () => {
@@ -125,7 +124,7 @@ describe('check_backup_coverage', () => {
     expect(scoped.text).toContain('Hidden: backup jobs: needs Sys.Audit on /');
     expect(scoped.text).toContain('Hidden: storages: needs Datastore.Audit on /storage');
     const none = await as('noacl');
-    expect(none.text).toMatch(/^0 visible guests$/m);
+    expect(none.text).toMatch(/^There are no visible guests/);
     expect(none.text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
@@ -198,7 +197,7 @@ describe('check_backup_coverage', () => {
     const { rows } = await as('auditor');
     const before = h.demo.requests.length;
     const alone = await as('auditor', { state: 'no-job' });
-    expect(alone.text.split('\n')[0]).toMatch(/^8 of \d+ guests not in any enabled backup job$/);
+    expect(alone.text.split('\n')[0]).toMatch(/^8 of \d+ guests are in no enabled backup job: 102, /);
     const inNone = rows.flatMap(({ vmid, state }) => (state === 'no-job' ? [vmid] : []));
     expect(alone.rows.map(({ vmid }) => vmid)).toEqual(inNone.sort());
     const asked = h.demo.requests.slice(before).map(({ path }) => path);
@@ -225,7 +224,7 @@ describe('check_backup_coverage', () => {
         ).toBeLessThanOrEqual(120);
         seen.push(...guestsOf(text).map((r) => r['vmid'] ?? ''));
         cursor = cursorOf(text);
-        const [, all, withoutJob] = /^(\d+) guests, (\d+) in no backup job\. On this page/.exec(text) ?? [];
+        const [, all, withoutJob] = /^On this page.*\n.* (\d+) guests in all, (\d+) in no backup job/.exec(text) ?? [];
         totals.add(`${all} ${withoutJob}`);
         states.push(...guestsOf(text).map((r) => r['state']));
         if (cursor !== undefined) expect(text).toContain('more to read');
@@ -270,7 +269,7 @@ describe('check_backup_coverage', () => {
       const { stats, text } = await big.call('check_backup_coverage');
       expect(stats.requests).toBeLessThanOrEqual(46 + 2 * MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
-      expect(headlineOf(text)).toMatch(/^\d+ guests/);
+      expect(headlineOf(text)).toMatch(/^\d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);
     } finally {
       await big.close();
@@ -290,7 +289,7 @@ test("a job without a storage is checked against its node's default storage", as
   serve(/\/cluster\/backup$/, [{ id: 'plain', vmid: '113', schedule: '02:00', enabled: 1 }]);
   serve(/\/vzdump\/defaults$/, { storage: 'nas-backup' });
   expect((await h.call('list_backup_jobs')).text).toContain('default (nas-backup)');
-  expect((await h.call('check_backup_coverage', { vmid: 113 })).text).toContain('1 stale');
+  expect((await h.call('check_backup_coverage', { vmid: 113 })).text).toContain('has only an old backup');
   expect((await h.call('check_health', { check: ['B09'] })).text).toMatch(/PVE-B09\t.*113/);
   await h.close();
 });

@@ -3,27 +3,26 @@ import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
-import { failedNewest } from '../../models/backups/backup-flaws.ts';
-import { bestCopyText } from '../../models/backups/best-copy.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
-import { guestsWithoutJob } from '../../models/backups/guests-without-job.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
 import { type OrphanGroup, orphansOf, REUSED } from '../../models/backups/orphans.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
-import { COVERAGE_STATES, type CoverageState } from '../../models/backups/verdict.ts';
+import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
 import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
-import { isHarmful } from '../../pve/tasks/survived-errors.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, vmid } from '../common/params.ts';
+import { twoLines } from '../common/two-lines.ts';
+import { coverageNews, guestLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
+import { guestsWithoutJob } from './guests-without-job.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
 
@@ -85,10 +84,18 @@ export const checkBackupCoverage = defineTool({
     const orphans =
       filtered || scan.continued ? [] : await labelled(call, orphansOf(data.found, inventory.guests, data.creationTimes), guests);
     const unread = `verification was read for ${part?.guests.length} of ${covered.length} guests; of the others, only the age of the newest backup is known`;
-    const visible = visiblePrefix(guests);
+    const noun = `${visiblePrefix(guests)}guest`;
     const isOnePage = scan.unfinished === undefined && !scan.continued;
-    const one = args.vmid === undefined ? undefined : covered.find(({ state }) => state !== 'template');
-    const summary = one ? guestHeadline(one, page.asked) : headlineOf({ covered, visible, asked: args.state, orphans });
+    const one = args.vmid === undefined ? undefined : covered[0];
+    const [verdict, ...news] = coverageNews(covered, noun, args.state);
+    const templates = chosen.length - asked.length;
+    const ofAll = twoLines(
+      [isOnePage ? verdict : `On this page: ${verdict}`, ...news],
+      !isOnePage && wholeText(counted(judged.length, noun), data.withoutJob),
+      maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,
+      orphansText(orphans),
+      templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
+    );
     const excerpt = one && (await readRunExcerpt(call, one.guest.vmid, one.lastRun));
     const rowOf = (c: GuestCoverage) => {
       const row = guestRow(c, data.definitions, page.asked, byDay ? data.runs : undefined);
@@ -97,7 +104,7 @@ export const checkBackupCoverage = defineTool({
       return better === undefined ? row : { ...row, issues: [...(row.issues ?? []), better] };
     };
     return {
-      headline: `${isOnePage ? '' : wholeText(judged.length, data.withoutJob, visible)}${summary}`,
+      ...(one ? guestLines(one, page.asked) : ofAll),
       sections: {
         guests: {
           rows: shown.map(rowOf),
@@ -112,9 +119,9 @@ export const checkBackupCoverage = defineTool({
         unreported,
         excerpt ?? guests,
         offlineGaps(inventory, new Set(chosen.map((g) => g.node))),
-        truncationGaps(part !== undefined, unread),
+        truncationGaps(part !== undefined, unread, 'verification of the guests on later pages'),
       ),
-      notes: notesOf({ ...data, templates: chosen.length - judged.length, orphans, maxAge }),
+      notes: notesOf(data, orphans),
       next: await stepsToFailure(call, shown),
     };
   },
@@ -164,59 +171,17 @@ async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gap
     .filter(({ absence }) => absence !== 'hidden');
 }
 
-interface HeadlineFacts {
-  readonly covered: readonly GuestCoverage[];
-  readonly visible: string;
-  /** The `state` that the caller asked for. */
-  readonly asked: CoverageState | undefined;
-  readonly orphans: readonly LabelledOrphan[];
-}
-
 /** What is known of all guests if a page judges only some of them. */
-function wholeText(guests: number, withoutJob: number | undefined, visible: string): string {
-  const uncovered = withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`;
-  return `${counted(guests, `${visible}guest`)}${uncovered}. On this page: `;
+function wholeText(guests: string, withoutJob: number | undefined): string {
+  return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
 }
 
-/** Answers "Can I restore it?". */
-function guestHeadline({ state, best, errors }: GuestCoverage, now: number): string {
-  const logged = errors
-    .filter(isHarmful)
-    .slice(0, 1)
-    .map(({ means }) => `; its last backup logged an error: ${means}`);
-  return `1 guest: 1 ${stateText(state)}${logged.join('')}${best === undefined ? '' : `; ${bestCopyText(best, now)}`}`;
-}
-
-function stateText(state: CoverageState): string {
-  return state === 'hidden' ? 'not checked' : state;
-}
-
-function headlineOf({ covered, visible, asked, orphans }: HeadlineFacts): string {
-  const judged = covered.filter((c) => c.state !== 'template');
-  const counts = COVERAGE_STATES.filter((s) => s !== 'template')
-    .map((state) => ({ state, count: judged.filter((c) => c.state === state).length }))
-    .filter(({ state, count }) => count > 0 || state === asked)
-    .map(({ state, count }) => `${count} ${stateText(state)}`);
-  const excluded = judged.filter((c) => c.leftOut.volumes.length > 0).length;
-  const disks = excluded === 0 ? '' : `; ${excluded} with volumes excluded`;
+function orphansText(orphans: readonly LabelledOrphan[]): string | false {
   const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
-  const orphanClause = orphans.some(({ absence }) => absence === 'unknown')
+  const whose = orphans.some(({ absence }) => absence === 'unknown')
     ? 'whose guest is deleted or hidden'
     : 'with no matching guest';
-  const left = vmids === 0 ? '' : `; also found backups of ${counted(vmids, 'VMID')} ${orphanClause}`;
-  const states = counts.length === 0 ? '' : `: ${counts.join(', ')}`;
-  return `${counted(judged.length, `${visible}guest`)}${states}${disks}${safetyClause(judged)}${left}`;
-}
-
-/** Counts the guests with a backup that logged errors or failed verification, and those without a second copy. */
-function safetyClause(judged: readonly GuestCoverage[]): string {
-  const known = judged.filter(({ safety }) => safety !== undefined);
-  const counts = [
-    [judged.filter(({ errors }) => errors.some(isHarmful)), 'whose last backup logged errors'],
-    [known.filter(({ copies }) => failedNewest(copies) !== undefined), 'whose newest backup failed verification'],
-    [known.filter(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no'), 'without a second copy'],
-  ] as const;
-  return counts.map(([{ length }, words]) => (length === 0 ? '' : `; ${length} ${words}`)).join('');
+  return vmids > 0 && `There are also backups of ${counted(vmids, 'VMID')} ${whose}`;
 }
 
 function orphanRow(o: LabelledOrphan) {
@@ -230,20 +195,10 @@ function orphanRow(o: LabelledOrphan) {
   };
 }
 
-interface NoteFacts extends CoveragePage {
-  readonly templates: number;
-  readonly orphans: readonly LabelledOrphan[];
-  readonly maxAge: number | undefined;
-}
-
-function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, unsearched }: NoteFacts): readonly string[] {
+function notesOf({ everywhere, covered, scan, unsearched }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
   const notes: string[] = [];
-  if (maxAge !== undefined) notes.push(`Backups older than ${formatDuration(maxAge)} (max_age) count as stale.`);
-  if (templates > 0) notes.push(`${counted(templates, 'template')} not checked (state=template lists them).`);
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
-  if (covered.some(({ judged, best }) => judged?.source === 'dry-run' || best?.source === 'dry-run'))
-    notes.push("If this token can't see a backup's size and verification state, the backup is assumed to be usable.");
   if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
   if (unsearched > 0) notes.push(`The last backup's log of ${counted(unsearched, 'guest')} was not searched for errors.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
@@ -251,7 +206,5 @@ function notesOf({ templates, everywhere, covered, scan, orphans, maxAge, unsear
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);
   const shared = orphans.some((o) => everywhere.places.some((p) => p.storage === o.storage && p.node === undefined));
   if (shared) notes.push('On shared storage, backups with no matching guest may belong to another cluster.');
-  if (orphans.some(({ absence }) => absence === 'unknown'))
-    notes.push("Guests that this token can't see look like deleted guests.");
   return notes;
 }

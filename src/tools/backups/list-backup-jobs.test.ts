@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
+import { askLive } from '../../../test/support/live-cluster.ts';
 import { recordOf, tableOf } from '../../../test/support/read-answer.ts';
 
 describe('list_backup_jobs', () => {
@@ -19,7 +20,8 @@ describe('list_backup_jobs', () => {
       expect(row?.['schedule']).toBe(job.schedule);
       if (job.enabled) expect(row?.['next_run']).toMatch(/in \d/);
     }
-    expect(stats.requests).toBeLessThanOrEqual(12);
+    // Two of them are for the verdict on the targets' writes.
+    expect(stats.requests).toBeLessThanOrEqual(14);
   });
 
   test('shows who is notified when a job fails, and warns about a full target', async () => {
@@ -28,7 +30,7 @@ describe('list_backup_jobs', () => {
     expect(told.get('backup-nightly')).toBe('mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)');
     expect(told.get('6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1')).toBe('mail to ops@demo.example');
     expect(told.get('backup-lab')).toBe('');
-    expect(text).toContain('nas-backup is 95.3% full; the remaining space is reserved, so writes fail.');
+    expect(text).toMatch(/^Jobs? .* fail: nas-backup .*the remaining space is reserved/);
   });
 
   test('a disabled job covers no guests', async () => {
@@ -59,4 +61,23 @@ describe('list_backup_jobs', () => {
     expect(text).toContain('Needs: Sys.Audit on /');
     expect((await callAs(h.demo, 'blind-one', 'list_backup_jobs')).text).toContain('visible guests');
   });
+});
+
+test.each([
+  ['SUSPENDED', /^Job nightly will fail: dumps on n1 takes no writes/],
+  ['DEGRADED', /^Every guest is in an enabled backup job/],
+])('a target on a pool that is %s', async (health, verdict) => {
+  const storage = { storage: 'dumps', content: 'backup' };
+  const responses = {
+    '/cluster/resources': [
+      { type: 'node', node: 'n1', status: 'online' },
+      { type: 'qemu', vmid: 100, node: 'n1', status: 'running' },
+      { ...storage, type: 'storage', node: 'n1', plugintype: 'dir', status: 'available', disk: 1e9, maxdisk: 1e12 },
+    ],
+    '/storage': [{ ...storage, type: 'dir', path: '/tank/dumps' }],
+    '/cluster/backup': [{ id: 'nightly', all: 1, schedule: '02:00', storage: 'dumps' }],
+    '/nodes/{node}/disks/zfs': [{ name: 'tank', health }],
+  };
+  const { answer } = await askLive({ vms: [{}], responses }, 'list_backup_jobs', {});
+  expect(answer['summary']).toMatch(verdict);
 });

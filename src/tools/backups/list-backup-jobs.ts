@@ -1,7 +1,8 @@
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
-import { counted, formatPercent, inSentence, shareOf, shortList } from '../../answer/units.ts';
-import { attemptReading, deniedAsHidden, mergeGaps, type Reading, visiblePrefix } from '../../api/reading.ts';
+import { counted, formatTime, inSentence, shareOf, shortList } from '../../answer/units.ts';
+import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
+import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
@@ -9,12 +10,14 @@ import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsO
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
-import { noRoomText } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { stopOf, stopText } from '../../pve/storage/write-stop.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { twoLines } from '../common/two-lines.ts';
+import { withoutJobText } from './guests-without-job.ts';
 
 const MAX_NAMED = 30;
 
@@ -47,24 +50,31 @@ export const listBackupJobs = defineTool({
   },
   async run(_args, call) {
     const [inventory, coverage] = await Promise.all([readInventory(call), guestCoverage(call)]);
-    const [{ data: jobs, ...gaps }, notifications, definitions] = await Promise.all([
-      readBackupJobs(call, inventory),
-      readNotifications(call, false),
-      attemptReading(() => readStorageDefinitions(call)),
-    ]);
-    const targets = await readTargets(call, inventory, jobs);
+    const { data, ...gaps } = await gather({
+      jobs: readBackupJobs(call, inventory),
+      coverage,
+      definitions: attemptReading(() => readStorageDefinitions(call)),
+      notifications: hiddenAs('who is notified', readNotifications(call, false)),
+    });
+    const { jobs, notifications, definitions = [] } = data;
+    const targets = await readTargets(call, inventory, jobs, definitions);
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const undecided = selectionGaps(jobs, inventory.guests);
-    const doubt = undecided.coverage === 'complete' ? '' : "; can't tell whether there are more";
-    const enabled = jobs.filter((j) => j.enabled).length;
+    const enabled = jobs.filter((j) => j.enabled);
+    const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
+    const total = inventory.guests.filter((g) => !g.template).length;
     return {
-      headline: `${counted(jobs.length, 'backup job')}, ${enabled} enabled; ${uncovered.length} of ${inventory.guests.filter((g) => !g.template).length} ${visiblePrefix(coverage)}guests not in any enabled job${doubt}`,
+      ...twoLines(
+        [...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
+        `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
+        nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,
+      ),
       sections: {
         jobs: {
           rows: jobs.map((job) => ({
             ...toRow(job, inventory.guests),
-            retention: retentionOf(job, definitions.data ?? []),
-            notified_on_failure: recipientsOf(job, notifications.data),
+            retention: retentionOf(job, definitions),
+            notified_on_failure: recipientsOf(job, notifications),
           })),
           key: (row) => [row.id ?? ''],
         },
@@ -77,14 +87,13 @@ export const listBackupJobs = defineTool({
                 templates: templates.length === 0 ? undefined : guestList(templates),
               },
       },
-      gaps: mergeGaps(gaps, undecided, coverage, targets, definitions, deniedAsHidden(notifications, 'who is notified')),
-      notes: [
-        ...[...missing].map(
-          ([job, vmids]) =>
-            `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
-        ),
-        ...targets.data,
-      ],
+      gaps: mergeGaps(gaps, undecided, targets),
+      aside: targets,
+      said: undecided,
+      notes: [...missing].map(
+        ([job, vmids]) =>
+          `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
+      ),
       next: uncovered.length === 0 ? [] : [see('check_backup_coverage', "shows the age of each guest's latest backup")],
     };
   },
@@ -123,8 +132,13 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
 }
 
-/** Reports the jobs' storages that are unreachable or full. To stay cheap, the list doesn't read the pools beneath them. */
-async function readTargets(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<readonly string[]>> {
+/** Names the jobs whose storage is unreachable or takes no writes. */
+async function readTargets(
+  call: Call,
+  inventory: Inventory,
+  jobs: readonly BackupJob[],
+  definitions: readonly StorageDefinition[],
+): Promise<Reading<readonly string[]>> {
   // A job runs on the nodes that host its guests, so only those nodes need access to the storage.
   const writers = (storage: Storage): readonly BackupJob[] => {
     const guests = inventory.guests.filter(({ node }) => storage.nodes.includes(node));
@@ -132,20 +146,19 @@ async function readTargets(call: Call, inventory: Inventory, jobs: readonly Back
       (job) => job.enabled && targetsOf(job).includes(storage.storage) && guests.some((guest) => jobSelects(job, guest) === true),
     );
   };
-  const targets = mergeStorages(inventory, []).filter((s) => writers(s).length > 0);
+  const targets = mergeStorages(inventory, definitions).filter((s) => writers(s).length > 0);
   const full = targets.filter((s) => (shareOf(s.used, s.total) ?? 0) >= NEARLY_FULL);
-  const { data: space, ...gaps } = await readFreeSpace(call, full, inventory);
+  const space = await readFreeSpace(call, full, inventory);
+  const stops = await readWriteStops(call, inventory, { storages: targets, ...space.data });
   const messages = targets.flatMap((s) => {
+    const titles = writers(s).map(backupJobTitle);
+    const failing = `${titles.length === 1 ? 'Job' : 'Jobs'} ${inSentence(titles)}`;
     const where = s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
-    if (s.state === 'inactive') {
-      const failing = writers(s).map(backupJobTitle);
-      return [
-        `${where} can't be reached, so ${failing.length === 1 ? 'job' : 'jobs'} ${failing.join(', ')} will fail${s.shared ? '' : ' on that node'}.`,
-      ];
-    }
-    return space.free.get(s) === 0 ? [`${where} is ${formatPercent(shareOf(s.used, s.total) ?? 0)} full; ${noRoomText(s)}.`] : [];
+    if (s.state === 'inactive') return [`${failing} will fail: ${where} can't be reached`];
+    const stop = stopOf(s, stops.data);
+    return stop === undefined ? [] : [`${failing} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
   });
-  return { data: messages, ...gaps };
+  return withGaps(messages, space, stops);
 }
 
 function guestList(guests: readonly Guest[]): string {

@@ -1,0 +1,40 @@
+import { counted } from '../../answer/units.ts';
+import { type Gaps, gather, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
+import { readSelections } from '../../pve/backups/read-jobs.ts';
+import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts';
+import { see } from '../../util/words/phrase.ts';
+import { vmidsText } from './freshness.ts';
+
+/** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
+export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unread: Gaps) {
+  const coverage = guestCoverage(call);
+  const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage, unread });
+  const { uncovered } = jobCoverage(data.jobs, guests);
+  const undecided = selectionGaps(data.jobs, guests);
+  return {
+    headline: withoutJobText(uncovered, guests.length, await coverage, undecided),
+    sections: {
+      guests: {
+        rows: uncovered.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),
+        key: ({ vmid = 0 }: { readonly vmid?: number }) => [vmid],
+      },
+    },
+    gaps: mergeGaps(gaps, undecided),
+    said: undecided,
+    next: uncovered
+      .slice(0, 1)
+      .map(({ vmid }) => see('check_backup_coverage', `vmid=${vmid} shows whether that guest has any backups`)),
+  };
+}
+
+/** @param undecided the gaps in what the jobs select */
+export function withoutJobText(uncovered: readonly Guest[], total: number, coverage: Gaps, undecided: Gaps): string {
+  const noun = `${visiblePrefix(coverage)}guest`;
+  const isDecided = undecided.coverage === 'complete';
+  if (total === 0) return `There are no ${noun}s to back up.`;
+  if (uncovered.length === 0) return `${isDecided ? 'Every' : "Can't tell whether every"} ${noun} is in an enabled backup job.`;
+  const share = `${isDecided ? '' : 'At least '}${uncovered.length} of ${counted(total, noun)}`;
+  return `${share} ${uncovered.length === 1 ? 'is' : 'are'} in no enabled backup job: ${vmidsText(uncovered)}.`;
+}
