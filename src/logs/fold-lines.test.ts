@@ -75,3 +75,14 @@ test('the most severe line of a burst stays, although it is neither its first er
   const rows = [3, 3, 2, 3, 3].map((priority, at) => [500 - at / 10, `kernel: widget: ${'abcde'[at]} has failed`, priority]);
   expect(news(...rows).map(({ priority }) => priority)).toContain(2);
 });
+
+test("an error about another part isn't folded into the report around it", () => {
+  const lines = [
+    "storage 'nas' is not online",
+    "unable to activate storage 'nas'",
+    "could not activate storage 'tank', zfs error",
+    "mount of storage 'nas' failed",
+  ];
+  const kept = news(...lines.map((line) => [500, `pvestatd[7]: ${line}`, 3]));
+  expect(kept.map(({ example }) => example)).toContain(lines[2]);
+});

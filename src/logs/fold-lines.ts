@@ -10,7 +10,7 @@ import type { Candidate } from './unusual-lines.ts';
 
 /** Up to so many devices, guests or addresses of one shape keep a group each. */
 const MAX_APART = 3;
-const REPORT_SECONDS = 2;
+export const REPORT_SECONDS = 2;
 const ERROR_PRIORITY = PRIORITIES.indexOf('err');
 const KEPT_OF_REPORT = { faults: 3, others: 2 };
 export const UNIT = /[\w@.\\:-]+\.(?:service|scope|mount|swap|socket|target|device)\b/;
@@ -78,15 +78,23 @@ function foldReport(report: Some): readonly Candidate[] {
   const kept = [lead, ...others];
   const end = Math.max(...kept.map(({ group }) => group.last)) + REPORT_SECONDS;
   const rest = report.filter((candidate) => !kept.includes(candidate));
-  // A line that goes on after the report, or is about another guest, only happened to begin with it.
+  // A line that goes on after the report, or is about another guest or part, only happened to begin with it.
   const isApart = ({ group, bucket }: Candidate): boolean =>
-    bucket.template.tone !== 'detail' && (group.last > end + HOUR || isTroubleOfOtherGuest(group, kept));
+    bucket.template.tone !== 'detail' &&
+    (group.last > end + HOUR || isTroubleOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
   const related = linesIn(rest.filter((candidate) => !isApart(candidate)).map(({ group }) => group));
   return [{ ...lead, group: { ...lead.group, related } }, ...others, ...rest.filter(isApart)];
 }
 
 function isTroubleOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candidate[]): boolean {
   return level !== 'info' && vmids.some((vmid) => !kept.some(({ group }) => group.vmids.includes(vmid)));
+}
+
+/** The lines of one fault call its device by several names, such as ata1 and sda. */
+function isErrorOfOtherPart({ level, names, fault }: LineGroup, kept: readonly Candidate[]): boolean {
+  if (level !== 'error' || names.length === 0) return false;
+  if (fault !== undefined) return kept.every(({ group }) => group.fault !== fault);
+  return kept.every(({ group }) => !group.names.some((name) => names.includes(name)));
 }
 
 /** No line is folded away behind milder ones. */

@@ -62,7 +62,8 @@ export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): r
 function mostTellingFirst<T extends Symptom>(incident: [T, ...T[]]): Symptoms<T> {
   const [lead, ...others] = incident.sort((a, b) => rankOf(a) - rankOf(b));
   const isSerious = ({ lines }: T): boolean => faultTypeOf(lines)?.grade === 'serious';
-  return [lead, ...others.filter(isSerious), ...others.filter((other) => !isSerious(other))];
+  const errors = others.filter(({ level }) => level === 'error');
+  return [lead, ...new Set([...others.filter(isSerious), ...errors, ...others])];
 }
 
 /** Lower is more telling: errors go ahead of warnings, and among those, the kind of the leading symptom decides. */

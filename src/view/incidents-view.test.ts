@@ -59,14 +59,19 @@ test("an incident holds its own events, and the journal's text stays text", () =
 
 test('a row says what its incident touched', () => {
   const incidents = columns({ ...failure, guests: ['100'], touched: ['sdb', 'usb'] });
-  expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain('pve1 · guest 100 · sdb, usb · 2 times');
+  expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain(
+    'on pve1 · guest 100 · involves sdb, usb · 2 times',
+  );
 });
 
 test('a row has its title and its reason, and names the guests that the title leaves out', () => {
   const guests = { guests: ['100', '101'], guest_labels: ['100 (web)', '101 (db)'] };
   const incidents = columns({ ...failure, ...guests, times: 1, title: 'web (100): start failed', reason: 'no bridge' });
   const [summary] = visible(visible(pageOf({ ...WEEK, incidents }), 'details'), 'summary');
-  expect(visible(summary, 'span').map(toText).slice(1)).toEqual(['web (100): start failed pve1 · guest 101 (db)', 'no bridge']);
+  expect(visible(summary, 'span').map(toText).slice(1)).toEqual([
+    'web (100): start failed on pve1 · guest 101 (db)',
+    'no bridge',
+  ]);
 });
 
 test("an incident has a mark in each of its nodes' lanes, which is red only if it is serious", () => {
@@ -114,7 +119,6 @@ test('only a week that was read in full looks quiet', () => {
   const quiet = pageOf({ period, nodes });
   const others = [{ journal: 'unread' }, { journal: 'offline' }, { journal: 'partly', journal_from: day(24) }].map(readAs);
   expect([quiet, ...others].map(hatchedIn)).toEqual([[], ['100%'], ['100%'], ['40%']]);
-  expect(others.map(titleOf)).not.toContain(titleOf(quiet));
 });
 
 test("without the timeline, the page says why, and a guest's page shows what get_guest knows", () => {
@@ -145,4 +149,10 @@ test.each<[string, HarnessOptions, number]>([
   );
   expect(rows(week, 'nodes')).toMatchObject([{ node: 'pve1', journal }]);
   expect(record(week['period'])['is_whole']).toBe(journal === 'read');
+  expect(titleOf(pageOf(week))).toBe(`The last 7 days: ${record(week['period'])['title']}`);
+});
+
+test("the other nodes that saw an incident don't read as a part of its title", () => {
+  const incidents = columns({ ...crash, title: 'Node pve1 was fenced', nodes: ['pve1', 'pve2'] });
+  expect(visible(pageOf({ ...WEEK, incidents }), 'small').map(toText)).toContain('also seen on pve2');
 });

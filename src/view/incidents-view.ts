@@ -59,7 +59,7 @@ export function drawIncidents(place: ViewContext, replies: Replies, frame: Frame
       missing(place, 'What happened', replies['Incidents']),
     ];
   const scope = node !== undefined && [link(place, route('incidents', frame), '‹ All nodes'), ' · '];
-  const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}.`;
+  const title = `The ${words}${node === undefined ? '' : ` of ${node}`}: ${summaryOf(answer)}`;
   // The answer's other notes give the period on the nodes' clock, in a form that `since=` takes as UTC.
   const notes = notesOf(record(answer['period']));
   return [headerOf(place, replies, title, scope, choice), h('div', body(place, answer, 30, frame), notes)];
@@ -82,10 +82,9 @@ export function guestIncidents(place: ViewContext, reply: Replies[string], guest
 /** A search of the journal and a later page have only events. A timeline's notes are about its text, which has fewer. */
 export function incidentsCard(place: ViewContext, answer: Answer): Child {
   const hasIncidents = answer['period'] !== undefined;
-  const title = hasIncidents ? `${capital(summaryOf(answer))}.` : (text(answer, 'summary') ?? '');
   const excerpt = text(answer, 'log_excerpt');
   return [
-    headerOf(place, { Answer: { answer } }, title, filtersOf(record(answer['asked']))),
+    headerOf(place, { Answer: { answer } }, summaryOf(answer), filtersOf(record(answer['asked']))),
     hasIncidents ? body(place, answer, 8, 'week') : folded(rows(answer, 'events'), 20, eventList),
     excerpt !== undefined && h('details.mo', h('summary', "The task's log"), h('pre', excerpt)),
     !hasIncidents && notesOf(answer),
@@ -94,17 +93,7 @@ export function incidentsCard(place: ViewContext, answer: Answer): Child {
 }
 
 function summaryOf(answer: Answer): string {
-  const incidents = rows(answer, 'incidents');
-  const reboots = incidents.filter(isReboot).length;
-  const others = incidents.length - reboots;
-  const counts = [
-    reboots > 0 && count(reboots, 'node reboot'),
-    others > 0 && count(others, reboots > 0 ? 'other incident' : 'incident'),
-  ];
-  const found = counts.filter(Boolean).join(' and ') || 'no incidents';
-  if (record(answer['period'])['is_whole'] === true) return found;
-  const hasJournal = rows(answer, 'nodes').some(({ journal }) => journal === 'read' || journal === 'partly');
-  return hasJournal ? `${found} in what could be read` : `${found} seen, but the journal wasn't read`;
+  return text(record(answer['period']), 'title') ?? text(answer, 'summary') ?? '';
 }
 
 /** @param most how many rows a list shows before the rest is folded */
@@ -146,13 +135,11 @@ function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]):
   const words = title.split(/[\s():,]+/);
   const unnamed = guests.filter(({ vmid }) => !words.includes(vmid)).map(({ label }) => label);
   const touched = texts(incident, 'touched').filter((name) => !words.includes(name.replace(/^storage '|'$/g, '')));
+  const elsewhere = nodesOf(incident).filter((one) => !words.includes(one));
   const where = [
-    shortList(
-      nodesOf(incident).filter((one) => !words.includes(one)),
-      3,
-    ),
+    elsewhere.length > 0 && `${elsewhere.length < nodesOf(incident).length ? 'also seen on' : 'on'} ${shortList(elsewhere, 3)}`,
     unnamed.length > 0 && `${unnamed.length === 1 ? 'guest' : 'guests'} ${shortList(unnamed, 3)}`,
-    shortList(touched, 2),
+    touched.length > 0 && `involves ${shortList(touched, 2)}`,
   ];
   const ofGuests = guests.map(({ vmid, label }) => [route('guest', vmid), `Guest ${label}`] as const);
   const ofNode = node === undefined ? [] : [[route('metrics', 'node', node, 'week'), `Metrics of ${node}`] as const];

@@ -1,6 +1,6 @@
 /** A fencing leaves traces on every node. Here it gets an event of its own, and its traces are recognised. */
 
-import { FENCING_SPAN, type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
+import { FENCING_SPAN, type Fencing, fencingStory } from '../../pve/ha/fencings.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { minuteOf } from '../metrics/observation-text.ts';
 import { isOfCorosync } from './shared-parts.ts';
@@ -11,7 +11,7 @@ const NOTICED_WITHIN = 10;
 
 export function fencingEvent(fencing: Fencing): TimelineEvent {
   const { node, time } = fencing;
-  const what = wholeFencingText(fencing, `at ${minuteOf(time).slice(11)}`);
+  const what = fencingStory(fencing, `at ${minuteOf(time).slice(11)}`).join('; ');
   return { time, source: 'ha', grade: 'error', node, vmid: undefined, what, name: 'fencing', fencing };
 }
 

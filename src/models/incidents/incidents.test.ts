@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, NOW, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
+import { summaryOf } from '../../answer/summary.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
@@ -7,7 +8,7 @@ import { nodeBootEvents } from '../../tools/timeline/boot-events.ts';
 import { briefOf } from '../../tools/timeline/brief.ts';
 import { journalEvents } from '../../tools/timeline/journal-events.ts';
 import { replicationEvents } from '../../tools/timeline/task-events.ts';
-import { timelineHeadline } from '../../tools/timeline/timeline-headline.ts';
+import { timelineLines } from '../../tools/timeline/timeline-headline.ts';
 import { tablesOf } from '../../tools/timeline/timeline-tables.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { incidentsIn, leadOf } from './incidents.ts';
@@ -130,7 +131,7 @@ describe('one cause on several nodes', () => {
 
   test('a shared storage that is away is one row, with the backup that it fails', () => {
     expect(rowsOf([...on('n1', ...away), ...on('n2', ...away), backup(7_000, "storage 'nas' is not online")])).toMatchObject([
-      { title: 'Storage nas: backup failed', nodes: ['n1', 'n2'], times: 1 },
+      { title: 'n1 logged a problem with storage nas', nodes: ['n1', 'n2'], times: 1 },
     ]);
   });
 
@@ -177,7 +178,7 @@ describe('one cause on several nodes', () => {
   test("both ends of a migration are one row, which begins with the guest's name", () => {
     const start = event(900, 'task', 'error', { node: 'n2', vmid: 140, name: 'start failed', reason: 'no bridge' });
     expect(rowsOf([start, event(895, 'task', 'error', { vmid: 140 })])).toMatchObject([
-      { title: 'web (140): start failed', reason: 'no bridge', serious: false },
+      { title: 'Start failed for guest 140 (web)', reason: 'no bridge', serious: false },
     ]);
   });
 
@@ -185,7 +186,10 @@ describe('one cause on several nodes', () => {
     const line = on('n1', [900, 'pvedaemon[9]: VM 140 failed to connect to its socket']);
     const failed = event(890, 'task', 'error', { vmid: 140, name: 'backup failed' });
     const entry = event(9_000, 'log', 'error', { name: 'a problem in Proxmox VE' });
-    expect(rowsOf([...line, failed, entry])).toMatchObject([{ title: 'web (140)' }, { title: 'Cluster log of n1' }]);
+    expect(rowsOf([...line, failed, entry])).toMatchObject([
+      { title: 'n1 logged a problem with guest 140 (web)' },
+      { title: 'The cluster log shows a problem on n1' },
+    ]);
   });
 
   test('a replication job that has failed for days spans the period', () => {
@@ -211,6 +215,11 @@ describe('what leads', () => {
   test('a line that says what is wrong, ahead of an earlier one that only has the priority', () => {
     const events = logged([900, 'systemd-udevd[3]: sda: still at work', 4], [880, 'kernel: nfs: server nas not responding', 5]);
     expect(lead(...events)?.source).toBe('kernel');
+  });
+
+  test('a guest that went down, ahead of a stray error of hours before', () => {
+    const death = event(100, 'guest', 'error', { vmid: 140, outage: 'down' });
+    expect(lead(...logged([9_000, UNIT]), death)).toBe(death);
   });
 
   test('a new warning, ahead of a daily error', () => {
@@ -245,8 +254,8 @@ describe('boots', () => {
 
   test('the headline names the boot that its lead belongs to', () => {
     const events = logged([30_000, BOOT], [5_000, KILL], [4_900, BOOT]);
-    const headline = timelineHeadline(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true });
-    expect(headline).toMatch(/Out of memory.* booted at 06:38Z/);
+    const headline = summaryOf(timelineLines(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true }));
+    expect(headline).toMatch(/booted at 06:38Z.*Out of memory/);
   });
 
   test('a shutdown that the UPS asked for has that cause', () => {
@@ -317,9 +326,25 @@ describe('the rows of the text', () => {
 
   test('an event without a row is still named, by its fault or its program', () => {
     const others = Array.from({ length: 20 }, (_, at) => wordy(70_000 - at * 3_000, 200 + at));
-    const all = mergeEvents(SPAN, others, logged([900, KILL], [890, DISK], [880, 'chronyd[4]: Could not send: failed']));
+    const all = mergeEvents(
+      SPAN,
+      others,
+      logged([900, KILL], [890, DISK], [880, 'chronyd[4]: Could not send: failed'], [700, BOOT]),
+    );
     const { inText } = briefOf({ headline: '', sections: {}, gaps: NO_GAPS }, all, incidentsIn(all), NOW * 1000);
     expect(JSON.stringify(inText)).toContain('[2 more events: disk errors, chronyd, sda]');
+  });
+
+  test('an error that shares only its time with the lead keeps a row, and stands for the rest of its report', () => {
+    const others = Array.from({ length: 20 }, (_, at) => wordy(70_000 - at * 3_000, 200 + at));
+    const lines = logged(
+      [900, 'ceph-osd[4]: unable to get device name: (22) Invalid argument', 3],
+      [850, 'ceph-osd[5]: 1.12 shard 3 : candidate had a read error', 3],
+      [850, 'ceph-osd[5]: 1.12 deep-scrub 1 errors', 3],
+      [800, OFFLINE, 3],
+    );
+    const shown = shownOf(...others, ...lines);
+    expect(lines.map((line) => shown.includes(line))).toEqual([true, true, false, true]);
   });
 
   test('what was done just before the lead goes ahead of other infos', () => {

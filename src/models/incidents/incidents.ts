@@ -90,15 +90,25 @@ function joined(incidents: readonly [Incident, ...Incident[]]): Incident {
 
 /** Sets apart, among the errors, those that took a node or a guest down, that are unmistakable faults, or that go on. */
 export function isSerious({ grade, events }: Incident): boolean {
-  const isOutage = ({ after, source, outage }: TimelineEvent): boolean =>
-    after === 'abrupt' || source === 'ha' || outage !== undefined;
   const goesOn = ({ keepsFailing, lines }: TimelineEvent): boolean => keepsFailing === true || lines?.isOngoingError === true;
   return grade === 'error' && events.some((event) => isOutage(event) || goesOn(event) || event.lines?.fault !== undefined);
 }
 
-/** The problem that the headline names. A boot has a clause of its own there. */
+function isOutage({ after, source, outage }: TimelineEvent): boolean {
+  return after === 'abrupt' || source === 'ha' || outage !== undefined;
+}
+
+/** The incident that the headline names: the most telling, unless that passed and another took something down. */
+export function worstIncident(incidents: readonly Incident[]): Incident | undefined {
+  const problems = incidents.filter(({ lead, boot, grade }) => grade !== 'info' && (lead !== boot || boot.after === 'abrupt'));
+  const [first] = problems;
+  if (first === undefined || isSerious(first)) return first;
+  return problems.find(({ grade, events }) => grade === 'error' && events.some(isOutage)) ?? first;
+}
+
+/** The most telling problem that isn't a boot. */
 export function leadOf(incidents: readonly Incident[]): TimelineEvent | undefined {
-  const problem = incidents.find(({ lead, boot, grade }) => lead !== boot && grade !== 'info');
+  const problem = worstIncident(incidents.filter(({ lead, boot }) => lead !== boot));
   return problem && [problem.lead, ...problem.events].find(({ grade }) => grade !== 'info');
 }
 

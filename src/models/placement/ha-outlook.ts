@@ -44,7 +44,7 @@ export function haOutlookOf(review: HaReview): HaOutlook {
       return vmids === undefined ? [] : [phrase(shortList(vmids))];
     }),
     ...ifFails(shortagesOf(review), 'memory is short for its HA guests'),
-    ...(strays.length === 0 ? [] : [`off the preferred node: ${shortList(strays)}`]),
+    ...(strays.length === 0 ? [] : [`${shortList(strays)} ${strays.length === 1 ? 'is' : 'are'} off the preferred node`]),
   ];
   // The headline has said what a lost quorum means for all of them.
   const hindrances = recoveries.flatMap(({ guest, obstacles }) => {

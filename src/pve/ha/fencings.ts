@@ -87,7 +87,7 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
 }
 
 /** Like {@link fencingText}, and where each guest went. */
-export function wholeFencingText(fencing: Fencing, when: string): string {
+export function fencingStory(fencing: Fencing, when: string): readonly string[] {
   const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(
     ([to, same]) =>
       `${shortList(
@@ -95,5 +95,5 @@ export function wholeFencingText(fencing: Fencing, when: string): string {
         MAX_GUESTS,
       )} to ${to}`,
   );
-  return `${fencingText(fencing, when)}${moves.length === 0 ? '' : `; HA moved ${moves.join(' and ')}`}`;
+  return [fencingText(fencing, when), ...(moves.length === 0 ? [] : [`HA moved ${moves.join(' and ')}`])];
 }

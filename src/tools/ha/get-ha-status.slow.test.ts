@@ -1,7 +1,7 @@
 import { TaskList } from 'fake-proxmox/world/tasks-data.ts';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, linesOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { linesOf, openingOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { resourceRule, reviewFrom } from '../../../test/support/small-cluster.ts';
 import { unmovedOf } from '../../models/placement/ha-review.ts';
 
@@ -39,7 +39,7 @@ describe('get_ha_status', () => {
     expect(problems.map((r) => r['sid'])).toEqual(['vm:130', 'ct:220', 'vm:9901']);
     expect(rows.slice(0, problems.length)).toEqual(problems);
     expect(problems.find((r) => r['sid'] === 'vm:9901')?.['problem']).toBe('no such guest');
-    expect(text).toContain('8 managed resources, 3 need attention');
+    expect(text).toMatch(/a problem with ct:220 .*vm:130 .*vm:9901 .* 8 managed resources/);
   });
 
   test('flags a manager that has been silent for over two minutes, but not for a few seconds', () => {
@@ -83,7 +83,7 @@ describe('get_ha_status', () => {
     const outcome = await slow.call('get_ha_status');
     off();
     expect(outcome.isError).toBe(false);
-    expect(outcome.text).toContain('the current state could not be read');
+    expect(outcome.text).toContain('current state could not be read');
     expect(tableOf(outcome.text, 'rules').length).toBeGreaterThan(0);
     expect(outcome.text).toMatch(/^Problem.*no answer/m);
     await slow.close();
@@ -121,7 +121,7 @@ test("a guest's moves are read only after its uptime was reset, and stand beside
   Object.assign(world.guests.get(100) ?? {}, { startedAt: now - 280 });
   const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
   expect(rowOf(text)?.['moves']).toMatch(/^4 /);
-  expect(headlineOf(text)).toMatch(/vm:100$/);
+  expect(openingOf(text)).toMatch(/repeated migrations of vm:100\./);
   expect(recordOf(text, 'ha')).toHaveProperty('scheduler');
 
   h.demo.faults.add({ kind: 'status-500', match: '/cluster/tasks' });
@@ -133,7 +133,7 @@ test('a cluster without HA is not an error', async () => {
   const h = await openHarness({ standalone: true });
   const { text, isError } = await h.call('get_ha_status');
   expect(isError).toBe(false);
-  expect(text).toMatch(/^HA is not in use: no guest is managed; quorum OK/);
+  expect(text).toMatch(/^HA is not in use: no guest is managed\.\nquorum: yes/);
   await h.close();
 });
 
@@ -154,9 +154,9 @@ test('the headline names a node in maintenance, and the guests that have left it
   const { h, rewrite } = await openRewritable();
   const clause = async () => {
     const { text } = await callAs(h.demo, 'auditor', 'get_ha_status');
-    return headlineOf(text)
-      .split('; ')
-      .find((part) => part.includes('maintenance'))
+    return openingOf(text)
+      .split('. ')
+      .find((part) => part.includes('Maintenance'))
       ?.match(/pve\d|vm:100/g);
   };
   expect(await clause()).toBeUndefined();
@@ -181,15 +181,15 @@ async function whileUnmoved(groups: readonly object[], hastate = 'maintenance') 
 
 test('a guest that its group holds on a node in maintenance is named with that group, and needs no further call', async () => {
   const text = await whileUnmoved([{ group: 'own', type: 'group', nodes: 'pve1', restricted: 1 }]);
-  expect(headlineOf(text)).toMatch(/; 100 [^;]*group own/);
+  expect(openingOf(text)).toMatch(/\. 100 [^.]*group own/);
   expect(linesOf(text, 'Next').filter((line) => line.includes('sections=migration'))).toEqual([]);
 });
 
 test('a guest that still runs on a node in maintenance is named, and leads to what can hold it there', async () => {
   const text = await whileUnmoved([]);
-  expect(headlineOf(text)).toMatch(/ 100 off pve1/);
+  expect(openingOf(text)).toMatch(/ 100 off pve1/);
   expect(linesOf(text, 'Next').join()).toContain('vmid=100 sections=migration');
-  const saysUnmoved = (answer: string) => headlineOf(answer).includes("hasn't moved");
+  const saysUnmoved = (answer: string) => openingOf(answer).includes("hasn't moved");
   expect([text, await whileUnmoved([], 'online')].map(saysUnmoved)).toEqual([true, false]);
 });
 

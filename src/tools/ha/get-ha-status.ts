@@ -24,10 +24,14 @@ import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
 import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
+import { twoLines } from '../common/two-lines.ts';
 import { fencingClauses, readHaLines, readHaTrouble, readRecentFencings, reasonClause } from './read-ha-trouble.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
@@ -127,9 +131,11 @@ export const getHaStatus = defineTool({
     const { services = [], examined } = trouble.data ?? {};
     const fault = examined && urgentFault(examined);
     const unmoved = review === undefined ? [] : unmovedOf(review.data);
-    // A fencing's clause names its watchdog.
-    const reasons = (journal.data ?? []).filter(({ group }) => newest.length === 0 || group.fault !== 'watchdog');
+    // A fencing's clause names what led up to it.
+    const ledToFencing = (time: number) => fencings.data?.some((one) => one.from - MINUTE <= time && time <= one.time) === true;
+    const reasons = (journal.data ?? []).filter(({ group }) => !ledToFencing(group.first));
     const clauses = [
+      ...faultClauses(status, resources, managers, rules),
       ...services.map(({ service, state }) => `service ${service} ${state}`),
       ...(examined === undefined || services.length > 0 ? [] : findingClauses(fault, examined).slice(-1)),
       ...newest,
@@ -137,7 +143,7 @@ export const getHaStatus = defineTool({
       ...maintenanceClause(review?.data.model.ha?.resting, resources),
       ...unmovedClauses(unmoved),
       ...(outlook?.clauses ?? []),
-      ...(restless.length === 0 ? [] : [`repeated migrations in the last day: ${sids(restless)}`]),
+      ...(restless.length === 0 ? [] : [`the last day saw repeated migrations of ${sids(restless)}`]),
     ];
     const offline =
       inventory.data === undefined ? NO_GAPS : offlineGaps(inventory.data, new Set(resources.map((r) => r.node ?? '')));
@@ -154,7 +160,7 @@ export const getHaStatus = defineTool({
       .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
     const toFencing = newest.length === 0 ? [] : [see('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
     return {
-      headline: [headline(status, resources, managers, rules), ...clauses].join('; '),
+      ...linesOf(status, resources, clauses.map(capitalise), outlook !== undefined && unseen.length === 0),
       sections: {
         ha: {
           quorum: quorumText(status),
@@ -211,7 +217,7 @@ function maintenanceClause(
     ({ node = '', preferred = [] }) => !isResting(node) && preferred.length > 0 && preferred.every(isResting),
   );
   const effect = displaced.length === 0 ? '' : `, which keeps ${sids(displaced)} from a preferred node`;
-  return [`in maintenance mode: ${shortList([...resting])}${effect}`];
+  return [`maintenance mode is on for ${shortList([...resting])}${effect}`];
 }
 
 function unmovedClauses(unmoved: readonly Unmoved[]): readonly string[] {
@@ -347,25 +353,42 @@ function placementText(placement: HaOverview['placement'], rules: readonly HaRul
   return placement === 'rules' ? 'rules' : undefined;
 }
 
-function headline(
+/** What is wrong now, worst first. */
+function faultClauses(
   status: HaStatus | undefined,
   resources: readonly ResourceRow[],
   managers: readonly ReturnType<typeof managerRow>[],
-  rules: readonly HaRule[] | undefined,
-): string {
-  if (status === undefined) return 'HA: the current state could not be read, only its configuration';
-  const quorum = status.quorate === undefined ? '' : status.quorate ? '; quorum OK' : '; NO QUORUM';
+  rules: readonly HaRule[] = [],
+): readonly string[] {
+  const quorum = status?.quorate === false ? ['the cluster has NO QUORUM'] : [];
+  if (!resources.some(({ state }) => isManaged(state))) return quorum;
+  const silent = managers.flatMap(({ role, node, problem }) =>
+    problem === undefined ? [] : `the ${role === 'lrm' ? 'LRM' : role} on ${node}`,
+  );
+  const faulty = resources.filter(({ problem }) => problem !== undefined);
+  const byProblem = groupBy(faulty, ({ state, problem }) => (state === 'started' ? problem : `state ${state}`));
+  const named = [...byProblem].map(([problem, same]) => `${sids(same)} (${problem})`);
+  const broken = rules.filter((rule) => ruleStatus(rule) === 'ignored').length;
+  return [
+    ...quorum,
+    ...(status === undefined || managers.some(({ role }) => role === 'master') ? [] : ['HA has no master']),
+    ...(silent.length === 0 ? [] : [`there is no heartbeat from ${inSentence(silent, 'or')}`]),
+    ...(faulty.length === 0 ? [] : [`HA has a problem with ${inSentence(named)}`]),
+    ...(broken === 0 ? [] : [`HA ignores ${counted(broken, 'rule')} because of errors`]),
+  ];
+}
+
+/** @param isReviewed whether the recovery of every guest was checked */
+function linesOf(status: HaStatus | undefined, resources: readonly ResourceRow[], news: readonly string[], isReviewed: boolean) {
+  if (status === undefined) return twoLines(["HA's current state could not be read, only its configuration", ...news]);
   const managed = resources.filter((r) => isManaged(r.state)).length;
   const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
-  if (managed === 0) return `HA is not in use: no guest is managed${ignored}${quorum}`;
-  const faulty = resources.filter((r) => r.problem !== undefined).length;
-  const silent = managers.filter((m) => m.problem !== undefined);
-  const broken = (rules ?? []).filter((r) => ruleStatus(r) === 'ignored').length;
-  const attention = faulty === 1 ? '1 needs attention' : `${faulty} need attention`;
-  const state = faulty === 0 ? 'all in their requested state' : attention;
-  const silentNames = silent.map(({ role, node }) => `the ${role === 'lrm' ? 'LRM' : role} on ${node}`);
-  const parts = [`HA: ${counted(managed, 'managed resource')}${ignored}, ${state}${quorum}`];
-  if (silent.length > 0) parts.push(`no heartbeat from ${inSentence(silentNames, 'or')}`);
-  if (broken > 0) parts.push(`${counted(broken, 'rule')} ignored because of errors`);
-  return parts.join('; ');
+  if (managed === 0) return twoLines([`HA is not in use: no guest is managed${ignored}`, ...news]);
+  const state = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
+  const healthy = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
+  return twoLines(
+    news.length === 0 ? [healthy] : news,
+    `${counted(managed, 'managed resource')}${ignored}${state}`,
+    status.quorate && 'Quorum is OK',
+  );
 }

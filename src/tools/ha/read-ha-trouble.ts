@@ -11,7 +11,7 @@ import { shortenError } from '../../logs/error-line.ts';
 import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
 import type { Model } from '../../models/placement/model.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Fencing, wholeFencingText } from '../../pve/ha/fencings.ts';
+import { type Fencing, fencingStory } from '../../pve/ha/fencings.ts';
 import { readFencings } from '../../pve/ha/read-fencings.ts';
 import type { HaManager } from '../../pve/ha/read-ha.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
@@ -44,10 +44,13 @@ export function readHaLines(call: Call, inventory: Inventory, nodes: readonly st
 export function reasonClause(lines: readonly PickedLine[], ailing: readonly Guest[], nowMs: number): readonly string[] {
   const isOfGuest = (group: LineGroup): boolean =>
     isHaReport(group) || (group.isOfTask && !ailing.some(({ vmid }) => group.vmids.includes(vmid)));
-  const reason = lines.find(({ group }) => group.level === 'error' && group.category !== 'chronic' && !isOfGuest(group));
+  // Its reason was in the part that is withheld.
+  const isStump = ({ example = '…' }: LineGroup): boolean => example.endsWith('…');
+  const errors = lines.filter(({ group }) => group.level === 'error' && group.category !== 'chronic');
+  const reason = errors.find(({ group }) => !isOfGuest(group) && !isStump(group));
   if (reason === undefined) return [];
   const { node, group } = reason;
-  return [`${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
+  return [`node ${node} logged ${formatAge(group.first, nowMs)}: ${shortenError(groupText(group), REASON_CHARS)}`];
 }
 
 /** About as many as a node keeps. */
@@ -94,7 +97,7 @@ export function fencingClauses(
       localDisksOf(model.facts.configs?.get(vmid), model.facts.inventory).length > 0,
   );
   const left = `the local disks of ${inSentence(stranded.map(({ vmid }) => vmid))} should still be on ${fencing.node}`;
-  return [wholeFencingText(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [left])];
+  return [...fencingStory(fencing, formatAge(fencing.time, nowMs)), ...(stranded.length === 0 ? [] : [left])];
 }
 
 /** A service under HA that isn't running. */

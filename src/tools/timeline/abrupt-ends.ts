@@ -22,7 +22,7 @@ export function withTasksBefore(boot: TimelineEvent, tasks: readonly Task[]): Ti
   return { ...boot, what: `${boot.what}; before it went down: ${shortList(named, MAX_NAMED)}` };
 }
 
-/** Clauses for the headline. */
+/** Sentences for the headline. */
 export function commonToEnds(events: readonly TimelineEvent[], tasks: readonly Task[]): readonly string[] {
   const boots = events.filter(({ after }) => after === 'abrupt');
   return [...togetherClause(boots), ...watchdogClause(boots, events), ...taskClause(boots, tasks)];
@@ -90,6 +90,6 @@ function taskClause(boots: readonly TimelineEvent[], tasks: readonly Task[]): re
   const most = Math.max(0, ...common.map(({ ends }) => ends));
   if (most === 0) return [];
   const shared = common.filter(({ ends }) => ends === most).map(({ name }) => name);
-  const share = most === boots.length ? 'each' : most;
+  const share = most === boots.length ? 'Each' : most;
   return [`${share} of the ${boots.length} abrupt ends came within minutes after ${inSentence(shared, 'and', MAX_NAMED)}`];
 }

@@ -2,6 +2,7 @@
 
 import { shortenedTo } from '../../answer/render.ts';
 import { counted, shortList } from '../../answer/units.ts';
+import { REPORT_SECONDS } from '../../logs/fold-lines.ts';
 import { inTurns } from '../../logs/incidents.ts';
 import { foldNodes } from '../../models/incidents/echoes.ts';
 import { type Incident, incidentByEvent } from '../../models/incidents/incidents.ts';
@@ -44,9 +45,7 @@ export function briefOf(
       events.filter((event) => !kept.has(event)),
       incidents.filter((incident) => !kept.has(firstEventOf(incident))),
     );
-    const folded =
-      rows.length === shown.length ? [] : [`The rows stand for ${shown.length} events, as some were on several nodes.`];
-    return { shown, inText: { events: paged(rows) }, notes: [...folded, ...leftOut, ...(answer.notes ?? [])] };
+    return { shown, inText: { events: paged(rows) }, notes: [...leftOut, ...(answer.notes ?? [])] };
   }
 
   /** How many rows, from `most` down to `fewest`, fit into `chars`. */
@@ -57,7 +56,7 @@ export function briefOf(
   }
 
   const usual = rowsWithin(CHARS.usual, order.length, FEWEST_ROWS);
-  const needed = Math.min(incidents.length, order.length);
+  const needed = Math.min(new Set([...incidents.map(firstEventOf), ...incidents.flatMap(otherErrorsOf)]).size, order.length);
   return withRows(usual >= needed ? usual : rowsWithin(CHARS.most, needed, usual));
 }
 
@@ -67,6 +66,22 @@ function firstEventOf({ boot, lead }: Incident): TimelineEvent {
 
 function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
   return incident.events.filter((event) => event !== firstEventOf(incident));
+}
+
+/** An error may share only its time with the lead, so it needs a row of its own. The loss of a node explains those around it. */
+function otherErrorsOf({ lead, boot, events }: Incident): readonly TimelineEvent[] {
+  if (boot !== undefined || lead.fencing !== undefined) return [];
+  const rows = [lead];
+  for (const event of events) if (event.grade === 'error' && !rows.some((row) => standsFor(row, event))) rows.push(event);
+  return rows.slice(1);
+}
+
+function standsFor(row: TimelineEvent, event: TimelineEvent): boolean {
+  if (row.vmid !== undefined && row.vmid === event.vmid) return true;
+  if (kindOf(row) !== kindOf(event)) return false;
+  if (row.lines === undefined) return row.reason === event.reason;
+  const isOneReport = row.node === event.node && Math.abs(row.time - event.time) <= REPORT_SECONDS;
+  return isOneReport || row.lines.fault !== undefined || row.lines.example === event.lines?.example;
 }
 
 function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
@@ -86,6 +101,7 @@ function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident
   const updates = infos.filter(({ source }) => source === 'update');
   const order = new Set([
     ...firsts.map(firstEventOf),
+    ...inTurns(incidents.map(otherErrorsOf)),
     ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
     ...inTurns([unusual, others]).filter(({ isRoutine }) => !isRoutine),
     ...infos,
@@ -129,5 +145,5 @@ function leftOutNote(events: readonly TimelineEvent[], incidents: readonly Incid
   const among = trouble.length === 0 ? '' : `, ${trouble.join(' and ')} among them`;
   const note = `The text leaves out ${counted(events.length, 'event')}${among}: limit=1000 lists all.`;
   if (incidents.length > 0) return [`${note} ${counted(incidents.length, 'incident has', 'incidents have')} no row.`];
-  return [trouble.length === 0 ? note : `${note} Every incident has a row.`];
+  return [note];
 }

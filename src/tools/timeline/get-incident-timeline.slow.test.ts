@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { cursorOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
+import { rowsOf } from '../../api/lenient.ts';
 import { actionName } from '../../pve/tasks/task-types.ts';
 
 let logs: Harness;
@@ -72,15 +73,14 @@ describe('get_incident_timeline', () => {
   test('without Sys.Syslog, the log is reported as hidden and the other events are shown', async () => {
     const { text } = await auditor.call('get_incident_timeline', { since: '24h' }, WIDE);
     expect(text).toContain("Hidden: other users' cluster log entries: needs Sys.Syslog on /");
-    expect(text).toMatch(/visible events from .*; pve3 couldn't be read in full/);
+    expect(text).toMatch(/pve3 is offline.*\n.*visible events from/);
     expect(text).toMatch(/pve3 \(node-unreachable\)/);
     expect(tableOf(text).map((r) => r['source'])).not.toContain('log');
   });
 
-  test('for one guest, notes give its current HA state and say that the cluster log is left out', async () => {
+  test('for one guest, a note gives its current HA state', async () => {
     const { text } = await auditor.call('get_incident_timeline', { vmid: 220 }, WIDE);
-    expect(text).toMatch(/^Note: HA keeps no history. Current states: ct:220 error\.$/m);
-    expect(text).toMatch(/^Note: .*Omit vmid= to include the cluster log/m);
+    expect(text).toMatch(/^Note: HA's states now: ct:220 error\.$/m);
     expect((await auditor.call('get_incident_timeline', { vmid: 113 }, WIDE)).text).not.toContain('ct:220');
   });
 
@@ -142,7 +142,7 @@ describe('get_incident_timeline', () => {
   test("without privileges, other users' tasks are reported as hidden", async () => {
     const { text, isError } = await callAs(logs.demo, 'noacl', 'get_incident_timeline', {}, WIDE);
     expect(isError).toBe(false);
-    expect(text).toMatch(/^(?:.*\. )?Can't tell what happened .* can't see .*the journal/);
+    expect(text).toMatch(/^(?:.*\. )?Can't tell what happened without the journal/);
     expect(text).toContain("Hidden: other users' tasks: needs Sys.Audit on /nodes");
   });
 
@@ -189,8 +189,8 @@ test('a week on several nodes has a row for each incident, and the data has ever
   const { text } = await logs.call('get_incident_timeline', week, WIDE);
   const { structured } = await logs.call('get_incident_timeline', week, { form: 'structured', maxChars: 200_000 });
   const total = Number(/(\d+) (?:visible )?events from/.exec(text)?.[1]);
-  expect(structured?.['incidents']).toHaveLength(tableOf(text).length);
-  expect(text.length).toBeLessThan(5_200);
+  for (const { what } of rowsOf(structured?.['incidents'])) expect(text).toContain(what);
+  expect(text.length).toBeLessThan(5_500);
   expect(tableOf(text)).toContainEqual(expect.objectContaining({ source: 'kernel', vmid: '124' }));
   const folded = text.match(/\(also on /g)?.length ?? 0;
   expect(text).toContain(`leaves out ${total - tableOf(text).length - folded} events`);

@@ -1,13 +1,14 @@
 import { z } from 'zod';
 import { shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { mergeGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { isStanding } from '../../api/standing.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { isEchoOfTask } from '../../models/incidents/echoes.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
-import { type Incident, incidentsIn, leadOf } from '../../models/incidents/incidents.ts';
+import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
 import { withNames } from '../../models/incidents/shared-parts.ts';
 import { GRADES, mergeEvents, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -28,13 +29,13 @@ import { guestBootEvents, nodeBootEvents } from './boot-events.ts';
 import { briefOf } from './brief.ts';
 import { haEvents, haNow } from './ha-events.ts';
 import { historyEvents, peakToCompare } from './history-events.ts';
-import { chronicLines, type FocusedDigest, journalEvents } from './journal-events.ts';
+import { chronicLines, journalEvents } from './journal-events.ts';
 import { logEvents } from './log-events.ts';
 import { deathEvents, hangEvent } from './outage-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
 import { searchAnswer } from './search-answer.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
-import { type OtherTrouble, timelineHeadline } from './timeline-headline.ts';
+import { type OtherTrouble, timelineLines } from './timeline-headline.ts';
 import { output, type Timeline, tablesOf } from './timeline-tables.ts';
 import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
@@ -97,22 +98,33 @@ export const getIncidentTimeline = defineTool({
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherTrouble ?? []),
       ...leadStep(leadOf(incidents) ?? all.find(({ outage }) => outage !== undefined), data, query),
-      ...taskStep(incidents[0]),
+      ...taskStep(worstIncident(incidents) ?? incidents[0]),
       ...toServer,
       ...wholeLinesStep(shown, data),
       ...peakStep(data, query),
     ];
     const notes = notesOf(data, query);
+    const { title, ...lines } = timelineLines(all, query, {
+      incidents,
+      gaps,
+      hasJournal,
+      lacksHistory,
+      otherTrouble,
+      restarts,
+      ofEnds,
+    });
     const first: Timeline = {
-      headline: timelineHeadline(all, query, { incidents, gaps, hasJournal, lacksHistory, otherTrouble, restarts, ofEnds }),
+      ...lines,
       sections: { ...tables, log_excerpt: data.excerpt },
       gaps,
+      asked: gaps,
+      said: saidOf(gaps, hasJournal),
       notes: [...ofPeriod, ...notes],
       next: nextFor(all),
     };
     const answer =
       after === undefined
-        ? { ...first, inView: whatWasRead(data, inventory, query, gaps, notes) }
+        ? { ...first, inView: whatWasRead(data, inventory, query, gaps, { title, notes }) }
         : { ...first, sections: tables };
     if (args.severity !== undefined || limit !== undefined) return answer;
     // Every page is shortened as the first one is, so that they show the same events.
@@ -120,6 +132,15 @@ export const getIncidentTimeline = defineTool({
     return { ...answer, ...brief, next: nextFor(shown) };
   },
 });
+
+/** The headline says that the journal wasn't read, or that the period was read only in part. */
+function saidOf({ hidden, why }: Gaps, hasJournal: boolean): Gaps {
+  return {
+    ...NO_GAPS,
+    hidden: hasJournal ? [] : hidden.filter((needs) => isStanding({ needs })),
+    why,
+  };
+}
 
 function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQuery, call: Call): readonly TimelineEvent[] {
   const { guest } = query;
@@ -174,6 +195,7 @@ function otherTroubleOf(data: TimelineSources, { guest }: TimelineQuery): OtherT
 /** The digest leaves out ordinary lines, and one of them can be the cause. */
 function leadStep(lead: TimelineEvent | undefined, { digests }: TimelineSources, query: TimelineQuery): readonly Words[] {
   if (digests.length === 0) return [];
+  if (lead === undefined && (query.node ?? query.guest) === undefined) return [];
   if (lead === undefined)
     return [searchStep({ ...query, vmid: query.guest?.vmid, grep: '*' }, "lists the journal's ordinary lines too")];
   return digests.filter(({ node }) => node === lead.node).map(({ node }) => linesAroundStep(node, lead.time));
@@ -205,32 +227,22 @@ function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[]
   const { guest, node } = query;
   const troubled = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
   return [
-    ...journalNotes(data, query),
-    ...(troubled.length > 0 ? [`HA keeps no history. Current states: ${shortList(troubled, 8)}.`] : []),
+    ...journalNotes(data),
+    ...(troubled.length > 0 ? [`HA's states now: ${shortList(troubled, 8)}.`] : []),
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
-    ...(guest === undefined
-      ? []
-      : [
-          "Backup jobs are shown only for this guest's current node. Omit vmid= to include the cluster log and all of the node's lines.",
-        ]),
+    ...(guest !== undefined && data.hosts.length > 1
+      ? [`Backup jobs are shown only for ${guest.node}, where this guest is now.`]
+      : []),
   ];
 }
 
-function journalNotes({ digests }: TimelineSources, { guest }: TimelineQuery): readonly string[] {
-  if (digests.length === 0)
-    return [
-      'The journal would add kills for lack of memory, errors of disks, network and services, earlier boots, and the last lines before a crash.',
-    ];
+function journalNotes({ digests }: TimelineSources): readonly string[] {
   const chronic = chronicText(chronicLines(digests.flatMap((digest) => (digest.hasOrdinaryDays ? digest.chronic : []))));
-  return [...comparisonNote(digests, guest !== undefined), ...(chronic === undefined ? [] : [`${chronic}.`])];
-}
-
-function comparisonNote(digests: readonly FocusedDigest[], isOfGuest: boolean): readonly string[] {
-  const withNews = digests.filter(({ news }) => news.length > 0);
-  const uncompared = withNews.filter(({ hasOrdinaryDays }) => !hasOrdinaryDays).map(({ node }) => node);
-  if (uncompared.length > 0)
-    return [`No earlier days of ${shortList(uncompared)} were read to compare with, so the journal's lines may be ordinary.`];
-  if (withNews.length > 0 || digests.some(({ boots }) => boots.length > 0)) return [];
-  const read = digests.every(({ isWhole }) => isWhole) ? 'the journal' : 'what was read of the journal';
-  return [`Nothing unusual${isOfGuest ? ' about this guest' : ''} in ${read}.`];
+  const uncompared = digests.filter(({ news, hasOrdinaryDays }) => news.length > 0 && !hasOrdinaryDays).map(({ node }) => node);
+  return [
+    ...(uncompared.length === 0
+      ? []
+      : [`No earlier days of ${shortList(uncompared)} were read to compare with, so the journal's lines may be ordinary.`]),
+    ...(chronic === undefined ? [] : [`${chronic}.`]),
+  ];
 }

@@ -1,16 +1,21 @@
 /** What an incident is called, and what it touched. */
 
+import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { faultTypeOf, problemName } from '../../logs/faults.ts';
 import { UNIT } from '../../logs/fold-lines.ts';
 import type { Incident } from '../../models/incidents/incidents.ts';
 import type { EventSource, TimelineEvent } from '../../models/incidents/timeline.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
 
 const CAUSE_CHARS = 150;
 
 const BOOT_NAMES = { clean: 'reboot', abrupt: 'went down without a shutdown', unknown: 'boot' };
+const BOOT_VERBS = { clean: 'rebooted', abrupt: BOOT_NAMES.abrupt, unknown: 'booted' };
+export const OUTAGE_VERBS = { down: 'went down', hung: 'stopped responding' };
 /** For events that have neither lines nor a name of their own. */
 const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
   ha: 'HA stopped responding',
@@ -40,35 +45,35 @@ export function incidentText({ boot, lead }: Incident): string {
   return [booted, ...loggedBefore(lead), ...rest].join('; ');
 }
 
-/** What it is about, and what happened to that. A line that is no known fault has no name, but what came of it may have one. */
+/** What happened, as a sentence without its full stop. It heads the incident on the page, and begins the tool's headline. */
 export function incidentTitle(incident: Incident): string {
   const { lead, boot, events } = incident;
-  const fencing = events.find((event) => event.fencing !== undefined);
-  if (fencing !== undefined || boot !== undefined) {
-    const cause = boot === undefined || boot === lead ? boot?.name : causeName(incident);
-    const after = fencing !== undefined || cause === undefined ? '' : `, after ${cause}`;
-    return `Node ${(fencing ?? boot)?.node}: ${incidentName(incident)}${after}`;
+  const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
+  if (fencing !== undefined) return `Node ${fencing.node} was ${fencing.isLogged ? '' : 'probably '}fenced`;
+  if (boot?.after !== undefined) {
+    const cause = boot === lead ? boot.name : causeName(incident);
+    return `Node ${boot.node} ${BOOT_VERBS[boot.after]}${cause === undefined ? '' : `, after ${cause}`}`;
   }
-  if (lead.source === 'log') return `Cluster log of ${lead.node}`;
-  const hasFault = events.some(({ lines }) => lines?.fault !== undefined);
-  if (hasFault || lead.lines === undefined) return `${subjectOf(lead)}: ${causeName(incident)}`;
-  const outcome = events.find((event) => event.name !== undefined && isOutcomeOf(event, lead));
-  return outcome === undefined ? subjectOf(lead) : `${subjectOf(lead)}: ${outcome.name}`;
+  const { node = 'the cluster', vmid, guestName, lines } = lead;
+  if (lead.source === 'log') return `The cluster log shows a problem on ${node}`;
+  const guest = vmid === undefined ? undefined : `guest ${labelInSentence({ vmid, name: guestName })}`;
+  if (events.some((event) => event.lines?.fault !== undefined))
+    return `${node} logged ${causeName(incident)}${guest === undefined ? '' : `, for ${guest}`}`;
+  const outage = events.find((event) => event.vmid === vmid && event.outage !== undefined)?.outage;
+  if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
+  const logged = incident.grade === 'error' ? 'a problem with' : 'a warning about';
+  if (lines !== undefined) return `${node} logged ${logged} ${guest ?? partOf(incident, lines)}`;
+  return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
 }
 
-function isOutcomeOf(event: TimelineEvent, { vmid, storages: [first] = [] }: TimelineEvent): boolean {
-  // A task of the guest has its own reason, which needn't be this line.
-  if (vmid !== undefined) return event.vmid === vmid && event.outage !== undefined;
-  return event.storages?.some(({ storage }) => storage === first?.storage) === true;
-}
-
-function subjectOf(lead: TimelineEvent): string {
-  const { vmid, guestName, node, lines, storages: [storage] = [] } = lead;
-  if (vmid !== undefined) return guestName === undefined ? `Guest ${vmid}` : `${guestName} (${vmid})`;
-  if (storage !== undefined) return `Storage ${storage.storage}`;
-  if (lines === undefined || lines.fault !== undefined) return node ?? 'Cluster';
-  const unit = lines.family === 'systemd' ? UNIT.exec(lines.example ?? '')?.[0] : undefined;
-  return `${unit ?? lines.program} on ${node}`;
+function partOf({ lead }: Incident, { family, program, names, example = '' }: LineGroup): string {
+  const [storage] = lead.storages ?? [];
+  if (storage !== undefined) return `storage ${storage.storage}`;
+  if (family === 'systemd') return UNIT.exec(example)?.[0] ?? program;
+  if (program !== 'ceph-osd') return program === 'kernel' ? (names[0] ?? 'the kernel') : program;
+  // An OSD's line begins with its name, or has its directory.
+  const osd = /(?:^osd\.|\/osd\/ceph-)(\d+)/.exec(example)?.[1];
+  return osd === undefined ? 'a Ceph OSD' : `Ceph's osd.${osd}`;
 }
 
 /** Why it happened, without what its title says. */

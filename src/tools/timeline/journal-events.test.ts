@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
+import { summaryOf } from '../../answer/summary.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { foldNodes, isEchoOfTask } from '../../models/incidents/echoes.ts';
 import { incidentsIn, leadOf as leadAmong } from '../../models/incidents/incidents.ts';
@@ -7,7 +8,7 @@ import { mergeEvents } from '../../models/incidents/timeline.ts';
 import { parseTasks } from '../../pve/tasks/read-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { chronicLines, focused, journalEvents } from './journal-events.ts';
-import { timelineHeadline } from './timeline-headline.ts';
+import { timelineLines } from './timeline-headline.ts';
 
 test('a routine line that several lives ended with stands once', () => {
   const endAndBoot = (ago: number): Row[] => [
@@ -146,13 +147,13 @@ test("the bad sectors of a disk that isn't known to be the guest's are only coun
 test('a new line in harmless words is in the headline', () => {
   const events = journalEvents(digestOn('a', [900, 'kernel: widget0: gone fishing']), ALWAYS);
   const span = { from: 0, to: events[0]?.time ?? 0 };
-  expect(timelineHeadline(events, span, { incidents: [], gaps: NO_GAPS, hasJournal: true })).toContain('gone fishing');
+  expect(summaryOf(timelineLines(events, span, { incidents: [], gaps: NO_GAPS, hasJournal: true }))).toContain('gone fishing');
 });
 
 test("a guest's timeline without trouble quotes the node's most telling line", () => {
   const { otherTrouble } = focused(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
-  const context = { gaps: NO_GAPS, hasJournal: true, otherTrouble: { node: 'a', lines: otherTrouble } };
-  expect(timelineHeadline([], { from: 0, to: HOUR }, context)).toContain('widget: probe failed');
+  const context = { incidents: [], gaps: NO_GAPS, hasJournal: true, otherTrouble: { node: 'a', lines: otherTrouble } };
+  expect(summaryOf(timelineLines([], { from: 0, to: HOUR }, context))).toContain('widget: probe failed');
 });
 
 test("a line about some VM's virtual CPU is in each VM's timeline, without being called its own", () => {

@@ -41,7 +41,7 @@ describe('a guest that went down', () => {
     ['logs', { vmid: 301 }],
     ['auditor', {}],
   ] as const)('is an incident for the role %s, with %j', async (role, args) => {
-    expect(await deathsIn(KILLED, role, args)).toEqual([['shop (301): went down', 60, 1]]);
+    expect(await deathsIn(KILLED, role, args)).toEqual([['Guest 301 (shop) went down', 60, 1]]);
   });
 
   test.each(['logs', 'auditor'] as const)('is none for the role %s if a task shut it down', async (role) => {
@@ -87,7 +87,7 @@ describe('a guest that went down', () => {
     const times = [3 * HOUR, HOUR];
     const journal = times.flatMap((ago) => [ended(ago), [ago - 600, 'systemd[1]: Started 301.scope.', 6] as const]);
     const tasks = times.map((ago) => ({ ...START, ago: ago - 599 }));
-    expect(await deathsIn({ journal, tasks }, 'logs')).toEqual([['shop (301): went down', 180, 2]]);
+    expect(await deathsIn({ journal, tasks }, 'logs')).toEqual([['Guest 301 (shop) went down', 180, 2]]);
   });
 
   test.each([
@@ -97,9 +97,9 @@ describe('a guest that went down', () => {
     const scene: Scene = { ...KILLED, guests: { 301: { power: 'stopped', config: { onboot } } } };
     const args = { vmid: 301, since: '70m' };
     const answer = await ask(scene, 'logs', 'get_incident_timeline', args);
-    expect(rows(answer, 'incidents')).toMatchObject([{ title: 'shop (301): went down', severity }]);
+    expect(rows(answer, 'incidents')).toMatchObject([{ title: 'Guest 301 (shop) went down', severity }]);
     const { text } = await (await open(scene, 'logs')).call('get_incident_timeline', args);
-    expect(text).toMatch(/^\d+ events? .*301.* went down/m);
+    expect(text).toMatch(/^Guest 301.* went down/);
     expect(text).toMatch(/^Next: get_incident_timeline node=\w+ grep=\* since=/m);
   });
 

@@ -1,6 +1,7 @@
 /** Turns the guests that went down or hang into events. */
 
 import { shareOf, wholePercent } from '../../answer/units.ts';
+import { whatHappened } from '../../findings/titles.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
@@ -48,7 +49,7 @@ export function hangEvent({ guest, found, since, storages }: Hang, span: Period,
     grade: severity === 'critical' ? 'error' : 'warning',
     node: guest.node,
     vmid: guest.vmid,
-    what: `guest ${labelInSentence(guest)}: ${check.what}: ${reason}`,
+    what: `guest ${labelInSentence(guest)}: ${whatHappened(found)}: ${reason}`,
     name: check.what,
     reason,
     outage: 'hung',

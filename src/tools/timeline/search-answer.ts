@@ -1,6 +1,7 @@
 /** The timeline's answer to `grep=` and `service=`: the journal's own lines, ordinary ones included. */
 
 import { inOrder } from '../../answer/page.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted, isoTime, shortList, sum } from '../../answer/units.ts';
 import { mergeGaps, withGaps } from '../../api/reading.ts';
 import { readingNotes } from '../../logs/grep.ts';
@@ -57,11 +58,14 @@ export async function searchAnswer(call: Call, inventory: Inventory, query: Sear
   const isWhole = searched.filter((one) => one.isWhole).length === (only === undefined ? inventory.nodes.length : 1);
   // The text's column of times ends with the minute.
   const withSeconds = events.map((event) => ({ ...event, what: `${isoTime(event.time)?.slice(11, 19)} ${event.what}` }));
+  const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
   return {
-    headline: searched.length === 0 ? "Can't search the journal: it wasn't read" : headlineOf(searched, query, isWhole),
+    ...(searched.length === 0 ? { headline: "Can't search the journal: it wasn't read." } : linesOf(searched, query, isWhole)),
     sections: { events: { rows: events, key } },
     inText: { events: { rows: withSeconds, key } },
-    gaps: mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only]))),
+    gaps,
+    asked: gaps,
+    said: { ...gaps, problems: [] },
     notes: searched.length === 0 ? [] : [...ofPeriod, ...syntaxNotes(searched, search), ...notesOf(searched, query)],
     next: [
       ...furtherStep(searched, query),
@@ -78,19 +82,21 @@ async function searchOf({ from, to, guest, grep = '*', service, severity = 'info
   return { from, to, grep: await parseWords(grep), vmid: guest?.vmid, service, keeps };
 }
 
-function headlineOf(searched: readonly Searched[], query: SearchQuery, isWhole: boolean): string {
+function linesOf(searched: readonly Searched[], query: SearchQuery, isWhole: boolean) {
   const events = searched.flatMap((one) => one.events);
   const quoted = sum(events.map(({ first, count }) => (first.text === undefined ? 0 : count)));
   const unquoted = sum(events.map(({ count }) => count)) - quoted;
   const read = counted(sum(searched.map(({ linesRead }) => linesRead)), 'journal line');
   const nodes = searched.map(({ node }) => node);
   const wanted = searchArguments({ grep: query.grep, service: query.service, vmid: query.guest?.vmid, severity: query.severity });
-  return [
-    `Found ${quoted} of ${read} on ${shortList(nodes)} from ${isoTime(query.from)} to ${isoTime(query.to)} with ${wanted}`,
-    ...(query.isNewestFirst && events.length > 1 ? ['newest first'] : []),
-    ...(unquoted === 0 ? [] : [`${unquoted} more can only be counted, as their text isn't quoted`]),
-    ...(isWhole ? [] : ['not all of the journal was searched']),
-  ].join('; ');
+  const order = query.isNewestFirst && events.length > 1 ? ', newest first' : '';
+  return {
+    headline: sentences([
+      `Found ${quoted} of ${read} on ${shortList(nodes)} with ${wanted}${isWhole ? '' : ', but not all of the journal was searched'}`,
+      unquoted > 0 && `${unquoted} more can only be counted, as their text isn't quoted`,
+    ]),
+    subline: `From ${isoTime(query.from)} to ${isoTime(query.to)}${order}.`,
+  };
 }
 
 function syntaxNotes(searched: readonly Searched[], { grep }: LineSearch): readonly string[] {

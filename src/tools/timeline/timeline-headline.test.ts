@@ -1,19 +1,36 @@
 import { expect, test } from 'vitest';
+import { summaryOf } from '../../answer/summary.ts';
 import { type Gaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { fencingEvent } from '../../models/incidents/fencing-events.ts';
+import { incidentsIn } from '../../models/incidents/incidents.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
-import { timelineHeadline } from './timeline-headline.ts';
+import { timelineLines } from './timeline-headline.ts';
 
 const SPAN = { from: 0, to: 100_000 };
 const ROUTINE: TimelineEvent = { time: 5, source: 'task', grade: 'info', node: 'n1', vmid: undefined, what: 'backup ran' };
 
 test('an empty timeline is an all-clear only if the journal and everything else was read', () => {
   const isClear = (gaps: Gaps, hasJournal: boolean) =>
-    timelineHeadline([], SPAN, { incidents: [], gaps, hasJournal }).startsWith('0 events');
+    summaryOf(timelineLines([], SPAN, { incidents: [], gaps, hasJournal })).startsWith('Nothing stands out in the journal');
   expect([isClear(NO_GAPS, true), isClear(NO_GAPS, false)]).toEqual([true, false]);
   expect(isClear({ ...NO_GAPS, coverage: 'partial' }, true)).toBe(false);
 });
 
 test('routine events are no all-clear for a period that was read only in part', () => {
-  const headlineOf = (gaps: Gaps) => timelineHeadline([ROUTINE], SPAN, { incidents: [], gaps, hasJournal: true });
+  const headlineOf = (gaps: Gaps) => summaryOf(timelineLines([ROUTINE], SPAN, { incidents: [], gaps, hasJournal: true }));
   expect(headlineOf(truncationGaps(true, 'the journal of n1 begins later'))).not.toBe(headlineOf(NO_GAPS));
+});
+
+test("the page's title is an all-clear only if everything was read", () => {
+  const titleOf = (gaps: Gaps, hasJournal: boolean) => timelineLines([], SPAN, { incidents: [], gaps, hasJournal }).title;
+  expect([titleOf(NO_GAPS, false), titleOf({ ...NO_GAPS, coverage: 'partial' }, true)]).not.toContain(titleOf(NO_GAPS, true));
+});
+
+test('a fencing leads the text and the page', () => {
+  const events = [ROUTINE, fencingEvent({ node: 'n2', from: 500, time: 600, isLogged: true, steps: ['quorum'], recoveries: [] })];
+  const context = { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true };
+  expect(timelineLines(events, { from: 0, to: 900 }, context)).toMatchObject({
+    title: 'Node n2 was fenced.',
+    headline: 'Node n2 was fenced at 00:10Z, after it lost quorum.',
+  });
 });

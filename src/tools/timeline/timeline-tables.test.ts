@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { openHarness } from '../../../test/support/harness.ts';
 
 test('the pages of structured output hold every event and every incident once', async () => {
-  const harness = await openHarness({ guests: 12, frozenClock: true });
+  const harness = await openHarness({ guests: 12, coarseHistory: true, frozenClock: true });
   async function pagesOf(args: object, maxChars: number) {
-    const { text } = await harness.call('get_incident_timeline', { since: '7d', ...args }, { form: 'structured', maxChars });
+    const { text } = await harness.call('get_incident_timeline', { since: '1d', ...args }, { form: 'structured', maxChars });
     const page: { events: object[]; incidents?: object[]; cursor?: string } = JSON.parse(text);
     const rest: (typeof page)[] = page.cursor === undefined ? [] : await pagesOf({ ...args, cursor: page.cursor }, maxChars);
     return [page, ...rest];

@@ -11,6 +11,7 @@ export const whatWasReadOutput = {
     to: extra(time()),
     is_whole: extra(bool('whether every source was read in full')),
     notes: extra(list()),
+    title: extra(text('what happened, in a sentence')),
   }),
   nodes: table({ node: extra(text()), journal: extra(text('read, partly, unread, offline')), journal_from: extra(time()) }),
 };
@@ -20,7 +21,7 @@ export function whatWasRead(
   inventory: Inventory,
   query: TimelineQuery,
   gaps: Gaps,
-  notes: readonly string[] = [],
+  words: { readonly title?: string; readonly notes?: readonly string[] } = {},
 ) {
   const only = query.node ?? query.guest?.node;
   const inScope = inventory.nodes.filter(({ node }) => only === undefined || node === only || hosts.includes(node));
@@ -31,5 +32,5 @@ export function whatWasRead(
   });
   const hasGaps = gaps.coverage !== 'complete' || gaps.problems.length > 0 || moreTasks;
   const isWhole = !hasGaps && nodes.every(({ journal }) => journal === 'read');
-  return { period: { from: query.from, to: query.to, is_whole: isWhole, notes }, nodes };
+  return { period: { from: query.from, to: query.to, is_whole: isWhole, ...words }, nodes };
 }

@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
+import { summaryOf } from '../../../src/answer/summary.ts';
 import { NO_GAPS } from '../../../src/api/reading.ts';
 import { restartsIn, timesText } from '../../../src/tools/tasks/repeats.ts';
 import { taskEvents } from '../../../src/tools/timeline/task-events.ts';
-import { timelineHeadline } from '../../../src/tools/timeline/timeline-headline.ts';
+import { timelineLines } from '../../../src/tools/timeline/timeline-headline.ts';
 import { DAY, MINUTE } from '../../../src/util/time/durations.ts';
 import { NOW, task } from '../../support/health-facts.ts';
 
@@ -14,9 +15,9 @@ test('a guest that is started every few minutes is in the headline, and one that
   const tasks = [...startsOf('100', every(7 * MINUTE)), ...startsOf('101', every(DAY))];
   const restarts = restartsIn(tasks);
   expect(restarts.map(([{ id }]) => id)).toEqual(['100']);
-  expect(timelineHeadline(taskEvents(tasks, span), span, { incidents: [], gaps: NO_GAPS, hasJournal: true, restarts })).toMatch(
-    /100 .* 6 times/,
-  );
+  expect(
+    summaryOf(timelineLines(taskEvents(tasks, span), span, { incidents: [], gaps: NO_GAPS, hasJournal: true, restarts })),
+  ).toMatch(/100 .* 6 times/);
 });
 
 test('irregular runs are given no rhythm', () => {
