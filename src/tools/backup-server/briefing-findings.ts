@@ -9,6 +9,7 @@ import type { FindingTarget } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Judgement, runChecks } from '../../findings/judge.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
+import { whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import { serverChecks } from '../../health/backup-server/catalog.ts';
 import { onEveryServer, type ServerFacts } from '../../health/backup-server/check.ts';
 import { unreadServerCheck } from '../../health/backup-server/unread-server.ts';
@@ -68,16 +69,19 @@ function withOwnRow(alike: readonly OnObject[]): readonly OnObject[] {
 }
 
 interface Naming {
+  what(check: CheckInfo, problems: readonly Problem[]): string;
   object(on: FindingTarget): string;
   /** Names a check's findings on these objects. */
   findings(check: CheckInfo, objects: readonly string[]): readonly string[];
 }
 
 export const BY_ID: Naming = {
+  what: ({ what }) => what,
   object: ({ object = '' }) => object,
   findings: ({ id }, objects) => objects.map((object) => `${id} ${object}`),
 };
 export const IN_WORDS: Naming = {
+  what: (_check, problems) => whatHappenedTo(problems),
   object: ({ title, object = '' }) => title ?? object,
   findings: ({ what }, objects) => [`${what}: ${objects.join(', ')}`],
 };
@@ -88,7 +92,7 @@ export function findingRows(problems: readonly Problem[], several: boolean, nami
     const alike = byObject(members);
     const shown = withOwnRow(alike);
     const rest = alike.filter((object) => !shown.includes(object)).map(([{ finding }]) => naming.object(finding.on));
-    const rows = shown.map((object) => ({ ...common, ...cellsOf(object, several, naming) }));
+    const rows = shown.map((object) => ({ ...common, what: naming.what(check, object), ...cellsOf(object, several, naming) }));
     return rest.length === 0 ? rows : [...rows, { ...common, on: `${rest.length} more`, evidence: shortList(rest, MAX_NAMES) }];
   });
 }
@@ -107,7 +111,7 @@ function cellsOf(problems: OnObject, several: boolean, naming: Naming) {
     server: several ? on.server : undefined,
     on: naming.object(on) || 'host',
     evidence: evidenceByObject(problems.map(({ finding }) => finding))[0]?.evidence,
-    caused_by: cause && `${cause.check.what}: ${naming.object(cause.finding.on)} (${cause.finding.evidence})`,
+    caused_by: cause && `${whatHappened(cause)}: ${naming.object(cause.finding.on)} (${cause.finding.evidence})`,
     leads_to: listed(relations.flatMap(({ effects }) => effects)),
     related: listed(relations.flatMap(({ related }) => related)),
   };

@@ -1,9 +1,13 @@
+import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Problem } from '../../findings/causes.ts';
+import { groupsOf } from '../../findings/groups.ts';
 import { SEVERITIES } from '../../findings/severity.ts';
+import { sentenceOf } from '../../findings/titles.ts';
 import type { ReportPart, Reports, ServerReport } from '../../models/backup-server/read-reports.ts';
 import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
 import { asClause } from '../../util/words/phrase.ts';
 import { byObject } from './briefing-findings.ts';
 import { ledBy, unansweredClauses } from './unanswered.ts';
@@ -15,7 +19,7 @@ const PART_NAMES: readonly (readonly [ReportPart, string])[] = [
   ['host', 'host data'],
 ];
 
-export function headlineOf(read: Reports, found: readonly Problem[]): string {
+export function briefingLines(read: Reports, found: readonly Problem[], accepted: number) {
   const { survey, reports, unread, gaps } = read;
   // A server that stops partway has shown some datastores.
   const isPartlyRead = (name: string): boolean =>
@@ -25,22 +29,30 @@ export function headlineOf(read: Reports, found: readonly Problem[]): string {
   );
   const isUnread = ({ survey: { server } }: ServerReport): boolean =>
     !isPartlyRead(server) && unread.some((one) => one.server === server);
-  if (reports.every(isUnread)) return `Backup server ${unreadTexts.join('; ')}, so no backup was checked`;
+  if (reports.every(isUnread)) return { headline: `Backup server ${inSentence(unreadTexts)}, so no backup was checked.` };
   const missing = [...unreadTexts.map((text) => `backup server ${text}`), ...missingClauses(read)];
   const stores = reports.flatMap(({ datastores }) => datastores).length;
   const lacking = notLookedAt(read);
   const isBlind = stores === 0 && gaps.datastores.coverage !== 'complete';
-  const clean = missing.length === 0 ? 'nothing found' : 'nothing found in the rest';
-  const verdict = countsOf(found) || (isBlind ? 'no datastore is visible, so no backup was checked' : clean);
+  const servers = `backup server ${inSentence(reports.map((report) => report.survey.server))}`;
+  const [worst] = groupsOf(found).filter(({ severity }) => severity !== 'info');
+  const isWhole = missing.length + lacking.length === 0;
+  const clean = isBlind
+    ? `No datastore is visible on ${servers}, so no backup was checked`
+    : `No problems found ${isWhole ? 'on' : 'in what was read of'} ${servers}`;
+  const verdict = worst === undefined ? clean : sentenceOf(worst.members);
   const size = `${counted(stores, `${visiblePrefix(gaps.datastores)}datastore`)}, ${counted(countOf(survey.groups), 'snapshot')} listed`;
-  const parts = [
-    `Backup server ${inSentence(reports.map((report) => report.survey.server))}: ${verdict}`,
-    !isBlind && size,
-    !isBlind && lacking.length > 0 && `not checked: ${inSentence(lacking)}`,
-  ];
-  const headline = parts.filter((part) => part !== false).join('; ');
-  // A critical finding is worth hearing first.
-  return found.some(({ severity }) => severity === 'critical') ? [headline, ...missing].join('; ') : ledBy(missing, headline);
+  return {
+    // A critical finding is worth hearing first.
+    headline: worst?.severity === 'critical' ? sentences([verdict, ...missing.map(capitalise)]) : ledBy(missing, verdict),
+    subline:
+      sentences([
+        found.length > 0 && `${countsOf(found)} on ${servers}`,
+        accepted > 0 && `${counted(accepted, 'finding is', 'findings are')} accepted, and left out`,
+        !isBlind && size,
+        !isBlind && lacking.length > 0 && `Couldn't check ${inSentence(lacking)}`,
+      ]) || undefined,
+  };
 }
 
 /** Leaves out the datastores that failed, which have a clause of their own. */

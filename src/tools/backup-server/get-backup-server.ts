@@ -1,5 +1,5 @@
-import { counted, inSentence } from '../../answer/units.ts';
-import { gapFrom, mergeGaps, withGaps } from '../../api/reading.ts';
+import { inSentence } from '../../answer/units.ts';
+import { type Gaps, gapFrom, mergeGaps, NO_GAPS, withGaps } from '../../api/reading.ts';
 import { problemsIn } from '../../findings/causes.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
@@ -11,7 +11,7 @@ import { pbs } from '../../pbs/api/product.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { BY_ID, findingRows, findingsTable, IN_WORDS, judgeReports } from './briefing-findings.ts';
-import { headlineOf } from './briefing-headline.ts';
+import { briefingLines } from './briefing-headline.ts';
 import {
   datastoreRows,
   datastoresTable,
@@ -25,6 +25,9 @@ import {
 import { withoutInText } from './narrow-table.ts';
 import { chosenServers, datastore, noRightsNotes, readFailureNotes, requireSelected, selectionOf, server } from './selection.ts';
 import { sharedChunkNotes } from './shared-chunks.ts';
+
+/** On a backup server, those requests can change its state or wake its disks. */
+const NEVER_READ: Gaps = { ...NO_GAPS, limits: [{ what: "the server's updates and SMART data" }] };
 
 const withDetails = {
   findings: findingsTable,
@@ -65,13 +68,12 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
     const claims = hasStopped ? await readClaims(context, survey.identities) : withGaps<ClaimsOn>(() => []);
     const judgement = await judgeReports(read, chosen[0].session.health, now, claims.data);
     const found = problemsIn(judgement.findings);
-    const accepted = judgement.accepted.length;
     const failures = judgement.failed.map(({ error }) => gapFrom(error, {}));
-    const gaps = mergeGaps(...Object.values(read.gaps), claims, ...failures);
-    const isCollected = reports.some(({ datastores }) => datastores.some(({ collection }) => collection !== undefined));
+    const said = mergeGaps(...Object.values(read.gaps));
+    const isShortOfSpace = judgement.findings.some(({ check }) => check.id === 'PBS-D03' || check.id === 'PBS-D04');
     return {
       output: selection.datastore === undefined ? undefined : withDetails,
-      headline: headlineOf(read, found),
+      ...briefingLines(read, found, judgement.accepted.length),
       sections: {
         findings: findingRows(found, several, BY_ID),
         datastores: rows((report) => datastoreRows(report, now)),
@@ -80,20 +82,18 @@ export const getBackupServer: Tool = defineToolFor(pbs, {
         hosts: rows(hostRows),
       },
       inText: { findings: findingRows(found, several, IN_WORDS) },
-      gaps,
+      gaps: mergeGaps(said, claims, ...failures, NEVER_READ),
+      said,
+      asked: { ...NO_GAPS, why: said.why },
       judgesSilence: true,
       notes: [
         ...(await readFailureNotes(chosen)),
         ...noRightsNotes(survey),
-        ...(accepted === 0 ? [] : [`${counted(accepted, 'finding')} ${accepted === 1 ? 'is' : 'are'} accepted, and left out.`]),
         ...sharedChunkNotes(reports.flatMap(({ groups }) => groups)),
         ...s3Notes(reports),
-        ...(isCollected
+        ...(isShortOfSpace
           ? ['Pruning frees no space. Garbage collection does, by default for data that has been unused for 24 h 5 min.']
           : []),
-        ...(reports.length === 0
-          ? []
-          : ['Updates and SMART data are not read: on a backup server those requests can change its state or wake its disks.']),
       ],
       next: [
         ...groupBy(

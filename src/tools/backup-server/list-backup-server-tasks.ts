@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted, formatTime } from '../../answer/units.ts';
 import { within } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { shortenError } from '../../logs/error-line.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
 import { backupServersOf, onServer, type ServerCall } from '../../pbs/api/call.ts';
@@ -37,6 +39,7 @@ const TYPES = {
 } as const;
 
 const MAX_TASKS = 2_000;
+const REASON_CHARS = 120;
 const MAX_LOGS = 12;
 const DEFAULT_LINES = 30;
 const MAX_UNLIKE_LINES = 80;
@@ -123,21 +126,45 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     );
     const period = since === undefined ? '' : ` since ${formatTime(since, context.now()) ?? 'the beginning'}`;
     const total = rows.reduce((sum, { times = 1 }) => sum + times, 0);
-    const headline = `${counted(total, `${visiblePrefix(gaps)}matching task`)}${period}${counts.length === 0 ? '' : `: ${counts.join(', ')}`}`;
+    const noun = `${visiblePrefix(gaps)}matching task`;
     return {
-      headline: ledBy(unansweredClauses(gaps, several), headline),
+      headline: ledBy(unansweredClauses(gaps, several), total === 0 ? `Found no ${noun}s${period}` : verdictOn(rows)),
+      subline: total === 0 ? undefined : `${counted(total, noun)}${period}: ${counts.join(', ')}.`,
       sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
       inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
       gaps,
-      notes: [
-        ...ofPeriod,
-        ...(newest?.excerpt === undefined ? [] : [`log_excerpt is from ${newest.upid}`]),
-        ...(args.state === 'running' ? [] : [NO_TASK]),
+      said: { ...gaps, why: undefined },
+      notes: [...ofPeriod, ...(args.state === 'running' ? [] : [NO_TASK])],
+      next: newest && [
+        see(
+          'list_backup_server_tasks',
+          `upid=${newest.upid} shows more of ${newest.excerpt === undefined ? 'its log' : 'the log in log_excerpt'}.`,
+        ),
       ],
-      next: newest && [see('list_backup_server_tasks', `upid=${newest.upid} shows more of its log.`)],
     };
   },
 });
+
+/** Names the newest task that hangs or failed, or else warned. */
+function verdictOn(rows: readonly TaskRow[]): string {
+  const newestFirst = rows.toSorted((a, b) => b.start - a.start);
+  const running = newestFirst.filter(({ state }) => state === 'running');
+  const worst =
+    running.find(({ reason }) => reason !== undefined) ??
+    newestFirst.find(({ state }) => state === 'failed') ??
+    newestFirst.find(({ state }) => state === 'warning');
+  if (worst === undefined)
+    return sentences([running.length < rows.length && 'No listed task failed', running[0] && taskText(running[0])]);
+  const isLaterOk = (row: TaskRow): boolean => row.state === 'ok' && row.start > worst.start && row.subject === worst.subject;
+  return sentences([taskText(worst), (worst.later_ok !== undefined || rows.some(isLaterOk)) && 'A later run was OK']);
+}
+
+const OUTCOMES = { ok: 'succeeded', warning: 'ended with warnings', failed: 'failed', running: 'is running' };
+
+function taskText({ type, on, state, reason }: TaskRow): string {
+  const task = on ? `The ${type} task on ${on}` : `The ${type} task`;
+  return `${task} ${OUTCOMES[state]}${reason === undefined ? '' : `: ${shortenError(reason, REASON_CHARS)}`}`;
+}
 
 /** In the zone of the first server. */
 async function readPeriod([call]: readonly ServerCall[], since: string, now: number): Promise<AskedPeriod> {
@@ -165,6 +192,7 @@ function rowOf(task: Task, call: ServerCall, log: TaskLog | undefined) {
     start,
     type,
     on: id,
+    subject: `${call.session.name} ${subjectOf(task)}`,
     user,
     state,
     duration: until && until - start,
@@ -267,7 +295,7 @@ async function showTask(servers: readonly ServerCall[], query: LogQuery, several
     notes: [...(shown.length === log.total ? [] : [`${shown.length} of ${log.total} lines: ${what}.`]), ...(search?.notes ?? [])],
   });
   return {
-    headline: `${row.type} ${row.on}: ${row.state}${row.reason === undefined ? '' : `: ${row.reason}`}`,
+    headline: sentences([taskText(row)]),
     ...page(lines),
     *shorter() {
       for (const tail of shorterTails(lines)) yield page(tail);

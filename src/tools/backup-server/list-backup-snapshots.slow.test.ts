@@ -22,7 +22,7 @@ describe('more snapshots than one answer reads', async () => {
 
   test('the briefing says what it has not read, and counts nothing that it has not', async () => {
     const { coverage, datastores, summary } = dataOf(await harness.call('get_backup_server', {}, WHOLE));
-    expect(summary).toContain('not checked: part of the backups');
+    expect(summary).toContain("Couldn't check part of the backups");
     expect([coverage, datastores[0].snapshots >= 24_000, datastores[0].unverified]).toEqual(['partial', true, undefined]);
   });
 

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
@@ -12,8 +11,7 @@ import { backupServersOf, onServer } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { readExcerpt } from '../../pbs/tasks/read-task-log.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
-import { type FoundBackups, findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
+import { findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
 import {
@@ -29,6 +27,7 @@ import {
 } from './selection.ts';
 import { sharedChunkNotes } from './shared-chunks.ts';
 import { groupRow, groupsTable, type RowContext, snapshotRow, snapshotsTable } from './snapshot-tables.ts';
+import { snapshotLines } from './snapshots-headline.ts';
 import { ledBy, unansweredClauses } from './unanswered.ts';
 
 /** Up to this many groups are summed up above their snapshots. */
@@ -89,14 +88,17 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     const backupGaps = mergeGaps(survey.gaps.servers, survey.gaps.datastores, survey.gaps.groups, snapshotGaps, ...losses);
     const unanswered = unansweredClauses(backupGaps, survey.identities.length > 1);
     const excerpt = await readFailureExcerpt(survey, isOneGuest(args) && after === undefined ? verdicts : []);
+    const { verdict, subline } = snapshotLines(found, args, backupGaps, survey.now);
     return {
       output: tablesFor(args, hasOwnNotes),
-      headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, headlineOf(found, args, backupGaps)),
+      headline: noRightsHeadline(survey, selection) ?? ledBy(unanswered, verdict),
+      subline,
       sections:
         snapshots === undefined
           ? { groups: paged(groups), log_excerpt: excerpt.data }
           : { groups: isSummedUp ? groups : undefined, snapshots: paged(snapshots), log_excerpt: excerpt.data },
       gaps: mergeGaps(backupGaps, survey.gaps.jobs, details, claims, excerpt),
+      said: { ...backupGaps, why: undefined },
       notes: [...noRightsNotes(survey), ...notesOn(verdicts, around)],
     };
   },
@@ -124,31 +126,16 @@ function groupDetails(wanted: Wanted): readonly (keyof typeof groupsTable.column
   return ['restorable_days', 'size', 'copies', 'owner'];
 }
 
-function headlineOf({ verdicts, matches, partOf }: FoundBackups, { state = 'any' }: Wanted, gaps: Gaps): string {
-  const kind = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
-  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
-  const found =
-    matches === undefined
-      ? counted(verdicts.length, `${kind}backup group`)
-      : counted(matches.length, `${kind}snapshot`) + inGroups;
-  const unread = gaps.problems.length > 0 ? ' where they could be read' : '';
-  const part = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
-  const states = [...groupBy(verdicts, (verdict) => verdict.state)].map(([name, members]) => `${members.length} ${name}`);
-  return `${part}${found}${unread}${state === 'any' && states.length > 0 ? `${matches === undefined ? '' : '; groups'}: ${states.join(', ')}` : ''}`;
-}
-
 function notesOn(verdicts: readonly GroupVerdict[], { survey, claimsOn }: RowContext): readonly string[] {
   const guests = verdicts.filter(({ copies, group }) => copies.origin === undefined && group.type !== 'host');
   const claimed = guests.map(({ group }) => claimsOn(group).length);
   return [
     claimed.includes(0) &&
-      "The backup server records no cluster, and can't tell whether a guest still exists. Without a cluster's name under guest, only namespace and owner tell whose a group is; the same id can be different guests.",
+      "Without a cluster's name under guest, only namespace and owner show whose a group is, and the guest may be gone.",
     claimed.some((count) => count > 1) &&
       'Where guest names several clusters, they share a namespace and a user, so it is unknown whose backups those are.',
-    verdicts.some(({ isOverdue }) => isOverdue) &&
-      "stale and dormant (over 30 days) go by a group's earlier backups; kept means old, but protected or read-only.",
     verdicts.some(({ copies }) => secondCopyOf(copies, survey) === 'none') &&
-      "second_copy=none means that no job here makes one. A server that pulls from this one can't be seen unless it is configured too, and a cluster's other storages aren't counted.",
+      "second_copy=none doesn't count a cluster's other storages, or a server that pulls and isn't configured here.",
     verdicts.some(({ doubtful }) => doubtful.size > 0) &&
       "doubtful: it may need a chunk that was found bad or missing, and hasn't passed verification since.",
     ...sharedChunkNotes(verdicts),

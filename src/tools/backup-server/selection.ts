@@ -133,7 +133,7 @@ function missing(
 export function noRightsHeadline(survey: Survey, { server: name }: Selection): string | undefined {
   const chosen = [...survey.servers.values()].filter((one) => one.server === (name ?? one.server));
   if (chosen.some(({ rights }) => rights.granted.size > 0)) return undefined;
-  return `The token has no privileges on backup server ${inSentence(chosen.map((one) => one.server))}, so no backup can be listed`;
+  return `The token has no privileges on backup server ${inSentence(chosen.map((one) => one.server))}, so no backup can be listed.`;
 }
 
 /** Explains empty lists, which is all that the server gives a token without privileges. */

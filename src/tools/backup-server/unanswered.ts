@@ -1,5 +1,6 @@
 /** Keeps a headline from beginning with an all-clear when something that normally answers didn't. */
 
+import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
 import { type Gaps, isNotApplicable, type ReadProblem } from '../../api/reading.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
@@ -30,8 +31,7 @@ function clauseOf(noun: string, names: ReadonlySet<string>, predicate: string): 
   return [`${noun}${names.size === 1 ? '' : 's'} ${inSentence([...names], 'and', MAX_NAMED)} ${predicate}`];
 }
 
-/** Puts the clauses in front of a headline. */
-export function ledBy(clauses: readonly string[], headline: string): string {
-  const lead = clauses.join('; ');
-  return lead === '' ? headline : `${capitalise(lead)}. ${headline}`;
+/** Puts the clauses in front of a verdict. */
+export function ledBy(clauses: readonly string[], verdict: string): string {
+  return sentences([...clauses.map(capitalise), verdict]);
 }

@@ -1,0 +1,64 @@
+/** The first two lines of list_backup_snapshots. */
+
+import { sentences } from '../../answer/summary.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
+import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { type FoundBackups, isOneGuest, type Wanted } from './find-backups.ts';
+
+const MAX_NAMED = 3;
+
+/** Worst first. */
+const PROBLEMS: readonly (readonly [GroupVerdict['state'], (groups: string) => string])[] = [
+  ['failed', (groups) => `The newest backup of ${groups} failed verification`],
+  ['damaged', (groups) => `The newest backup of ${groups} is damaged`],
+  ['doubtful', (groups) => `The newest backup of ${groups} may be damaged`],
+  ['unfinished', (groups) => `The newest backup of ${groups} did not finish`],
+  ['older-failed', (groups) => `An older backup of ${groups} is damaged`],
+  ['stale', (groups) => `The next backup of ${groups} is overdue`],
+  ['dormant', (groups) => `Backups of ${groups} stopped over 30 days ago`],
+  ['empty', (groups) => `The backup group of ${groups} is empty`],
+  ['unread', (groups) => `The snapshots of ${groups} were not read`],
+];
+
+/** @param now seconds since the epoch */
+export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, wanted: Wanted, gaps: Gaps, now: number) {
+  const { state = 'any' } = wanted;
+  const kind = `${visiblePrefix(gaps)}${state === 'any' ? '' : `${state} `}`;
+  const inGroups = verdicts.length === 0 ? '' : ` in ${counted(verdicts.length, 'group')}`;
+  const found =
+    matches === undefined
+      ? counted(verdicts.length, `${kind}backup group`)
+      : counted(matches.length, `${kind}snapshot`) + inGroups;
+  const where = gaps.problems.length > 0 ? ' where they could be read' : '';
+  const part = partOf === undefined ? '' : `In this part of ${partOf} snapshots: `;
+  if (verdicts.length === 0) return { verdict: `${part}Found ${found}${where}` };
+  if (state !== 'any') return { verdict: `${part}Found ${found}${where}: ${namesOf(verdicts)}` };
+  const byState = groupBy(verdicts, (verdict) => verdict.state);
+  const [problem] = PROBLEMS.filter(([name]) => byState.has(name)).map(([name, words]) =>
+    words(namesOf(byState.get(name) ?? [])),
+  );
+  const verdict = sentences([problem, isOneGuest(wanted) && usableText(verdicts, now)]);
+  const states = [...byState].map(([name, { length }]) => `${length} ${name}`);
+  return {
+    verdict: `${part}${verdict || `No damaged or overdue backups were found${where}`}`,
+    subline: `${found}: ${states.join(', ')}.`,
+  };
+}
+
+function namesOf(verdicts: readonly GroupVerdict[]): string {
+  return inSentence(unique(verdicts.map(({ group }) => `${group.type}/${group.id}`)), 'and', MAX_NAMED);
+}
+
+/** It names the place, because the same id can be different guests. */
+function usableText(verdicts: readonly GroupVerdict[], now: number): string {
+  const [newest] = verdicts.toSorted((a, b) => (b.usable?.time ?? 0) - (a.usable?.time ?? 0));
+  if (newest?.usable === undefined) return 'No usable backup was found';
+  const { group, usable, verified, doubtful } = newest;
+  const place = [group.datastore, group.namespace].filter(Boolean).join('/');
+  const verification = verified.get(usable) === 'ok' ? 'verified' : 'without a current verification';
+  const age = formatDuration(Math.max(0, now - usable.time));
+  return `The newest usable backup of ${namesOf([newest])} is ${age} old, on ${place}, ${doubtful.has(usable) ? 'in doubt' : verification}`;
+}
