@@ -233,7 +233,7 @@ function withinText({ interval }: Observation): string {
 }
 
 /** For the headline of get_metrics. */
-export function leadText(one: Circumstances): string {
+export function leadClauses(one: Circumstances): readonly string[] {
   const { observation, guests, beganAtStart, target, recurs } = one;
   const task = leadingTask(one);
   const isShortened = 'series' in observation;
@@ -245,7 +245,7 @@ export function leadText(one: Circumstances): string {
   // Beside a task, it is no news that no guest rose.
   if (guests !== undefined && (guests.risen.length > 0 || task === undefined))
     parts.push(target.kind === 'storage' ? writersText(guests) : `${risenText(guests)} rose with it`);
-  return parts.join('; ');
+  return parts;
 }
 
 /** Behind a slow climb, even the busiest writer does little. And a guest can write much, but to another storage. */

@@ -1,5 +1,6 @@
-import { counted, FORECAST_REACH, formatForecast, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { FORECAST_REACH, formatForecast, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
 import { type Forecast, type StorageForecast, soonest } from '../../models/metrics/forecast.ts';
+import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import type { ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import type { Failover, NodeOutlook } from '../../models/placement/capacity.ts';
@@ -7,78 +8,108 @@ import { type Model, memoryNote } from '../../models/placement/model.ts';
 import { unknownRuleText } from '../../models/placement/rule-status.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { stopOf, stopText, type WriteStop } from '../../pve/storage/write-stop.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import type { Sentence } from '../common/two-lines.ts';
 
 /** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * DAY;
 
-function describeTimeToFull(fullIn: number, confidence: Forecast['confidence']): string {
-  if (fullIn === 0) return 'full';
-  return `full in ${formatForecast(fullIn)}${fullIn > FORECAST_REACH ? '' : ` (${confidence} confidence)`}`;
+const MAX_NAMED = 3;
+
+const TRENDS: Readonly<Record<Forecast['trend'], string>> = {
+  growing: 'and growing',
+  flat: 'and not growing',
+  shrinking: 'and shrinking',
+  noisy: 'and varies too much for a forecast',
+  'short-history': 'with too short a history for a forecast',
+};
+
+function outlookText(forecast: Forecast | undefined): string {
+  if (forecast === undefined) return "and its history wasn't read";
+  const { fullIn, confidence, trend } = forecast;
+  if (fullIn === undefined) return TRENDS[trend];
+  if (fullIn === 0) return 'and has no room left';
+  return `and will be full in ${formatForecast(fullIn)}${fullIn > FORECAST_REACH ? '' : ` (${confidence} confidence)`}`;
 }
 
 function placeName(s: Storage): string {
   return s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
 }
 
-/**
- * Builds the headline. Node failure is assessed on memory, votes, HA's rules and Ceph, ignoring disks and devices that tie a guest to its node.
- */
-export function headlineOf(
+/** Worst first. A storage that fills up is certain, while the loss of a node is only possible. */
+export function capacityNews(
   nodes: readonly NodeOutlook[],
   onNode: string | undefined,
   forecasts: readonly StorageForecast[],
   visible: string,
-): string {
-  const online = nodes.filter((n) => n.status === 'online');
-  const words =
-    online.length === 0 ? ['its load and the state of its guests are unknown'] : describeNodeLoss(online, onNode, visible);
-  const next = soonest(forecasts);
-  if (next?.forecast?.fullIn !== undefined && next.forecast.confidence !== 'low' && next.forecast.fullIn <= SOON_SECONDS)
-    words.push(
-      `${placeName(next.storage)} ${next.forecast.fullIn === 0 ? 'is' : 'will be'} ${describeTimeToFull(next.forecast.fullIn, next.forecast.confidence)}`,
-    );
-  const scope =
-    onNode === undefined
-      ? `${online.length} of ${counted(nodes.length, 'node')} online`
-      : `Node ${onNode} is ${nodes[0]?.status ?? 'unknown'}`;
-  return `${scope}; ${words.join('; ')}`;
+): readonly Sentence[] {
+  const urgent = urgentAmong(forecasts).map((one) => storageSentence(one));
+  const loss = nodeLossSentences(nodes, onNode, visible);
+  if (urgent.length > 0) return [...urgent, ...loss];
+  const [fullest] = fullestFirst(forecasts.filter(({ storage }) => storage.total !== undefined));
+  const ofFullest = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
+  return nodes.length === 1 && onNode === undefined ? [ofFullest, ...loss] : [...loss, ofFullest];
 }
 
-function describeNodeLoss(online: readonly NodeOutlook[], onNode: string | undefined, visible: string): string[] {
-  const of = (verdict: Failover['verdict']) => online.filter((n) => n.down?.verdict === verdict).map((n) => n.node);
-  const [bad, tight] = [of('does-not-fit'), of('fits-by-use')];
-  const subject = `the ${visible}guests of ${onNode ?? 'any one node'}`;
-  const words: string[] = [];
-  if (bad.length > 0) words.push(`the other nodes don't have enough memory to take over from ${bad.join(' or ')}`);
-  if (tight.length > 0)
-    words.push(`if ${tight.join(' or ')} fails, its ${visible}guests fit elsewhere only if they use no more memory than now`);
-  const fatal = online.filter((n) => n.quorum === 'lost').map((n) => n.node);
-  if (words.length === 0) {
-    if (of('unknown').length > 0)
-      words.push(`can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`);
-    else if (of('no-other-node').length > 0) words.push('there is no other node to take over');
-    // Free memory is irrelevant if quorum is lost.
-    else if (fatal.length < online.length) words.push(`the rest of the cluster has enough memory for ${subject}`);
-  }
+/** For one storage, which many nodes can have. */
+export function storageNews(forecasts: readonly StorageForecast[]): readonly Sentence[] {
+  const worstFirst = unique([...urgentAmong(forecasts), ...fullestFirst(forecasts)]);
+  return worstFirst.slice(0, MAX_NAMED).map((one) => storageSentence(one));
+}
+
+/** What the loss of a node would do, worst first. It goes by memory, votes, HA's rules and Ceph, and not by disks and devices. */
+function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undefined, visible: string): readonly Sentence[] {
+  const online = nodes.filter((n) => n.status === 'online');
+  if (online.length === 0) return [`The load of ${onNode ?? 'the nodes'} and the state of the guests there are unknown`];
+  const those = (test: (n: NodeOutlook) => boolean): readonly string[] => online.filter(test).map((n) => n.node);
+  const of = (verdict: Failover['verdict']) => those((n) => n.down?.verdict === verdict);
+  const ifFails = (names: readonly string[], effect: string): Sentence =>
+    names.length > 0 && `If ${inSentence(names, 'or', MAX_NAMED)} fails, ${effect}`;
+  const fatal = those((n) => n.quorum === 'lost');
   const [unknownRule] = online.flatMap((n) => n.down?.unknownRules ?? []);
-  if (unknownRule !== undefined) words.push(unknownRuleText(unknownRule));
   const pinned = online.flatMap((n) => n.down?.pinned.map(({ vmid }) => vmid) ?? []);
-  // The headline is short, so this only qualifies good news.
-  if (pinned.length > 0 && bad.length === 0 && fatal.length === 0)
-    words.push(`HA's rules leave no other node for ${shortList(pinned)}`);
-  const stalling = online.filter((n) => n.ceph?.isCertain === true).map((n) => n.node);
-  if (stalling.length > 0) words.unshift(`if ${stalling.join(' or ')} fails, Ceph stops and all guests on it hang`);
-  if (fatal.length > 0)
-    words.unshift(
-      `if ${fatal.length === online.length && onNode === undefined ? 'one more node' : fatal.join(' or ')} fails, quorum is lost and no guest can start`,
-    );
-  return words;
+  const ofMemory = [
+    ifFails(of('does-not-fit'), "the other nodes don't have enough memory to take over"),
+    ifFails(of('fits-by-use'), `its ${visible}guests fit elsewhere only if they use no more memory than now`),
+    of('unknown').length > 0 && `Can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`,
+    of('no-other-node').length > 0 && 'There is no other node to take over',
+  ];
+  // Free memory is irrelevant if quorum is lost.
+  const fits = !ofMemory.some(Boolean) && fatal.length < online.length;
+  return [
+    ifFails(fatal, 'quorum is lost and no guest can start'),
+    ifFails(
+      those((n) => n.ceph?.isCertain === true),
+      'Ceph stops and all guests on it hang',
+    ),
+    ...ofMemory,
+    unknownRule && capitalise(unknownRuleText(unknownRule)),
+    pinned.length > 0 && `HA's rules leave no other node for ${shortList(pinned)}`,
+    fits && `If ${onNode ?? 'any one node'} fails, the others have enough memory for its ${visible}guests`,
+  ];
+}
+
+/** The storage that will be full first, if that is soon, or else one that is nearly full. */
+function urgentAmong(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
+  const next = soonest(forecasts);
+  if (next?.forecast?.fullIn !== undefined && next.forecast.confidence !== 'low' && next.forecast.fullIn <= SOON_SECONDS)
+    return [next];
+  return fullestFirst(forecasts.filter((one) => usedShare(one) >= NEARLY_FULL)).slice(0, 1);
+}
+
+function usedShare({ storage }: StorageForecast): number {
+  return shareOf(storage.used, storage.total) ?? 0;
+}
+
+function fullestFirst(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
+  return forecasts.toSorted((a, b) => usedShare(b) - usedShare(a));
 }
 
 export function stoppedClauses(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
   const stopped = storages.filter((s) => stopOf(s, stops)?.extent === 'all');
-  return stopped.length === 0 ? [] : [`writes fail on ${shortList(stopped.map(storageLabel))}`];
+  return stopped.length === 0 ? [] : [`Writes fail on ${shortList(stopped.map(storageLabel))}`];
 }
 
 export function stoppedNotes(storages: readonly Storage[], stops: readonly WriteStop[]): readonly string[] {
@@ -94,34 +125,27 @@ export function tightPools(pools: readonly ThinPoolUse[], warnAtPercent: number)
     const share = shareOf(p.metadataUsed, p.metadataSize);
     return share === undefined || share * 100 < warnAtPercent
       ? []
-      : [`metadata of thin pool ${p.name} on ${p.node} is ${wholePercent(share)} full`];
+      : [`The metadata of thin pool ${p.name} on ${p.node} is ${wholePercent(share)} full`];
   });
 }
 
-export function storageHeadline(forecasts: readonly StorageForecast[]): string {
-  const words = forecasts.map(({ storage: s, forecast: f }) => {
-    if (s.total === undefined) return `${placeName(s)}: ${s.state === 'unknown' ? "can't be read right now" : s.state}`;
-    const when =
-      f?.fullIn === undefined ? `no forecast (${f?.trend ?? 'history not read'})` : describeTimeToFull(f.fullIn, f.confidence);
-    const used = shareOf(s.used, s.total);
-    return `${placeName(s)}: ${used === undefined ? 'usage unknown' : `${wholePercent(used)} used`}, ${when}`;
-  });
-  return words.join('; ');
+function storageSentence({ storage, forecast }: StorageForecast, subject = `Storage ${placeName(storage)}`): string {
+  if (storage.total === undefined)
+    return `${subject} ${storage.state === 'unknown' ? "can't be read right now" : `is ${storage.state}`}`;
+  const used = shareOf(storage.used, storage.total);
+  return used === undefined
+    ? `${subject} reports no usage`
+    : `${subject} is ${wholePercent(used)} used, ${outlookText(forecast)}`;
 }
 
-export function overviewNotes(model: Model | undefined, forecasts: readonly StorageForecast[]): readonly string[] {
+export function overviewNotes(
+  model: Model | undefined,
+  nodes: readonly NodeOutlook[],
+  forecasts: readonly StorageForecast[],
+): readonly string[] {
   const notes: string[] = [];
-  if (model !== undefined && model.online.length > 1) {
-    notes.push(
-      `if_node_fails is about memory: HA's guests go where HA would put them, then the others. ${memoryNote(model)} search_inventory depends_on=node:NAME also checks disks, devices and networks.`,
-    );
-    if (!model.facts.allGuests)
-      notes.push('Only visible guests are counted. Hidden guests may also need memory, so if_node_fails may be "unknown".');
-  }
-  if (forecasts.some((f) => f.forecast !== undefined))
-    notes.push(
-      "Forecasts extrapolate the last month's trend; storages that share a file system all show the earliest estimate. full_in is empty if usage is flat, falling or erratic.",
-    );
+  if (model !== undefined && nodes.some(({ down }) => down !== undefined && down.leftOut.length > 0) && model.online.length > 1)
+    notes.push(memoryNote(model));
   for (const { storage, resized } of forecasts)
     if (resized?.replaced === true)
       notes.push(

@@ -2,7 +2,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { cursorOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { cursorOf, openingOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { FIRST_PAGE, stubCall } from '../../../test/support/stub-call.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 import { checkCapacity } from './check-capacity.ts';
@@ -39,8 +39,8 @@ describe('check_capacity', () => {
     const rows = tableOf(text, 'nodes');
     expect(rows.find((r) => r['node'] === 'pve1')).toMatchObject({ if_node_fails: 'does-not-fit', quorum_if_node_fails: 'lost' });
     expect(rows.find((r) => r['node'] === 'pve3')).toMatchObject({ status: 'offline', if_node_fails: '' });
-    expect(text.split('\n')[0]).toContain("the other nodes don't have enough memory to take over from pve1 or pve2");
-    expect(text.split('\n')[0]).toContain('if one more node fails, quorum is lost and no guest can start');
+    expect(openingOf(text)).toContain("If pve1 or pve2 fails, the other nodes don't have enough memory to take over");
+    expect(openingOf(text)).toContain('If pve1 or pve2 fails, quorum is lost and no guest can start');
   });
 
   test('forecasts a fill date only for growing storages, soonest first', async () => {
@@ -69,7 +69,7 @@ describe('check_capacity', () => {
   test('nearly full thin pool metadata is in the first line; overcommitment needs a privilege', async () => {
     const auditor = await as('auditor');
     expect(auditor.text.split('\n')[0]).toMatch(/metadata of thin pool pve\/data on pve1 is 9\d% full/);
-    expect(auditor.text).toContain('Hidden: provisioned size of guest disks in thin pools: needs VM.Config.Disk on /vms');
+    expect(auditor.text).toMatch(/^Not checked: .*provisioned size of guest disks in thin pools/m);
     expect(tableOf(auditor.text, 'thin_pools')[0]).not.toHaveProperty('overcommit');
     const full = await as('full');
     expect(Number(tableOf(full.text, 'thin_pools')[0]?.['overcommit'])).toBeGreaterThan(0.1);
@@ -112,7 +112,7 @@ describe('check_capacity', () => {
   test("makes no claims about data that scoped and noacl tokens can't see", async () => {
     for (const role of ['scoped', 'noacl'] as const) {
       const { text } = await as(role);
-      expect(text.split('\n')[0]).toContain("can't tell whether");
+      expect(openingOf(text)).toContain("Can't tell whether");
       expect(text).not.toMatch(/\tfits\t/);
       expect(text).toContain('Hidden: node metrics: needs Sys.Audit on /nodes');
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
@@ -122,9 +122,9 @@ describe('check_capacity', () => {
     expect(rows[0]).not.toHaveProperty('active_guests');
   });
 
-  test('deep=true finds wrongly sized guests, and its cost is stated up front', async () => {
+  test('deep=true finds wrongly sized guests, and reads one history for each active guest', async () => {
     const before = (await as('auditor')).text;
-    const cost = Number(/deep=true .* \(reads (\d+) guests\)/.exec(before)?.[1]);
+    const cost = tableOf(before, 'nodes').reduce((sum, row) => sum + Number(row['active_guests']), 0);
     const from = h.demo.requests.length;
     const { text } = await as('auditor', { deep: true });
     const asked = h.demo.requests.slice(from).filter((r) => r.path.endsWith('/rrddata'));
@@ -181,7 +181,7 @@ describe('check_capacity', () => {
     expect(tableOf((await as('auditor', { node: 'pve2' })).text, 'nodes').map((r) => r['node'])).toEqual(['pve2']);
     const one = (await as('auditor', { storage: 'nas-backup' })).text;
     // The file system reserves the unused 5%, so nothing more can be written.
-    expect(one).toMatch(/^nas-backup: 95% used, full\n/);
+    expect(one).toMatch(/^Storage nas-backup is 95% used, and has no room left\./);
     expect((await as('auditor', { storage: 'nas-backups' })).text).toContain('Did you mean nas-backup?');
     expect((await as('auditor', { node: 'pvee2' })).text).toContain('Did you mean pve2?');
   });
@@ -195,7 +195,7 @@ describe('check_capacity', () => {
       expect(text).toMatch(/Problem: pve1\/tank/);
       other.demo.faults.add({ kind: 'status-500', match: /rrddata/ });
       const { text: sizes } = await other.call('check_capacity', { deep: true });
-      expect(sizes).toMatch(/^None of the \d\d active guests could be assessed$/m);
+      expect(sizes).toMatch(/^None of the \d\d active guests could be assessed\./);
     } finally {
       await other.close();
     }
@@ -226,5 +226,5 @@ test('a storage that reports its size but not its usage is not shown as empty', 
   ];
   const call = stubCall((path) => (path === '/cluster/resources' ? rows : path === '/access/permissions' ? {} : []));
   const { headline } = await checkCapacity.prepare({ storage: 'odd' }).run(call, FIRST_PAGE);
-  expect(headline).toContain('odd on n1: usage unknown, no forecast');
+  expect(headline).toContain('odd on n1 reports no usage');
 });

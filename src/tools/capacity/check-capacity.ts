@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { bytes, extra, forecast, int, list, number, percent, type RowOf, record, table, text } from '../../answer/spec.ts';
-import { counted, FORECAST_REACH, shareOf } from '../../answer/units.ts';
+import { counted, FORECAST_REACH, shareOf, wholePercent } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, gather, mergeGaps, NO_GAPS, NOT_ASKED, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { forecastStorages, type StorageForecast } from '../../models/metrics/forecast.ts';
@@ -11,7 +11,7 @@ import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thi
 import { type NodeCapacity, type NodeOutlook, outlooksOf } from '../../models/placement/capacity.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
 import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
@@ -20,15 +20,20 @@ import { withLiveState } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
 import { stateAndRoom, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, storage } from '../common/params.ts';
-import { headlineOf, overviewNotes, stoppedClauses, stoppedNotes, storageHeadline, tightPools } from './capacity-text.ts';
+import { twoLines } from '../common/two-lines.ts';
+import { capacityNews, overviewNotes, stoppedClauses, stoppedNotes, storageNews, tightPools } from './capacity-text.ts';
 import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts';
 import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 
 /** Maximum number of names to show when listing the guests that don't fit on any other node. */
 const MAX_NAMED = 6;
+
+const ONLY_MEMORY: Gaps = {
+  ...NO_GAPS,
+  limits: [{ what: 'disks and devices that tie a guest to its node (search_inventory depends_on=node:NAME)' }],
+};
 
 const nodeColumns = {
   node: text(),
@@ -58,7 +63,7 @@ const storageColumns = {
   free: bytes('some of the unused space may be reserved'),
   total: bytes(),
   per_day: bytes('growth of its file system'),
-  full_in: forecast(),
+  full_in: forecast("by the last month's trend, of its whole file system"),
   trend: text('growing, flat, shrinking, noisy or short-history'),
   confidence: text('how reliable full_in is'),
   state: text('as in list_storage; empty if available'),
@@ -141,56 +146,47 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
   // Include other storages on the same file system, because they use up the same free space.
   const sharing = byFileSystem(merged).filter((group) => group.some((s) => wanted.includes(s)));
   const measured = [...new Set([...sharing.flat(), ...wanted])];
-  const [histories, space, placement, thin] = await Promise.all([
-    readStorageHistories(call, measured, inventory),
+  const hasThinPools = about || wanted.some((s) => s.plugin === 'lvmthin');
+  const { data, ...gaps } = await gather({
+    figures,
+    guests: about ? guests : NO_GAPS,
+    definitions,
+    histories: readStorageHistories(call, measured, inventory),
     // Put the requested node's storages first, so that shared storages are queried through that node.
-    readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
-    about ? readPlacement(call, inventory) : undefined,
-    onStorage === undefined || wanted.some((s) => s.plugin === 'lvmthin')
-      ? readThinPoolUse(call, inventory, definitions.data, onNode)
-      : { data: [], ...NO_GAPS },
-  ]);
-  const { free, silent } = space.data;
+    space: readFreeSpace(call, [...new Set([...wanted, ...measured])], inventory),
+    model: about ? readPlacement(call, inventory) : NOT_ASKED,
+    thin: hasThinPools ? readThinPoolUse(call, inventory, definitions.data, onNode) : NOT_ASKED,
+  });
+  const { model, thin = [] } = data;
+  const { free, silent } = data.space;
   const storages = wanted.map((s) => withLiveState(s, silent));
   const stops = await readWriteStops(call, inventory, { storages, free, silent, node: onNode });
-  const forecasts = forecastStorages(histories.data, free).filter(({ storage }) => wanted.includes(storage));
-  const model = placement?.data;
+  const forecasts = forecastStorages(data.histories, free).filter(({ storage }) => wanted.includes(storage));
   const outlooks = model === undefined ? [] : outlooksOf(model).filter((n) => onNode === undefined || n.node === onNode);
-  const running = inventory.guests.filter((g) => isActive(g) && (onNode === undefined || g.node === onNode)).length;
+  const totals = clusterRecord(outlooks);
+  const online = outlooks.filter(({ status }) => status === 'online').length;
   const rows = forecasts
     .filter((f) => f.storage.total !== undefined)
     .map((f) => storageRow({ ...f, storage: withLiveState(f.storage, silent) }, stops.data));
   return {
-    headline: [
-      about ? headlineOf(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageHeadline(forecasts),
-      ...stoppedClauses(wanted, stops.data),
-      ...tightPools(thin.data, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
-    ].join('; '),
+    ...twoLines(
+      [
+        ...stoppedClauses(wanted, stops.data),
+        ...tightPools(thin, thresholdOf(call.session.health.thresholds, 'metadata-warning')),
+        ...(about ? capacityNews(outlooks, onNode, forecasts, visiblePrefix(guests)) : storageNews(forecasts)),
+      ],
+      totals?.mem_allocated !== undefined &&
+        `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visiblePrefix(guests)}guests`,
+      online < outlooks.length && `${online} of ${counted(outlooks.length, 'node')} online`,
+    ),
     sections: {
-      cluster: about && onNode === undefined ? clusterRecord(outlooks) : undefined,
+      cluster: about && onNode === undefined ? totals : undefined,
       nodes: about ? outlooks.map(nodeRow) : undefined,
       storages: { rows, key: soonestFirst },
-      thin_pools: thin.data.length === 0 ? undefined : thin.data.map(thinRow),
+      thin_pools: thin.length === 0 ? undefined : thin.map(thinRow),
     },
-    gaps: mergeGaps(
-      figures,
-      about ? guests : NO_GAPS,
-      placement ?? NO_GAPS,
-      definitions,
-      histories,
-      space,
-      stops,
-      thin,
-      inactive(wanted),
-    ),
-    notes: [
-      ...stoppedNotes(wanted, stops.data),
-      ...overviewNotes(outlooks.some(({ down }) => down !== undefined) ? model : undefined, forecasts),
-    ],
-    next:
-      about && running > 0
-        ? [see('check_capacity', `deep=true finds oversized and undersized guests (reads ${counted(running, 'guest')})`)]
-        : [],
+    gaps: mergeGaps(gaps, stops, inactive(wanted), online > 0 && inventory.nodes.length > 1 ? ONLY_MEMORY : NO_GAPS),
+    notes: [...stoppedNotes(wanted, stops.data), ...overviewNotes(model, outlooks, forecasts)],
   };
 }
 

@@ -26,6 +26,7 @@ import { storageLabel } from '../../pve/storage/read-storage.ts';
 import { nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { stopOf } from '../../pve/storage/write-stop.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { type Sentence, twoLines } from '../common/two-lines.ts';
 import { stoppedNotes } from './capacity-text.ts';
 
 const MAX_SPACES = 12;
@@ -105,7 +106,7 @@ export async function newGuestAnswer(
   const candidates = candidatesFor(model, hosts, wish, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
   return {
-    headline: headlineOf(model, wish, candidates, spaces),
+    ...twoLines(verdictOn(model, wish, candidates, spaces)),
     sections: {
       candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
         node: host.node,
@@ -122,10 +123,10 @@ export async function newGuestAnswer(
     notes: [
       ...stoppedNotes(roomy, stops.data),
       ...unmounted.map((on) => `${storageLabel(on)} seems not to be mounted: it shows the free space of the root file system.`),
-      ...(wish.memory === undefined ? [] : [memoryNote(model)]),
-      ...(disk === undefined
-        ? []
-        : ['The disk counts with its full size. On local storage, the guest can fail over only with replication.']),
+      ...(wish.memory === undefined || candidates.every(({ fits }) => fits === 'yes') ? [] : [memoryNote(model)]),
+      ...(spaces.length > 0 && spaces.every(({ fits }) => fits === false)
+        ? ['The disk counts with its full size, even on thin storage.']
+        : []),
       ...(spaces.some(({ fits, ceph }) => fits === true && ceph !== undefined)
         ? ["On Ceph, the room ends where an OSD would be near full. A pool's quota can't be read, and may be lower."]
         : []),
@@ -150,7 +151,12 @@ function spaceRow(
   };
 }
 
-function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly Candidate[], spaces: readonly Space[]): string {
+function verdictOn(
+  model: Model,
+  { memory, disk }: Wish,
+  candidates: readonly Candidate[],
+  spaces: readonly Space[],
+): readonly Sentence[] {
   const sizes = [
     ...(memory === undefined ? [] : [`${formatBytes(memory)} of memory`]),
     ...(disk === undefined ? [] : [`a disk of ${formatBytes(disk)}`]),
@@ -159,23 +165,22 @@ function headlineOf(model: Model, { memory, disk }: Wish, candidates: readonly C
   const [best, ...others] = candidates.filter(({ fits }) => fits === 'yes');
   const tight = candidates.find(({ fits, space }) => fits === 'unknown' && space?.isTight)?.space;
   if (best === undefined && tight !== undefined)
-    return `${guest} may not fit on ${storageLabel(tight.storage)}, as ZFS needs room for overhead too`;
-  if (best === undefined)
-    return candidates.some(({ fits }) => fits === 'unknown')
-      ? `${guest}: can't tell where it fits`
-      : `${guest} fits on no node checked`;
+    return [`${guest} may not fit on ${storageLabel(tight.storage)}, as ZFS needs room for overhead too`];
+  if (best === undefined && candidates.some(({ fits }) => fits === 'unknown'))
+    return [`Can't tell where a guest with ${sizes.join(' and ')} fits`];
+  if (best === undefined) return [`${guest} fits on no node checked`];
   const storage = best.space === undefined ? '' : ` (storage ${best.space.storage.storage})`;
   const also = others.length === 0 ? '' : `, and also on ${shortList(others.map(({ host }) => host.node))}`;
   const isLocal = isTied(model, best.space);
   const losesQuorum = model.online.some(({ node }) => quorumWithout(model, node) === 'lost');
   return [
     `${guest} fits best on ${best.host.node}${storage}${also}`,
-    ...(isLocal ? [`on a local disk it can't fail over${sharedText(spaces)}`] : []),
-    ...(best.failover === undefined || (isLocal && best.failover === 'fits')
-      ? []
-      : [describeFailover(worstFailover(model), best.failover)]),
-    ...(losesQuorum ? ['one more failed node can cost the quorum'] : []),
-  ].join('; ');
+    isLocal && `On a local disk it can't fail over${sharedText(spaces)}`,
+    best.failover !== undefined &&
+      !(isLocal && best.failover === 'fits') &&
+      describeFailover(worstFailover(model), best.failover),
+    losesQuorum && 'One more failed node can cost the quorum',
+  ];
 }
 
 /** Whether the disk would tie the guest to its node, although there are others. */
@@ -190,9 +195,9 @@ function sharedText(spaces: readonly Space[]): string {
 }
 
 function describeFailover(before: FailoverVerdict | undefined, after: FailoverVerdict): string {
-  if (after === 'no-other-node') return 'there is no other node to fail over to';
-  if (after === 'unknown') return "can't tell whether failover still fits";
-  if (after === 'fits-by-use') return 'failover then fits only if guests use no more memory than now';
-  if (after !== 'does-not-fit') return 'failover still fits afterwards';
-  return before === after ? "failover doesn't fit even now" : 'failover then NO LONGER FITS';
+  if (after === 'no-other-node') return 'There is no other node to fail over to';
+  if (after === 'unknown') return "Can't tell whether failover still fits";
+  if (after === 'fits-by-use') return 'Failover then fits only if guests use no more memory than now';
+  if (after !== 'does-not-fit') return 'Failover still fits afterwards';
+  return before === after ? "Failover doesn't fit even now" : 'Failover then NO LONGER FITS';
 }

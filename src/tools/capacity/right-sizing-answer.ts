@@ -1,7 +1,8 @@
 /** The answer of check_capacity with deep=true. */
 
 import { bytes, int, list, number, percent, type RowOf, text } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { sentences } from '../../answer/summary.ts';
+import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { type Sizing, sizingOf } from '../../models/placement/right-sizing.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -56,12 +57,18 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
     }),
   );
   const active = `${visiblePrefix(guests)}active guests`;
+  const named = wrong.length === 0 ? '' : `: ${shortList(wrong.map(({ guest }) => guest.vmid))}`;
   const found =
     looked.length === tooNew && rest.length > 0
       ? `None of the ${rest.length} ${active} could be assessed`
-      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${tooNew === 0 ? '' : `; not enough history to assess ${counted(tooNew, 'guest')}`}`;
+      : `${wrong.length} of ${looked.length} ${active} ${wrong.length === 1 ? 'looks' : 'look'} oversized or undersized${named}`;
   return {
-    headline: `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
+    headline: sentences([
+      `${scan.stoppedAfter !== undefined || continued ? 'On this page: ' : ''}${found}`,
+      tooNew > 0 && `There is not enough history to assess ${counted(tooNew, 'guest')}`,
+    ]),
+    subline:
+      step === 0 ? undefined : `This goes by a week's averages of ${formatDuration(step)} each, so shorter peaks are missed.`,
     sections: {
       sizing: {
         rows,
@@ -70,9 +77,9 @@ export async function rightSizing(call: Call, inventory: Inventory, onNode: stri
       },
     },
     gaps: mergeGaps(guests, scan.gaps, reportGaps(inventory, onNode === undefined ? undefined : new Set([onNode]))),
-    notes: [
-      `Paused and suspended guests count as active. The values are averages${step === 0 ? '' : ` of ${formatDuration(step)} each`} over a week, so shorter peaks are missed. mem_p99 is a share of the configured memory. For VMs without a balloon driver, cache counts as used memory.`,
-    ],
+    notes: wrong.some(({ guest }) => guest.type === 'qemu')
+      ? ['For VMs without a balloon driver, cache counts as used memory.']
+      : [],
   };
 }
 

@@ -81,9 +81,10 @@ export const getNodeLog = defineTool({
     const title = titleOf(source, args.vmid === undefined ? args.node : `guest ${args.vmid}`, part.since);
     const isCut = args.grep !== undefined && part.total !== undefined && part.total > part.lines.length;
     return {
-      headline: `${title}: ${countsText(counts, args.grep)}`,
+      headline: `${title}: ${countsText(counts, args.grep)}.`,
       sections: { lines: shown.length === 0 ? undefined : shown.join('\n') },
       gaps,
+      asked: gaps,
       notes: [
         ...ofPeriod,
         ...(search?.notes ?? []),
@@ -115,11 +116,16 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     isCut ? reach.reached : since,
   );
   const next = following === undefined ? undefined : nextLines(search, shown, following);
+  const gaps = mergeGaps(
+    reach.gaps,
+    truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`, 'older lines'),
+  );
   const nextSearch = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
   return {
-    headline: `${title}: ${countsText(counts, grep)}`,
+    headline: `${title}: ${countsText(counts, grep)}.`,
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
-    gaps: mergeGaps(reach.gaps, truncationGaps(isCut, `lines before ${isoTime(reach.reached)} were not searched`)),
+    gaps,
+    asked: gaps,
     notes: [
       ...notes,
       ...(endsEarly ? [`The journal has no lines before ${isoTime(reach.reached)}.`] : []),

@@ -19,7 +19,9 @@ describe('get_metrics', () => {
     await h.call('list_nodes');
     const { text, stats } = await h.call('get_metrics', { node: 'pve1' });
     expect(stats.requests).toBe(2);
-    expect(text).toMatch(/^Metrics for node pve1 over the past day: 1439 samples at 1 min intervals, no gaps/);
+    expect(text).toMatch(
+      /^No peak or change stands out\. CPU averaged 21%.*\nMetrics for node pve1 over the past day: 1439 samples at 1 min intervals, no gaps/,
+    );
     const node = h.demo.world.nodes.find((n) => n.node === 'pve1');
     const cpu = tableOf(text, 'percentages').find((r) => r['series'] === 'cpu');
     // The demo cluster generates metrics that fluctuate around the node's current load.
@@ -30,9 +32,10 @@ describe('get_metrics', () => {
     expect(tableOf(text, 'load').map((r) => r['series'])).toEqual(['loadavg']);
   });
 
-  test("a guest's quiet history leads on to the journal, unless the caller can't have that", async () => {
-    const args = { vmid: 100, timeframe: 'hour' };
-    expect((await h.call('get_metrics', args)).text).toMatch(/^Next: get_incident_timeline vmid=100 since=1h /m);
+  test("a guest's quiet history of a named period leads on to the journal, unless the caller can't have that", async () => {
+    expect((await h.call('get_metrics', { vmid: 100, timeframe: 'hour' })).text).not.toContain('Next:');
+    const args = { vmid: 100, since: '30min' };
+    expect((await h.call('get_metrics', args)).text).toMatch(/^Next: get_incident_timeline vmid=100 since=/m);
     expect((await h.call('get_metrics', args, { journal: 'switched-off' })).text).not.toContain('get_incident_timeline');
   });
 
@@ -47,7 +50,9 @@ describe('get_metrics', () => {
 
   test('a gap in the measurements is reported, and does not count as zero', async () => {
     const { text } = await h.call('get_metrics', { node: 'pve2', series: ['cpu'] });
-    expect(text).toMatch(/^Metrics for node pve2 over the past day: 139[45] samples at 1 min intervals, 1 gap of 4[45] min/);
+    expect(text).toMatch(
+      /^The history has 1 gap of 4[45] min.*\nMetrics for node pve2 over the past day: 139[45] samples at 1 min intervals/,
+    );
     expect(recordOf(text, 'span')['gaps']).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\dZ to .*Z \(4[45] min\)$/);
     const [cpu] = tableOf(text, 'percentages');
     expect(Number.parseFloat(cpu?.['min'] ?? '')).toBeGreaterThan(1);
@@ -61,7 +66,7 @@ describe('get_metrics', () => {
     expect(tableOf(text, 'percentages')[0]?.['spark']).toMatch(/·$/);
     const empty = await h.call('get_metrics', { vmid: 130 });
     expect(empty.isError).toBe(false);
-    expect(empty.text).toContain('nothing was recorded');
+    expect(empty.text).toContain('Nothing was recorded');
     expect(empty.text).toContain('Try a longer timeframe');
   });
 
@@ -75,14 +80,14 @@ describe('get_metrics', () => {
   test('the load of a stopped guest is missing, not zero', async () => {
     const stopped = [...h.demo.world.guests.values()].find((g) => g.startedAt === undefined && !g.template && g.node === 'pve1');
     const { text } = await h.call('get_metrics', { vmid: stopped?.vmid, timeframe: 'hour' });
-    expect(text).toMatch(/ over the past hour: nothing was recorded\n/);
+    expect(text).toMatch(/^Nothing was recorded for .* over the past hour\.\n/);
     expect(text).not.toContain('resolution');
-    expect(text).toContain('While a guest is stopped, nothing is recorded');
+    expect(text).toContain('this guest was stopped appears as gaps');
   });
 
   test('a storage: shows daily growth, and notes if it is local to each node', async () => {
     const shared = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' });
-    expect(shared.text).toMatch(/^Metrics for storage pbs-main as seen by pve[12]/);
+    expect(shared.text).toMatch(/^Metrics for storage pbs-main as seen by pve[12]/m);
     const grows = h.demo.world.storages.find((s) => s.storage === 'pbs-main')?.growthPerDay ?? 0;
     const { structured } = await h.call('get_metrics', { storage: 'pbs-main', timeframe: 'month' }, { form: 'structured' });
     const sizes = structured?.['sizes'];

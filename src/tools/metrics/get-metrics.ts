@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { formatDuration } from '../../answer/units.ts';
+import { formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -9,7 +9,7 @@ import { isAccountedFor } from '../../models/metrics/explain.ts';
 import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
 import { type Gap, gapsOf } from '../../models/metrics/gaps.ts';
 import { hasMixedMemoryViews } from '../../models/metrics/memory-views.ts';
-import { leadText, minuteOf } from '../../models/metrics/observation-text.ts';
+import { leadClauses, minuteOf } from '../../models/metrics/observation-text.ts';
 import { isGap, isStall, type Observation, observe } from '../../models/metrics/observe.ts';
 import { type Circumstances, lastStartOf, readCircumstances } from '../../models/metrics/read-circumstances.ts';
 import {
@@ -33,9 +33,11 @@ import {
   TIMEFRAMES,
 } from '../../pve/metrics/read-metrics.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guest, node, since, storage, until } from '../common/params.ts';
+import { type Sentence, twoLines } from '../common/two-lines.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
 import {
   type Asked,
@@ -120,13 +122,19 @@ export const getMetrics = defineTool({
     const { thresholds } = call.session.health;
     const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
     const points = pointRows(grid, wanted);
+    const ofBalloon = balloon && `Memory is shown against its configured size, but now ${balloon}`;
+    const news = [
+      ...leads.flatMap(leadClauses).map(capitalise),
+      resized && capitalise(sizeChangeText(resized)),
+      ofBalloon,
+      gapsText(gaps),
+    ];
+    const scope = `${words} ${periodText(asked, measured)}`;
+    const calm = !news.some(Boolean) && 'No peak or change stands out';
     return {
-      headline: [
-        `Metrics for ${words} ${periodText(asked, measured)}: ${digests.length === 0 ? 'nothing was recorded' : samplesText(grid, gaps)}`,
-        ...leads.map(leadText),
-        ...(resized === undefined ? [] : [sizeChangeText(resized)]),
-        ...(balloon === undefined ? [] : [`mem's limit is the configured memory, but now ${balloon}`]),
-      ].join('; '),
+      ...(digests.length === 0
+        ? twoLines([`Nothing was recorded for ${scope}`, ofBalloon])
+        : twoLines([...news, calm, ...digests.map(levelText)], `Metrics for ${scope}: ${samplesText(grid, gaps)}`)),
       output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
       sections: {
         observations: observationRows(circumstances.data),
@@ -168,7 +176,9 @@ export const getMetrics = defineTool({
               ),
             ]
           : []),
-        ...(target.kind === 'storage' ? [see('list_storage', `node=${target.node} shows how much can still be written.`)] : []),
+        ...(target.kind === 'storage' && seen.length > 0
+          ? [see('list_storage', `node=${target.node} shows how much can still be written.`)]
+          : []),
         ...(call.journal === 'allowed' ? journalSteps(target, asked, circumstances.data, onset) : []),
       ],
     };
@@ -195,7 +205,9 @@ function journalSteps(
   const subject = subjectArguments(target);
   if (onset !== undefined)
     return [see('get_incident_timeline', `${subject} ${timeArguments(onset)} shows what else happened then.`)];
-  if (observed.length > 0 && observed.every(isAccountedFor)) return [];
+  // Someone who names a period is looking for something that happened in it.
+  const isSettled = observed.length === 0 ? asked.period === undefined : observed.every(isAccountedFor);
+  if (isSettled) return [];
   return [
     see(
       'get_incident_timeline',
@@ -274,14 +286,30 @@ function isWanted(observation: Observation, named: readonly SeriesSpec[] | undef
   return named === undefined || named.some(({ name }) => moved.includes(name));
 }
 
+function samplesText(grid: Grid, [first]: readonly Gap[]): string {
+  if (first === undefined) return `${resolutionText(grid)}, no gaps`;
+  return `${resolutionText(grid)}${first.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
+}
+
 /** The time before the first measurement is no gap: the node or guest may not have existed yet. */
-function samplesText(grid: Grid, all: readonly Gap[]): string {
-  const [first] = all;
-  const samples = `${resolutionText(grid)}${first?.isFirst ? `, none before ${minuteOf(first.to)}` : ''}`;
+function gapsText(all: readonly Gap[]): Sentence {
   const gaps = all.filter(({ isFirst }) => !isFirst);
-  if (gaps.length === 0) return first === undefined ? `${samples}, no gaps` : samples;
+  if (gaps.length === 0) return undefined;
   const longest = formatDuration(Math.max(...gaps.map(lengthOf)));
-  return `${samples}, ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
+  return `The history has ${gaps.length === 1 ? `1 gap of ${longest}` : `${gaps.length} gaps, the longest ${longest}`}`;
+}
+
+const LEVEL_NAMES: Readonly<Record<string, string>> = { cpu: 'CPU', mem: 'Memory', memused: 'Memory' };
+
+/** Answers "Was it busy?". */
+function levelText({ series, avg, max, last, limit }: SeriesDigest): Sentence {
+  if (series.name === 'used')
+    return limit !== undefined && `The last measurement shows ${wholePercent(shareOf(last, limit))} used`;
+  const name = LEVEL_NAMES[series.name];
+  const whole = series.unit === 'share' ? 1 : limit;
+  if (name === undefined || whole === undefined) return undefined;
+  const [usual, highest] = [avg, max].map((value) => wholePercent(shareOf(value, whole)));
+  return `${name} averaged ${usual}${highest === usual ? '' : `, and reached ${highest}`}`;
 }
 
 function notesFor(
@@ -304,6 +332,6 @@ function notesFor(
   // For a stopped guest, Proxmox VE records only the configured CPU count, memory size and disk size.
   const stopped = measured.filter(({ values }) => values.size > 0 && !values.has('cpu')).length;
   if (target.kind === 'guest' && stopped > measured.length / 100)
-    notes.push('While a guest is stopped, nothing is recorded: those periods appear as gaps, not zeros.');
+    notes.push('The time in which this guest was stopped appears as gaps, not zeros.');
   return notes;
 }
