@@ -13,7 +13,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('HA: groups, rules, a deleted guest and unresponsive managers are shown', async () => {
     const { text } = await ask('readonly', 'get_ha_status');
     expect(text).toMatch(
-      /^pve2 is not responding\. HA: 5 managed resources, 3 need attention; quorum OK; no heartbeat from the master on pve1, /,
+      /^pve2 is not responding\. There is no heartbeat from the master on pve1, .*\n.*ct:203 .*vm:105 .*vm:7777 .* 5 managed resources\. Quorum is OK/,
     );
     expect(recordOf(text, 'ha')).toMatchObject({
       placement: 'groups (not migrated to rules yet)',
@@ -51,7 +51,9 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
 
   it('metrics: periods without data are gaps, and container pressure values arrive as strings', async () => {
     const node = await ask('readonly', 'get_metrics', { node: 'pve1', timeframe: 'hour' });
-    expect(node.text).toMatch(/^Metrics for node pve1 over the past 13 min: 11 samples at 1 min intervals, 1 gap of 3 min/);
+    expect(node.text).toMatch(
+      /^The history has 1 gap of 3 min.*\nMetrics for node pve1 over the past 13 min: 11 samples at 1 min intervals/,
+    );
     expect(tableOf(node.text, 'percentages')[0]?.['spark']).toContain('···');
     const guest = await ask('readonly', 'get_metrics', { vmid: 200, timeframe: 'hour', series: 'all' });
     expect(tableOf(guest.text, 'percentages').find((r) => r['series'] === 'pressureiosome')).toMatchObject({ max: '1.3%' });
@@ -59,7 +61,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
     expect(linesOf(all.text, 'Note')).toMatchInlineSnapshot(`[]`);
     expect(linesOf(guest.text, 'Note')).toMatchInlineSnapshot(`[]`);
     expect((await ask('readonly', 'get_metrics', { vmid: 201, timeframe: 'hour' })).text).toContain(
-      'past 6 min: nothing was recorded',
+      'Nothing was recorded for guest 201 (tmpl-alpine) on pve1 over the past 6 min',
     );
     expect((await ask('readonly', 'get_metrics', { storage: 'local', timeframe: 'hour', node: 'pve1' })).text).toContain(
       'used\t',
