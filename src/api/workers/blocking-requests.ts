@@ -33,10 +33,15 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
   const acquire = createLimiter(ledger, clock);
   const recorded = new Set<Promise<unknown>>();
   const unsent = new Set<OwnRequest>();
+  const bounded = new Set<OwnRequest>();
   let isClosed = false;
 
   function freeIfUnsent(slot: OwnRequest): void {
     if (unsent.delete(slot)) slot.end('answered');
+  }
+
+  function freeBounded(slot: OwnRequest): void {
+    if (bounded.delete(slot)) slot.end('answered');
   }
 
   async function withSlot<T>(claim: Claim, waitMs: number, work: (ask: EntryNodes['ask']) => Promise<T>): Promise<T> {
@@ -66,7 +71,10 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
   async function listen(request: ApiRequest, { blocking, clearance, key }: Claim, slot: OwnRequest): Promise<Result> {
     const started = clock.elapsed();
     const asked = entryNodes.ask({ ...request, signal: new AbortController().signal, listenMs: LIMIT_MS.listen });
-    if (blocking.isBounded) return asked.finally(() => slot.end('answered'));
+    if (blocking.isBounded) {
+      bounded.add(slot);
+      return asked.finally(() => freeBounded(slot));
+    }
     const result = await asked.catch((thrown: unknown) => {
       // Unless the program is closing, the response was too large or malformed.
       slot.end(toApiError(thrown).kind === 'cancelled' ? 'left' : 'answered');
@@ -91,7 +99,8 @@ export function createBlockingRequests(entryNodes: EntryNodes, ledger: NodeLedge
     close() {
       isClosed = true;
       unsent.forEach(freeIfUnsent);
-      return Promise.allSettled(recorded);
+      // The node ends a bounded request by itself, and this process may be gone before its socket reports the cancellation.
+      return Promise.allSettled(recorded).then(() => bounded.forEach(freeBounded));
     },
   };
 }

@@ -281,3 +281,13 @@ test('the request ahead becomes overdue even if the date is set back', async () 
   lab.skip(-3_600);
   expect(await ask('disks/zfs')).toMatchObject(HELD_BACK);
 });
+
+test('closing leaves no file for a bounded request that is under way', async () => {
+  const lab = await openWorkers();
+  lab.hang(/agent/, 3_000);
+  const { runtime, send } = lab.start();
+  void send(AGENT, { vmid: 100 });
+  await lab.pass(1);
+  await runtime.close();
+  expect([lab.held(), lab.files()]).toEqual([1, []]);
+});
