@@ -286,6 +286,7 @@ test('a request that only waited for a worker costs one slot, until pvedaemon an
   await lab.lose('services');
   expect([lab.files().length, lab.count(/disks/)]).toEqual([1, 1]);
   lab.recover();
+  lab.skip(600);
   expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
 });
 
@@ -475,10 +476,7 @@ test.each([
 
 test("a report of pvestatd that has given up on a ZFS pool isn't the pool's recovery", async () => {
   const lab = await openWorkers();
-  const hungAt = lab.clock.now() / 1000;
-  const point = (time: number) => ({ time, total: 1 });
   lab.hang(/disks\/zfs/);
-  lab.change = changing('{storage}/rrddata', () => [point(hungAt - 60), point(hungAt), { time: hungAt + 60 }]);
   const losing = lab.start().ask('disks/zfs');
   lab.stalledAt = lab.clock.now();
   await losing;
@@ -488,6 +486,6 @@ test("a report of pvestatd that has given up on a ZFS pool isn't the pool's reco
   expect(lab.held()).toBe(1);
 
   lab.recover();
-  lab.change = changing('{storage}/rrddata', () => [point(hungAt), point(hungAt + 60)]);
+  lab.skip(600);
   expect([await lab.start().ask('disks/zfs'), lab.files()]).toEqual(['read', []]);
 });

@@ -112,9 +112,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     // If the retry fails, nothing more can be read.
     if (due?.status === 'timed out' && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
     if (due?.request !== undefined) {
-      // While the network or pvedaemon is down, the retry would be lost too, and the node's last slot with it.
-      const silence = await pingDaemon(read, node);
-      if (silence !== undefined) throw silence;
+      await throwIfDaemonSilent(review, 0);
       const clearance = clearanceFor(due.request, review, [due]);
       if (isSameRequest(due, request)) return clearance;
       await ifReadable(read(due.request, 0, clearance));
@@ -130,10 +128,17 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
       if (isFirst && afterOthers !== undefined) return afterOthers().then(() => check(request, read));
       listedAt.set(node, now());
     }
+    if (lost.length > 0) await throwIfDaemonSilent(review, FRESH_MS);
     return clearanceFor(request, review, lost);
   }
 
   return check;
+}
+
+/** While the network or pvedaemon is down, a request would be lost too, and the node's last slot with it. */
+async function throwIfDaemonSilent({ read, node }: Review, maxAgeMs: number): Promise<void> {
+  const silence = await pingDaemon(read, node, maxAgeMs);
+  if (silence !== undefined) throw silence;
 }
 
 function boundedClearance(node: string, lost: readonly HeldRequest[]): Clearance {
@@ -169,6 +174,8 @@ async function throwIfHeldBack(request: GateRequest, review: Review, lost: reado
 
 /** Whether it can take too long although the storage is healthy. */
 function isLargeListing({ path, params, query }: GateRequest, { signs }: Review): boolean {
+  // It is on the node's own system disk.
+  if (params?.['storage'] === 'local') return false;
   if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
   return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
 }

@@ -78,8 +78,10 @@ export async function isStatdStopped(read: GateReader, node: string): Promise<bo
 }
 
 /** Sends a request that needs a worker of pvedaemon and nothing else. Returns the error if no response came. */
-export async function pingDaemon(read: GateReader, node: string): Promise<ApiError | undefined> {
-  const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }).catch((thrown: unknown) => toApiError(thrown));
+export async function pingDaemon(read: GateReader, node: string, maxAgeMs = 0): Promise<ApiError | undefined> {
+  const outcome = await read({ path: '/nodes/{node}/hosts', params: { node } }, maxAgeMs).catch((thrown: unknown) =>
+    toApiError(thrown),
+  );
   return outcome instanceof Error && (lacksResponse(outcome) || outcome.broken !== undefined) ? outcome : undefined;
 }
 

@@ -110,7 +110,7 @@ test.each([
 
 test("a second list of backups that may never expire doesn't get the last slot", async () => {
   const lab = await slowOnce(CONTENT, NAS);
-  expect(await lab.start().ask(CONTENT, { storage: 'local' }, { content: 'backup' })).toMatchObject(HELD_BACK);
+  expect(await lab.start().ask(CONTENT, { storage: 'backup-dir' }, { content: 'backup' })).toMatchObject(HELD_BACK);
 });
 
 test("a recovery of pvestatd doesn't free the slot of a request that may wait for smartctl", async () => {
@@ -121,7 +121,7 @@ test("a recovery of pvestatd doesn't free the slot of a request that may wait fo
   lab.stalledAt = lab.clock.now();
   await lab.lose('disks/list');
   lab.stalledAt = undefined;
-  lab.change = ({ path }, data) => (path.endsWith('rrddata') ? [] : data);
+  lab.skip(600);
   await lab.lose('disks/list');
   expect(lab.peak).toBe(2);
 });

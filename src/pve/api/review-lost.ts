@@ -7,7 +7,7 @@ import type { GateReader, GateRequest } from '../../api/product.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import type { NodeLedger } from '../../api/workers/node-ledger.ts';
 import { runBy } from './blocking.ts';
-import { HAD_OUTAGE, type HeldRequest, isListing, lostOn, type RequestStatus } from './lost-requests.ts';
+import { HAD_OUTAGE, type HeldRequest, isListing, lostOn } from './lost-requests.ts';
 import {
   type ListedStorage,
   type NodeSigns,
@@ -56,11 +56,11 @@ function hasRebooted({ sentAt, detail }: HeldRequest, { uptime, at = 0 }: NodeSi
 
 /** Applies the evidence to a node's lost requests, and returns the one that is due for its retry, if any. */
 export async function reviewLost(review: Review): Promise<HeldRequest | undefined> {
-  const { ledger, node, now } = review;
+  const { ledger, node } = review;
   await removeEnded(review);
   for (const lost of lostOn(ledger, node)) await noteOutage(review, lost);
   for (const lost of lostOn(ledger, node)) {
-    if (!hasEarnedRetry(lost.status, now - lost.sentAt) || !(await looksWell(review, lost))) continue;
+    if (!hasEarnedRetry(review, lost) || !seesSigns(review, lost) || (await showsOutage(review, lost))) continue;
     if (lostOn(ledger, node).length < SLOTS) return lost;
     if (lost.status === 'hangs' && isWatchedByStatd(lost)) {
       ledger.remove(lost);
@@ -70,9 +70,13 @@ export async function reviewLost(review: Review): Promise<HeldRequest | undefine
   return undefined;
 }
 
-function hasEarnedRetry(status: RequestStatus, ageMs: number): boolean {
-  if (status === 'timed out') return ageMs >= RETRY_AFTER_MS;
-  return status === 'interrupted' || status === 'hangs';
+function hasEarnedRetry(review: Review, lost: HeldRequest): boolean {
+  const hasWaited = review.now - lost.sentAt >= RETRY_AFTER_MS;
+  if (lost.status === 'timed out') return hasWaited;
+  if (lost.status !== 'hangs') return lost.status === 'interrupted';
+  // pvestatd gives up on ZFS and goes on reporting, which looks like a recovery until the pool is listed as inactive.
+  const waitsForZfs = !lost.resources.includes('storages') && storagesOf(review, lost).some((one) => runBy(one) === 'zfs');
+  return hasWaited || !waitsForZfs;
 }
 
 /** Whether pvestatd needs what the request waits for. Only then is a recovery good enough to give a slot back without an answer. */
@@ -88,7 +92,7 @@ async function noteOutage(review: Review, lost: HeldRequest): Promise<void> {
   const isOld = now - lost.sentAt > SIGNS_APPEAR_MS;
   if (await showsOutage(review, lost)) {
     // What hangs much later may be another accident. That is worth the second slot, but never the last worker.
-    if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true, isStatdCompanion: true });
+    if (!isOld || lostOn(ledger, node).length < SLOTS) ledger.amend(lost, { [HAD_OUTAGE]: true });
     return;
   }
   if (lost.state === 'left' || !seesSigns(review, lost)) return;
@@ -104,10 +108,6 @@ function wasAway(hasFigures: readonly boolean[] = []): boolean {
   // The first step can have figures from before the outage.
   const gap = hasFigures.slice(0, 2).indexOf(false);
   return gap >= 0 && hasFigures.includes(true, gap);
-}
-
-async function looksWell(review: Review, lost: HeldRequest): Promise<boolean> {
-  return seesSigns(review, lost) && !(await showsOutage(review, lost)) && !(await isZfsSilent(review, lost));
 }
 
 /** A token that sees less than the sender did can't tell that all is well. */
@@ -133,16 +133,6 @@ export function hasStalledWith({ state, sentAt }: HeldRequest, { reportedAt, at 
   return (
     state === 'failed' && reportedAt !== undefined && at - sentAt > 2 * LAST_REPORT_MS && reportedAt - sentAt < LAST_REPORT_MS
   );
-}
-
-/** pvestatd gives up on ZFS and goes on reporting, so only new figures from a pool show that the pool responds again. */
-async function isZfsSilent(review: Review, lost: HeldRequest): Promise<boolean> {
-  const { read, node, now } = review;
-  if (lost.detail['isStatdCompanion'] !== true || lost.resources.includes('storages')) return false;
-  const pools = storagesOf(review, lost).filter((one) => runBy(one) === 'zfs');
-  const since = lost.sentAt + LAST_REPORT_MS;
-  const histories = await Promise.all(pools.map(({ storage }) => readFiguresSince(read, { node, storage }, since, now)));
-  return histories.some((hasFigures) => hasFigures?.includes(true) === false);
 }
 
 /** The storages that would hang with the request, and were active when it was sent. */
