@@ -70,7 +70,7 @@ export interface CheckInfo extends Advice {
    * - `with its code`: it is fixed only when no open finding has its fault's code
    */
   readonly resolves?: 'silently' | 'with its last fault' | 'with its code';
-  /** The check that takes over when the forecast comes true. A report treats the two findings as one. */
+  /** The check that takes over when the forecast or the risk comes true. A report treats the two findings as one. */
   readonly forecasts?: CheckId;
   /** The check that takes over when the problem has lasted, or more data is visible. A report doesn't take that for a repair. */
   readonly agesInto?: CheckId;

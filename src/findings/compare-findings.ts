@@ -195,7 +195,7 @@ export function compareFindings(before: HealthRun, now: HealthRun, { checks, nod
   const proven = found.filter(({ kind, finding }) => kind !== 'better' || !unproven.has(finding));
   const changes = [
     ...proven.map((change) => ({ ...change, kind: holds.get(change.finding) ?? change.kind })),
-    ...gone.flatMap((old) => changeOf(kindOfGone(old), old)),
+    ...gone.flatMap((old) => changeOf(kindOfGone(old), statusOf(old).why === 'reset' ? { ...old, wasReset: true } : old)),
   ];
   const milder = kept.flatMap(([old, finding]) => (finding.accepted !== true && isWorse(old, finding) ? [old] : []));
   // Another release may have graded a finding differently, or have had checks that this one lacks.

@@ -88,6 +88,7 @@ function currentFinding(found: Found, labelOf: Labeller): CurrentFinding {
     formerNames: on.formerNames,
     state: finding.state,
     knownUntil: finding.state?.knownUntil,
+    fadesWith: finding.fadesWith,
     movesAbout: finding.movesAbout,
     formerFault: finding.formerFault,
     namesFault: fault !== undefined && mentions(finding.evidence, fault),

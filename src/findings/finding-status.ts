@@ -11,7 +11,16 @@ import { isStillUnread, UNREAD_CHECK } from './lasting-gaps.ts';
 import { courseOf, isState } from './lasting-states.ts';
 import { newestBackupsIn, outweighsLogsUntil } from './logged-backups.ts';
 
-type WhyNotChecked = 'in doubt' | 'data hidden' | 'data unread' | 'no reading' | 'node silent' | 'end not logged' | 'only logs';
+type WhyNotChecked =
+  | 'in doubt'
+  | 'data hidden'
+  | 'data unread'
+  | 'no reading'
+  | 'node silent'
+  | 'end not logged'
+  | 'only logs'
+  | 'reset'
+  | 'guest off';
 type WhyOpen = 'faults left' | 'still raised' | 'aged' | 'backups lost' | 'another fault' | 'cause open' | 'taken over';
 
 export type FindingStatus =
@@ -19,6 +28,17 @@ export type FindingStatus =
   | { readonly state: 'open'; readonly why: WhyOpen }
   | { readonly state: 'no longer listed'; readonly why: 'object gone' }
   | { readonly state: 'resolved'; readonly why: 'passed' };
+
+/** These are about a storage, a job or a link, and are graded by the running guests that depend on it. */
+const GRADED_BY_USERS: ReadonlySet<string> = new Set([
+  'PVE-S01',
+  'PVE-S02',
+  'PVE-B02',
+  'PVE-B03',
+  'PVE-B16',
+  'PVE-W05',
+  'PVE-W06',
+]);
 
 interface Today {
   readonly run: HealthRun;
@@ -47,6 +67,16 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   const openCodes = new Set(open.flatMap((finding) => codeOf(finding) ?? []));
   const newestBackupOf = newestBackupsIn(run.logged);
 
+  const stopped = new Set<number | undefined>(run.stoppedGuests);
+  const faults = new Set(run.findings.map((finding) => `${objectKey(finding)} ${finding.fault}`));
+
+  /** Many faults are graded lower in a guest that is off. Stopping it helps only if it clashed with something else. */
+  function isMilderForBeingOff(old: CarriedFinding): boolean {
+    if (guestsOff(old, stopped) <= (old.guestsOff ?? 0)) return false;
+    if (old.vmid === undefined) return GRADED_BY_USERS.has(old.check) && objects.has(objectKey(old));
+    return faults.has(`${objectKey(old)} ${old.fault}`) && checks.get(old.check)?.atBoot !== 'clashes';
+  }
+
   function lacksNewerBackup(old: CarriedFinding): boolean {
     // A guest that has joined a job is fixed, whatever its backups are.
     if (run.logged?.grades.includes(old.check) && !objects.has(objectKey(old))) return false;
@@ -57,6 +87,7 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
   return (old) => {
     if (old.check === UNREAD_CHECK)
       return isStillUnread(old, run) ? { state: 'not checked', why: 'data unread' } : { state: 'resolved', why: 'passed' };
+    if (old.fadesWith === 'age' && stopped.has(old.vmid)) return { state: 'open', why: 'aged' };
     // Doubt comes first, because it also holds back bad news of the same object.
     if (!sure.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'in doubt' };
     if (lacksNewerBackup(old)) return { state: 'not checked', why: 'only logs' };
@@ -68,6 +99,8 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
     if (!isBackedUp && !visible.wouldFind(old, nodeOf(old))) return { state: 'not checked', why: 'data unread' };
     const result = resultOf(old);
     if (result === 'unknown') return { state: 'not checked', why: 'no reading' };
+    if (wasReset(old, run)) return { state: 'not checked', why: 'reset' };
+    if (isMilderForBeingOff(old)) return { state: 'not checked', why: 'guest off' };
     if (isOfSilentNode(old, run)) return { state: 'not checked', why: 'node silent' };
     if (isState(old) && courseOf(old, run) !== 'ended') return { state: 'not checked', why: 'end not logged' };
     if (result === 'unlisted') return { state: 'no longer listed', why: 'object gone' };
@@ -84,6 +117,14 @@ export function statusesFrom(today: Today, checks: ReadonlyMap<string, CheckInfo
     if (alarmsAt.get(placeOf(old))?.some(({ check }) => check !== old.check)) return { state: 'open', why: 'taken over' };
     return { state: 'resolved', why: 'passed' };
   };
+}
+
+export function guestsOff({ vmid }: SavedFinding, stopped: ReadonlySet<number | undefined>): number {
+  return vmid === undefined ? stopped.size : Number(stopped.has(vmid));
+}
+
+function wasReset({ fadesWith, on, fault = '', seenAt }: CarriedFinding, { resets = [] }: HealthRun): boolean {
+  return fadesWith === 'reboot' && resets.some((reset) => reset.on === on && reset.at > seenAt && reset.faults.includes(fault));
 }
 
 function isOfSilentNode({ node = '', vmid, accepted }: SavedFinding, { notReporting = [] }: HealthRun): boolean {

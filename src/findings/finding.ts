@@ -139,6 +139,9 @@ export interface LastingState {
   readonly knownUntil: number;
 }
 
+export const FADINGS = ['reboot', 'age'] as const;
+export type Fading = (typeof FADINGS)[number];
+
 /** A fault's first word, e.g. `OSD_NEARFULL` for `OSD_NEARFULL osd.1`. */
 export function codeOf({ fault }: Pick<Finding, 'fault'>): string | undefined {
   return fault?.split(' ')[0];
@@ -154,6 +157,8 @@ export interface Finding extends Advice {
   readonly fault?: string | undefined;
   /** True if it moves from object to object while it lasts. Reports and entries then know it by its fault's code alone. */
   readonly movesAbout?: boolean | undefined;
+  /** What can end it without a repair: a `reboot` resets its counters, or its `age` does while its guest stays off. */
+  readonly fadesWith?: Fading | undefined;
   /** What entries and reports of earlier releases may have as its fault. */
   readonly formerFault?: string | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */

@@ -3,7 +3,7 @@
 import type { Unreached } from '../api/backlog.ts';
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
-import type { Cause, LastingState } from './finding.ts';
+import type { Cause, Fading, LastingState } from './finding.ts';
 import type { FactReadings } from './readings.ts';
 import type { Severity } from './severity.ts';
 
@@ -29,6 +29,9 @@ export interface SavedFinding {
   /** The check that heads its problem, if that is another. */
   readonly under?: string | undefined;
   readonly accepted?: boolean | undefined;
+  readonly fadesWith?: Fading | undefined;
+  /** How many guests were stopped. For a guest's finding, only that guest counts. */
+  readonly guestsOff?: number | undefined;
   /** For an open critical finding: how long before its run it was last announced, in seconds. */
   readonly unannouncedFor?: number | undefined;
   /** Set if its news was held back: the severity that the reader last heard of. */
@@ -53,6 +56,8 @@ export type Pointer = Omit<Cause, 'check'> & { readonly check: string };
 export interface CurrentFinding extends SavedFinding {
   readonly formerNames?: readonly string[] | undefined;
   readonly state?: LastingState | undefined;
+  /** True for an earlier finding whose counters a reboot has reset. */
+  readonly wasReset?: boolean | undefined;
   /** True for a state that only the earlier report knows of. */
   readonly isRemembered?: boolean | undefined;
   readonly movesAbout?: boolean | undefined;
@@ -130,6 +135,14 @@ export interface UnreadSince {
   readonly since: number;
 }
 
+/** Counters that began at zero, and that nothing has put to the test since. */
+export interface CounterReset {
+  readonly on: string;
+  readonly faults: readonly string[];
+  /** In seconds since the epoch. */
+  readonly at: number;
+}
+
 export interface WithheldData {
   /** Which data, and the privilege that it needs. It names no path, so that a new guest or a migration changes nothing. */
   readonly id: string;
@@ -196,6 +209,9 @@ export interface HealthRun {
   readonly readings?: readonly FactReadings[] | undefined;
   /** The evidence for the end of a state. It isn't saved either. */
   readonly watches?: readonly Watch[] | undefined;
+  /** Nor are these, which can end a finding without a repair. */
+  readonly resets?: readonly CounterReset[] | undefined;
+  readonly stoppedGuests?: readonly number[] | undefined;
   /** Only `unreadSince` is saved of it. */
   readonly unread?: readonly UnreadData[] | undefined;
   readonly unreadSince?: readonly UnreadSince[] | undefined;

@@ -2,6 +2,7 @@
 
 import { hasPassed } from '../util/time/has-passed.ts';
 import { type Comparison, type ComparisonContext, compareFindings, hasChanged, hasWorsened } from './compare-findings.ts';
+import { guestsOff } from './finding-status.ts';
 import type { CurrentFinding, Notice, SavedEntry } from './health-run.ts';
 import { lastingGaps } from './lasting-gaps.ts';
 import { statesThatLast } from './lasting-states.ts';
@@ -60,6 +61,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const ages = [...unannounced.values(), outageAge].filter((age) => age !== undefined);
   const isDue = remindAfter !== undefined && ages.some((age) => hasPassed(remindAfter, age));
   const entries = entriesToKeep(run, before);
+  const stopped = new Set(run.stoppedGuests);
   const announced = new Set(before?.told);
   const { notices = [] } = run;
   // An entry shows as broad only on the days on which it has something to accept.
@@ -78,6 +80,7 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
         ...finding,
         unannouncedFor: isDue ? undefined : unannounced.get(finding),
         newestBackup: newestToKeep(newestBackupOf(finding), comparison?.olds.get(finding)),
+        guestsOff: guestsOff(finding, stopped) || undefined,
         toldAs: comparison?.heldBack.get(finding),
       })),
       carried: comparison?.carried ?? [],

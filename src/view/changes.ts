@@ -94,8 +94,9 @@ export function objectsText(findings: readonly CurrentFinding[], most: number): 
   return shortList(objects, most);
 }
 
-/** When the states among findings that can't be checked were last known to hold. */
+/** When the states among findings that can't be checked were last known to hold, or that their counters were reset. */
 function lastSeenText(findings: readonly CurrentFinding[]): string | undefined {
+  if (findings.every(({ wasReset }) => wasReset)) return 'a reboot has reset the error counters; a scrub will tell';
   const days = unique(findings.flatMap(({ knownUntil }) => (knownUntil === undefined ? [] : isoDay(knownUntil * 1000))));
   return days.length === 0 ? undefined : `last seen on ${inSentence(days)}, can't be checked`;
 }

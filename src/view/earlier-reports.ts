@@ -1,4 +1,4 @@
-/** Adds to the findings of reports in formats 1 to 3 what later formats save. */
+/** Adds to the findings of reports in earlier formats what later formats save. */
 import type { SavedFinding } from '../findings/health-run.ts';
 import { unescapeHtml } from './tree.ts';
 
@@ -17,6 +17,11 @@ export function earlierFindingsIn(html: string, format: number, findings: readon
     const [within, shown] = [withinOf(finding), evidence.get(`${finding.check} ${finding.label}`)];
     return within === undefined && shown === undefined ? finding : { ...finding, within, shown };
   });
+}
+
+/** Up to format 5, a device's fault doesn't say whether it was only counted. In a pool that is ONLINE, it nearly always was. */
+export function withFading(finding: SavedFinding): SavedFinding {
+  return finding.check === 'PVE-D10' ? { ...finding, fadesWith: 'reboot' } : finding;
 }
 
 /** Formats 1 and 2 have only an object's name. A guest's is `101`, an HA resource's `vm:101` and a replication job's `101-0`. */

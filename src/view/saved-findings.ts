@@ -7,6 +7,7 @@ import { ApiError } from '../api/errors.ts';
 import { checkJsonLimits } from '../api/json-limits.ts';
 import type { Permissions } from '../api/permissions.ts';
 import type { Requirement } from '../api/requirement.ts';
+import { FADINGS } from '../findings/finding.ts';
 import type {
   BackupCount,
   CarriedFinding,
@@ -20,7 +21,7 @@ import type { SavedRun } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { healthChecks } from '../health/all-checks.ts';
 import { items, number, type Row, record, text, texts } from './answers.ts';
-import { earlierFindingsIn, JUDGED_IN_FORMAT_1 } from './earlier-reports.ts';
+import { earlierFindingsIn, JUDGED_IN_FORMAT_1, withFading } from './earlier-reports.ts';
 import { severityOf } from './problems.ts';
 import { type Element, h, unescapeHtml } from './tree.ts';
 
@@ -47,6 +48,8 @@ export function savedFindingsTag({
   readings,
   watches,
   unread,
+  resets,
+  stoppedGuests,
   logged,
   refused,
   outageUnannouncedFor,
@@ -100,7 +103,7 @@ export function parseSavedFindings(html: string): SavedRun | undefined {
     own: ifSaved('own', { cluster: text(own, 'cluster'), nodes: texts(own, 'nodes') }),
     asOf: timeIn(saved, 'asOf'),
     release: text(saved, 'release'),
-    findings,
+    findings: format < 6 ? findings.map(withFading) : findings,
     carried: list('carried', carriedIn),
     judged: 'judged' in saved ? texts(saved, 'judged') : [...JUDGED_IN_FORMAT_1, ...new Set(findings.map(({ check }) => check))],
     incomplete: list('incomplete', incompleteIn),
@@ -163,6 +166,8 @@ function findingIn(row: Row): SavedFinding {
     // Formats 1 and 2 have `caused_by`.
     under: text(row, 'under') ?? texts(row, 'caused_by')[0],
     accepted: row['accepted'] === true || undefined,
+    fadesWith: FADINGS.find((each) => each === row['fadesWith']),
+    guestsOff: number(row, 'guestsOff'),
     unannouncedFor: number(row, 'untoldFor'),
     knownUntil: 'knownUntil' in row ? timeIn(row, 'knownUntil') : undefined,
     newestBackup: number(row, 'newestBackup'),

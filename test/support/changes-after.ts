@@ -4,6 +4,7 @@ import { currentFindingsOf } from '../../src/findings/current-findings.ts';
 import type { HealthRun } from '../../src/findings/health-run.ts';
 import { runChecks } from '../../src/findings/judge.ts';
 import { FACT_NAMES, type HealthFacts } from '../../src/health/all-facts.ts';
+import { counterResetsOf } from '../../src/health/disks/zfs-resets.ts';
 import type { Check } from '../../src/health/engine/define-check.ts';
 import { inSightOf } from '../../src/health/run/in-sight.ts';
 import { readingsOf } from '../../src/health/run/readings.ts';
@@ -32,6 +33,7 @@ function runOn(checks: readonly Check[], given: GivenFacts, guests: readonly Gue
     incomplete: incompleteChecksOf({ unchecked: uncheckedOf(checks, facts) }),
     unsure: incompleteChecksOf({ unchecked: unsureOf(judgement.run, facts) }),
     readings: readingsOf(judgement.run, { facts, guests }, by),
+    resets: counterResetsOf(facts, asOf),
     ...inSightOf(facts, guests),
     carried: [],
     unseen: [],

@@ -96,6 +96,7 @@ export const zfsChecks: readonly Check[] = [
     command: 'ssh <node> zpool status -v <name>',
     needs: ['zfsPools'],
     uses: ['disks', 'storageMap'],
+    resolves: 'with its last fault',
     reads: ['errors'],
     unknown: (facts) => poolsThat(facts, ({ health }) => hasStopped(health)),
     judge: (facts) =>
@@ -112,6 +113,7 @@ export const zfsChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     needsOwnAdvice: true,
+    forecasts: 'PVE-D09',
     what: 'ZFS pool is ONLINE, but a device has faults',
     why: 'ZFS has made up for it so far; the disk, its cable or its controller may be failing',
     remark: DISK_HAS_ERRORS,
@@ -217,6 +219,8 @@ function deviceFault(node: string, device: ZfsDevice, disks: readonly Disk[], be
   const disk = diskNamed(device.name, disks);
   return {
     fault: nameInPool(device),
+    // ZFS calls a working disk DEGRADED for the number of its errors.
+    fadesWith: device.state === 'ONLINE' || device.state === 'DEGRADED' ? 'reboot' : undefined,
     evidence: `${beginning}${deviceName(device, disks)} ${device.state === 'ONLINE' ? 'has ' : ''}${faultText(device)}`,
     causedBy:
       disk && (['PVE-D01', 'PVE-D06', 'PVE-N18'] as const).map((check) => ({ check, name: onPart(node, disk.path).name })),

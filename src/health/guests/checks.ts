@@ -5,7 +5,7 @@ import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } fr
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Footing, footingOf } from '../../pve/storage-map/storage-map.ts';
-import { canHaveLeftLock, hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
+import { canHaveLeftLock, hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -65,6 +65,8 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates', 'running'],
     uses: ['jobs', 'latestTasks', 'deadTasks'],
     reads: [],
+    // A backup job that is running seems to hold any backup lock on its node, also an old one.
+    unknown: ({ guestStates }) => guestStates.filter(isBackupLock).map(onGuest),
     judge: ({ guestStates, running, jobs, latestTasks = [], deadTasks = [] }, { now }) => {
       const holders = [...running, ...latestTasks.filter(({ state, end = 0 }) => state === 'ok' && now - end < LOCK_LINGERS)];
       return guestStates
@@ -98,6 +100,8 @@ export const guestChecks: readonly Check[] = [
     uses: ['details', 'storageMap', 'latestTasks'],
     quotesNothing: true,
     reads: [],
+    // A VM that was stuck may have died.
+    unknown: ({ guestStates }) => guestStates.filter(({ status }) => status !== 'running').map(onGuest),
     judge: ({ guestStates, details, storageMap, latestTasks = [] }) =>
       guestStates.flatMap((guest): Finding[] => {
         const { status } = guest;
@@ -127,7 +131,7 @@ export const guestChecks: readonly Check[] = [
     needs: ['guestStates'],
     uses: ['liveStatus'],
     limits: ['guest-memory'],
-    measure: ({ guestStates }) => guestStates.filter((g) => !showsHostMemory(g)).map(useOfMemory),
+    measure: ({ guestStates }) => guestStates.filter((g) => g.status === 'stopped' || !showsHostMemory(g)).map(useOfMemory),
   }),
   limitCheck({
     id: 'PVE-G05',
@@ -139,7 +143,12 @@ export const guestChecks: readonly Check[] = [
     next: see('get_metrics', 'vmid=<vmid>'),
     needs: ['guestStates'],
     limits: ['guest-cpu'],
-    measure: ({ guestStates }) => guestStates.map((g) => ({ on: onGuest(g), share: g.cpu, of: counted(g.maxCpu ?? 0, 'CPU') })),
+    measure: ({ guestStates }) =>
+      guestStates.map((g) => ({
+        on: onGuest(g),
+        share: g.status === 'stopped' ? undefined : g.cpu,
+        of: counted(g.maxCpu ?? 0, 'CPU'),
+      })),
   }),
   defineCheck({
     id: 'PVE-G06',
@@ -249,6 +258,7 @@ function footingText({ storage, pool, devices }: Footing): string {
 }
 
 function useOfMemory(guest: Guest): Usage {
+  if (guest.status === 'stopped') return { on: onGuest(guest), share: undefined };
   const use = bytesUsed(onGuest(guest), memoryUsed(guest), usableMemory(guest));
   if (guest.type === 'lxc') return use;
   const balloon = balloonOf(guest);

@@ -21,7 +21,9 @@ import {
 } from '../engine/define-fact.ts';
 import { guestFact, guestsWithKnownState, readFullScan } from '../engine/read-guests.ts';
 import { COMPLETE, EXTRA, LISTING, perGuest } from '../engine/readings.ts';
+import { usageOf } from './guest-intent.ts';
 import { liveStatus } from './live-status-facts.ts';
+import { readLeftOff } from './read-left-off.ts';
 
 const GUEST_STATE = perGuest(({ status, disk, maxDisk }: Guest) => ({
   state: status,
@@ -86,6 +88,8 @@ export const guestFacts = {
   takenDevices: clusterFact('passed-through devices', 3, readTakenDevices, { from: [details], quotesNothing: true, ...EXTRA }),
   /** The stopped guests that start at boot and whose last order was to start. */
   lastStarts: clusterFact('tasks of stopped guests', 2 * MAX_STOPPED, readStartsOfStopped, { from: [details], ...LISTING }),
+  /** It costs nothing unless a node has booted lately. */
+  leftOff: clusterFact('tasks of stopped guests', 0, readLeftOffByBoot, { from: [details], ...EXTRA }),
   /** Only set if all guests in the cluster, or on the requested node, could be read in a single call. */
   fullScan: {
     from: [details],
@@ -112,6 +116,14 @@ async function readStartsOfStopped(context: ReadContext) {
     isDownAgainstItsSettings(guest, config) ? [guest] : [],
   );
   return readLastStarts(context.call, context.base.inventory, stopped);
+}
+
+async function readLeftOffByBoot(context: ReadContext) {
+  const off = (await configsOf(context))
+    .filter(({ guest, config }) => usageOf(guest, config) === 'off')
+    .map(({ guest }) => guest);
+  const unmanaged = off.filter(({ template, haState }) => !template && !isManaged(haState));
+  return readLeftOff(context.call, context.base.inventory, unmanaged);
 }
 
 async function readTakenDevices(context: ReadContext) {

@@ -1,14 +1,16 @@
 /** Tells a service that nobody set to start at boot from an experiment. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { onGuest } from '../../findings/finding.ts';
+import { type Finding, onGuest } from '../../findings/finding.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { defineCheck } from '../engine/define-check.ts';
 import { eachConfig } from './each-guest.ts';
 import { isDesktop, startsByItself } from './guest-intent.ts';
 import { tenureOf } from './neighbours-facts.ts';
+import type { LeftOff } from './read-left-off.ts';
 
 /** Guests usually start at boot if at least this share of the other running ones do. */
 const USUAL = 2 / 3;
@@ -50,6 +52,25 @@ export const startAtBootCheck = defineCheck({
     });
   },
 });
+
+/** What that check warns of has happened. */
+export function leftOffFinding({ guest, boot }: LeftOff, config: GuestConfig | undefined, now: number): Finding {
+  const evidence = `it went down with ${guest.node}, which booted ${formatDuration(Math.max(0, now - boot))} ago, and it isn't set to start at boot`;
+  return {
+    on: onGuest(guest),
+    fault: 'onboot',
+    faultTitle: 'not started at boot',
+    fadesWith: 'age',
+    at: boot,
+    severity: isDesktop(config) ? 'info' : 'warning',
+    happened: "Guest stayed off after its node's reboot",
+    headline: 'Guest <label> stayed off after <node> rebooted',
+    evidence,
+    figures: evidence,
+    why: 'it ran until its node went down, and nothing starts it again',
+    remark: 'if it should run, start it and switch on "Start at boot" in its options',
+  };
+}
 
 /** @param running they include one guest that doesn't, and that doesn't count */
 function othersStartAtBoot(running: ConfigScan['configs']): boolean {

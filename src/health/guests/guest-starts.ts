@@ -16,7 +16,7 @@ import { does } from '../../pve/tasks/task-types.ts';
 import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { eachConfig, type GuestFault, guestsWithDisk } from './each-guest.ts';
-import { startAtBootCheck } from './guest-boot.ts';
+import { leftOffFinding, startAtBootCheck } from './guest-boot.ts';
 import { gradeOfDeath, isInBackupJob, startsByItself, usageOf } from './guest-intent.ts';
 import { hasExpiredSecureBootKeys } from './secure-boot.ts';
 
@@ -194,6 +194,8 @@ export const guestStartChecks: readonly Check[] = [
     why: "after its node reboots, the bridge is missing and the guest can't start",
     remark: "tick Autostart on the bridge under the node's System > Network",
     needs: ['details', 'networks'],
+    unknown: ({ details }) =>
+      [...details.values()].flatMap(({ guest, config }) => (usageOf(guest, config) === 'off' ? onGuest(guest) : [])),
     judge: ({ details, networks }) =>
       eachConfig(details, (config, guest) => {
         if (usageOf(guest, config) === 'off') return undefined;
@@ -213,12 +215,14 @@ export const guestStartChecks: readonly Check[] = [
     isTransient: true,
     what: 'Guest is down, though it was told to start',
     headline: 'Guest <label> is down',
-    why: 'it is set to start at boot, and no task has stopped it since its last start',
+    why: 'nobody has stopped it since its last start',
     remark: "find out from its tasks and its node's journal why it is down, then start it",
     next: see('get_guest', 'vmid=<vmid>'),
     needs: ['lastStarts', 'details'],
-    judge: ({ lastStarts, details }, { now }) =>
-      lastStarts.map(({ guest, task: { type, start = now }, why }): Finding => {
+    also: ['leftOff'],
+    judge: ({ lastStarts, details, leftOff = [] }, { now }) => [
+      ...leftOff.map((left) => leftOffFinding(left, details.get(left.guest.vmid)?.config, now)),
+      ...lastStarts.map(({ guest, task: { type, start = now }, why }): Finding => {
         const ago = `${formatDuration(Math.max(0, now - start))} ago`;
         const on = onGuest(guest);
         if (why === undefined) {
@@ -239,6 +243,7 @@ export const guestStartChecks: readonly Check[] = [
         const figures = `its start failed ${ago}`;
         return { on, fault: 'start', evidence: `${figures}: ${why}`, figures, causedBy };
       }),
+    ],
   }),
 ];
 

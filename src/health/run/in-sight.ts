@@ -14,7 +14,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { findingName, placeName } from '../backup-server/check.ts';
 
-export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting'>;
+export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting' | 'stoppedGuests'>;
 
 export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
   const reports = facts.serverSnapshots.data ?? [];
@@ -22,6 +22,7 @@ export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight
     counted: [...reports.flatMap(listedPlaces).map(placeName), ...countedStorages(facts)],
     uncounted: reports.flatMap(uncountedOn),
     backups: [...reports.flatMap((report) => countsOn(report, guests)), ...countsOnStorages(facts, guests)],
+    stoppedGuests: guests.filter(({ status }) => status === 'stopped').map(({ vmid }) => vmid),
     notReporting: facts.nodes.data?.filter((node) => !isReachable(node) || !node.reports).map(({ node }) => node),
   };
 }

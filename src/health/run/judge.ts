@@ -9,6 +9,7 @@ import { creationTimeOf } from '../../models/backups/read-creation-times.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { healthChecks, knownChecks } from '../all-checks.ts';
 import type { FactName, HealthFacts } from '../all-facts.ts';
+import { counterResetsOf } from '../disks/zfs-resets.ts';
 import type { Check } from '../engine/define-check.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import { usageOf } from '../guests/guest-intent.ts';
@@ -30,7 +31,7 @@ export interface HealthVerdict extends Omit<Judgement<Check>, 'failed'> {
   readonly unchecked: readonly Unchecked[];
   readonly around: ClusterObjects;
   /** Only a report needs these. */
-  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged' | 'unread'> & {
+  forReport(): Pick<HealthRun, 'readings' | 'watches' | 'withheld' | 'logged' | 'unread' | 'resets'> & {
     readonly inSight: InSight;
     readonly unsure: readonly Unchecked[];
   };
@@ -107,6 +108,7 @@ export function judgeHealth(
     );
   const forReport = () => ({
     unread: blindSpots().flatMap((spot) => unreadDataOf(spot, options)),
+    resets: counterResetsOf(facts, options.by.now),
     inSight: inSightOf(facts, guests),
     readings: readingsOf(judgement.run, { facts, guests }, options.by),
     watches: [...(facts.journal.data ?? [])].map(([node, logged]) => watchOf(node, logged)),

@@ -1,0 +1,25 @@
+/** ZFS counts a device's errors only since the pool was imported. After a boot, zeros prove nothing until a scrub has passed. */
+
+import { onPart } from '../../findings/finding.ts';
+import type { CounterReset } from '../../findings/health-run.ts';
+import type { ZfsDevice } from '../../pve/nodes/read-zfs.ts';
+import { fromLocal, UTC, zoneNamed } from '../../util/time/zone.ts';
+import type { HealthFacts } from '../all-facts.ts';
+import { deviceName, lastScan } from './zfs-health.ts';
+
+export function counterResetsOf({ zfsPools, nodes, clocks }: HealthFacts, now: number): readonly CounterReset[] {
+  return (nodes.data ?? []).flatMap(({ node, uptime = 0 }) => {
+    const boot = now - uptime;
+    const zone = zoneNamed(clocks.data?.get(node)?.timezone ?? UTC.name) ?? UTC;
+    return (zfsPools.data?.get(node) ?? []).flatMap((pool) => {
+      const scan = lastScan(pool);
+      const isScrub = typeof scan === 'object' && scan.kind === 'scrub' && scan.outcome === 'finished';
+      if (isScrub && fromLocal(scan.time, zone) > boot) return [];
+      return { on: onPart(node, pool.name).name, at: boot, faults: pool.detail?.tree.flatMap(namesIn) ?? [] };
+    });
+  });
+}
+
+function namesIn(device: ZfsDevice): readonly string[] {
+  return [deviceName(device, []), ...device.children.flatMap(namesIn)];
+}

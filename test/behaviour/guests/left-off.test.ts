@@ -1,0 +1,69 @@
+import { expect, test } from 'vitest';
+import { rowsOf } from '../../../src/api/lenient.ts';
+import { healthChecks } from '../../../src/health/all-checks.ts';
+import { askSmall } from '../../support/ask-small-cluster.ts';
+import { newsOver } from '../../support/changes-after.ts';
+import { DAY, details, guest, HOUR, NOW } from '../../support/health-facts.ts';
+import { responsesOf } from '../../support/small-cluster.ts';
+
+const now = Math.floor(Date.now() / 1000);
+
+function task(type: string, ago: number, id = '') {
+  const starttime = now - ago;
+  const upid = `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:${id}:root@pam:`;
+  return { upid, node: 'n1', type, id, user: 'root@pam', starttime, endtime: starttime + 20, status: 'OK' };
+}
+
+const shutdown = (ago: number) => [task('qmshutdown', ago + 90, '100'), task('stopall', ago + 91)];
+const reboot = (ago: number) => [task('startall', ago - 30), ...shutdown(ago)];
+const history = (endedAgo: number) =>
+  Array.from({ length: 70 }, (_, i) => (69 - i) * 1800).map((ago) => ({ time: now - ago, ...(ago >= endedAgo && { cpu: 0.1 }) }));
+
+async function severityAfter(uptime: number, tasks: object[], config = {}, ranUntil = 0) {
+  const cluster = { guests: { 100: { status: 'stopped', config } } };
+  const rows = rowsOf(responsesOf(cluster, now)['/cluster/resources']);
+  const responses = {
+    '/cluster/resources': rows.map((row) => (row['type'] === 'node' ? { ...row, uptime } : row)),
+    '/nodes/n1/tasks': [...tasks, task('qmstart', 20 * DAY, '100')],
+    '/nodes/n1/rrddata': history(3 * HOUR),
+    '/nodes/n1/qemu/100/rrddata': history(ranUntil),
+  };
+  const { structured } = await askSmall(cluster, 'check_health', { check: ['G37'] }, responses);
+  return rowsOf(structured?.['findings'])[0]?.['severity'];
+}
+
+test.each([
+  ['a reboot', HOUR, reboot(HOUR), 'warning'],
+  ['two reboots in a row', HOUR, [task('stopall', HOUR + 60), ...reboot(2 * HOUR)], 'warning'],
+  ['a week without its node', HOUR, shutdown(7 * DAY), 'warning'],
+  ['a reboot two days ago', 2 * DAY, reboot(2 * DAY), undefined],
+  ["last week's reboot, before today's", HOUR, [task('stopall', HOUR + 60), ...reboot(7 * DAY)], undefined],
+  ['its own shutdown before a reboot', HOUR, [task('stopall', HOUR + 60), task('qmshutdown', 2 * HOUR, '100')], undefined],
+])('a guest that is off after %s', async (_, uptime, tasks, severity) => {
+  expect(await severityAfter(uptime, tasks)).toBe(severity);
+});
+
+test('a desktop waits for its user', async () => {
+  expect(await severityAfter(HOUR, reboot(HOUR), { hostpci0: '01:00,x-vga=1' })).toBe('info');
+});
+
+test('after a power cut, only a guest that ran until then counts', async () => {
+  expect(await severityAfter(HOUR, [], {}, 3 * HOUR)).toBe('warning');
+  expect(await severityAfter(HOUR, [], {}, 9 * HOUR)).toBeUndefined();
+});
+
+test('it is announced once, and is resolved only by a start', () => {
+  const day = (status: string, isLeftOff = false) => {
+    const own = guest(100, { status });
+    return {
+      guests: [own],
+      details: details({ guest: own, config: { values: new Map() } }),
+      lastStarts: [],
+      leftOff: isLeftOff ? [{ guest: own, boot: NOW }] : [],
+    };
+  };
+  const own = healthChecks.filter(({ id }) => id === 'PVE-G37');
+  const left = day('stopped', true);
+  expect(newsOver(own, [day('running'), left, left, day('stopped')])).toEqual([['new PVE-G37 100'], [], []]);
+  expect(newsOver(own, [left, day('running')])).toEqual([['resolved PVE-G37 100']]);
+});
