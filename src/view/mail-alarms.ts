@@ -1,9 +1,11 @@
 /** The mail's alarms: what happened, its figures, and what to do. Each is one problem, which is also what the totals count. */
+
 import { shortList } from '../answer/units.ts';
 import { BAD_NEWS, type FindingChange } from '../findings/compare-findings.ts';
 import type { CurrentFinding } from '../findings/health-run.ts';
 import type { News } from '../findings/news.ts';
 import { rankOf, type Severity } from '../findings/severity.ts';
+import { sentenceFrom } from '../findings/titles.ts';
 import { healthChecks } from '../health/all-checks.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { unique } from '../util/collections/unique.ts';
@@ -95,7 +97,7 @@ function alarmOf(problem: readonly [Listed, ...Listed[]]): Alarm {
   return {
     heading: kind === undefined ? STILL_OPEN : WORDS[kind].heading,
     severity,
-    headline: headlineOf(own.filter(({ title }) => title === first.title)),
+    headline: sentenceFrom(own),
     lines:
       severity === 'info' ? [title] : [title, ...details, ...adviceLines([...own, ...others.filter(needsOwnAdvice)]), ...look],
     mayBeLeftOut: severity === 'info' || (severity === 'warning' && (kind === undefined || UNCERTAIN.includes(kind))),
@@ -104,16 +106,6 @@ function alarmOf(problem: readonly [Listed, ...Listed[]]): Alarm {
 
 export function titleOf(findings: readonly CurrentFinding[]): string {
   return titlesOf(findings).join('; ');
-}
-
-function headlineOf(findings: readonly CurrentFinding[]): string {
-  const [sentence, ...others] = unique(findings.map(({ headline }) => headline));
-  return sentence !== undefined && others.length === 0 ? sentence : titleWithObjects(findings);
-}
-
-export function titleWithObjects(findings: readonly CurrentFinding[]): string {
-  const objects = shortList(labelsOf(findings), 2);
-  return ['cluster', 'Ceph'].includes(objects) ? titleOf(findings) : `${titleOf(findings)} (${objects})`;
 }
 
 /** Objects with the same figures share a line, and figures that hold for all of them need no names. */

@@ -26,7 +26,7 @@ afterAll(() => h.close());
  */
 const NONE = /^0 [a-z]|\bnone\b|^[^:]*: no (?!known IP address)/;
 /** Matches a caveat that the data is incomplete. */
-const QUALIFIED = /could be read|that responded|of \d+ checks run/;
+const QUALIFIED = /could be read|that responded|could be checked/;
 
 it.each(coveredTools.map(([, tool]) => tool))("$name doesn't report unread data as zero", async (tool) => {
   const wrong: string[] = [];

@@ -137,6 +137,7 @@ export const replicationChecks: readonly Check[] = [
           (node): Finding => ({
             on: { ...onJob(r), nodes: [node] },
             fault: node,
+            happened: `Replication ${node === source ? 'source' : 'target'} node not online`,
             evidence: `from ${source ?? '?'} to ${target ?? '?'}: ${node} is not online`,
             causedBy: [{ check: 'PVE-Q02', node }],
             ...lostSourceAdvice(r.job, nodes),

@@ -173,10 +173,14 @@ export async function readGuestBackups(
 
 function searchGaps(problems: readonly ReadProblem[], notAsked: readonly string[], isInconclusive: boolean): Gaps {
   const gaps: Gaps = { problems, coverage: problems.length > 0 ? 'partial' : 'complete', hidden: [] };
-  if (notAsked.length > 0) return mergeGaps(gaps, truncationGaps(true, `backups on ${inSentence(notAsked)} were not checked`));
+  if (notAsked.length > 0)
+    return mergeGaps(
+      gaps,
+      truncationGaps(true, `backups on ${inSentence(notAsked)} were not checked`, `backups on ${inSentence(notAsked)}`),
+    );
   if (!isInconclusive) return gaps;
   return mergeGaps(gaps, {
-    ...truncationGaps(true, "backups on other nodes' local storages were not checked"),
+    ...truncationGaps(true, "backups on other nodes' local storages were not checked", "backups on other nodes' local storages"),
     coverage: 'unknown',
   });
 }

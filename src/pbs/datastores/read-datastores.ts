@@ -131,7 +131,7 @@ function closedGaps(datastores: readonly ListedDatastore[]): Gaps {
     ...datastores.map(({ datastore, state }): Gaps => {
       if (state === 'unplugged') {
         const why = `datastore ${datastore} is unplugged, so its backups can't be listed`;
-        return { ...truncationGaps(true, why), whyAt: [{ datastore }] };
+        return { ...truncationGaps(true, why, `datastore ${datastore} (unplugged)`), whyAt: [{ datastore }] };
       }
       if (state !== 'offline') return NO_GAPS;
       const problem: ReadProblem = {

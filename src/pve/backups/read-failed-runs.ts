@@ -102,7 +102,11 @@ export async function readFailedRuns(
   );
   const runs = out.results.flatMap(({ data }) => data ?? []);
   const newest = [...groupBy(runs, ({ job }) => job).values()].map(([first]) => first);
-  const unread = truncationGaps(recent.length > logs, `only the newest ${logs} failed backups on ${node} were read`);
+  const unread = truncationGaps(
+    recent.length > logs,
+    `only the newest ${logs} failed backups on ${node} were read`,
+    'the logs of older failed backups',
+  );
   return withGaps(newest, gaps, out.gaps, unread);
 }
 

@@ -61,7 +61,11 @@ export async function readGuestFileSystems(
       unseenGaps(AGENT_SPARED, unseen('spared')),
       unseenGaps('no agent', unseen('none')),
       unseenGaps('paused or suspended', haltedVms),
-      truncationGaps(containers.length > 0, 'for containers, only the root file system is measured, not their mount points'),
+      truncationGaps(
+        containers.length > 0,
+        'for containers, only the root file system is measured, not their mount points',
+        "containers' mount points",
+      ),
     ),
   };
 }

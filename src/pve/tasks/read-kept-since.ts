@@ -62,7 +62,11 @@ export async function readKeptSince(call: Call, node: string, time: number): Pro
 /** Says which nodes may have dropped tasks since a time. */
 export function droppedTaskGaps(keptSince: ReadonlyMap<string, number | undefined>, time: number, nowMs: number): Gaps {
   const gaps = [...keptSince].map(([node, oldest = 0]) =>
-    truncationGaps(oldest > time, `the task list of ${node} only reaches back to ${formatTime(oldest, nowMs)}`),
+    truncationGaps(
+      oldest > time,
+      `the task list of ${node} only reaches back to ${formatTime(oldest, nowMs)}`,
+      `tasks of ${node} before ${formatTime(oldest, nowMs)}`,
+    ),
   );
   return mergeGaps(...gaps);
 }

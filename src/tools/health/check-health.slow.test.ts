@@ -307,7 +307,7 @@ describe('the embedded cluster', () => {
   test('lists the most severe findings first, and says how to learn more', async () => {
     const { text } = await auditor.call('check_health');
     expect(text.split('\n')[0]).toMatch(
-      /^pve3 is offline, so the state of its 3 guests is unknown\. \d+ critical, \d+ warnings, \d+ info; \d+ of \d+ checks run, \d+ of them incomplete; not checked: pve3, /,
+      /^pve3 is offline, so the state of its 3 guests is unknown\. If one more node fails, the cluster loses quorum\. Couldn't check storage pbs-offsite\.$/,
     );
     const severities = [...text.matchAll(/^(critical|warning|info)\tPVE-/gm)].map((m) => m[1]);
     expect(severities).toEqual([...severities].sort((a = '', b = '') => SEVERITIES.indexOf(a) - SEVERITIES.indexOf(b)));
@@ -365,7 +365,7 @@ describe('what could not be checked', () => {
     const ofNetworks = plantedOf('PVE-W01 info', 'PVE-W04 warning', 'PVE-W05 critical');
     const visible = { ...plantedOf('PVE-C01 warning', 'PVE-Q02 critical', 'PVE-U04 info'), ...ofNetworks };
     expect(besides(visible, found(answer))).toMatchInlineSnapshot(`{}`);
-    expect(answer.summary).toMatch(/; \d+ of \d+ checks run/);
+    expect(answer.summary).toMatch(/^This token has no privileges/);
     expect(left(answer, 'Q01')?.run).toBe('no');
     expect(runOf(answer, checksIn('ha', 'backups', 'tasks', 'notifications', 'access', 'ceph'))).toMatchInlineSnapshot(
       `"H11, M09"`,
@@ -440,9 +440,9 @@ describe('filters', () => {
   test('severity= hides less severe findings, and says so', async () => {
     const answer = await ask(auditor, { severity: 'critical' });
     expect(new Set(answer.findings.map((f) => f.severity))).toEqual(new Set(['critical']));
-    expect(answer.summary).toMatch(/\. \d+ critical;/);
+    expect(answer.summary).toMatch(/\. \d+ critical\.$/);
     const none = await ask(auditor, { severity: 'critical', area: ['access'] });
-    expect(none.summary).toMatch(/^Nothing critical or worse found; (\d+) of \1 checks run/);
+    expect(none.summary).toMatch(/^Nothing critical found, but there are warnings/);
   });
 
   test('node= shows only the findings for that node, and leaves the disks and guests of other nodes alone', async () => {
@@ -493,7 +493,7 @@ describe('custom settings', () => {
   test('accepted findings are counted, and listed with their reason on request', async () => {
     const hidden = parsed(await withHealth({ ignore, thresholds: {} }, {}));
     expect(found(hidden)['PVE-S01 info']).toEqual(['pbs-offsite']);
-    expect(hidden.summary).toContain('3 accepted, not shown');
+    expect(hidden.summary).toContain('3 accepted');
     expect(hidden.ignored).toBeUndefined();
     const shown = await withHealth({ ignore, thresholds: {} }, { ignored: true });
     expect(parsed(shown).ignored).toEqual([
@@ -591,7 +591,7 @@ describe('5 nodes and 500 guests', () => {
     const ofGuests = large.demo.requests.filter(({ path }) => /\/(?:qemu|lxc)\/\d+\/(?!config)/.test(path));
     expect(ofGuests.length).toBeLessThanOrEqual(FULLY_CHECKED * requestsPerGuest(healthChecks));
     const answer = parsed(outcome);
-    expect(answer.summary).toMatch(/not checked: .*details of \d+ guests/);
+    expect(answer.summary).toMatch(/Couldn't check .*details of \d+ guests/);
     expect(answer.coverage).toBe('partial');
     expect(outcome.structured?.['next']).toContainEqual(expect.stringMatching(/^check_health deep=true /));
     expect(found(await ask(large))).toEqual(found(answer));
@@ -633,7 +633,6 @@ describe('5 nodes and 500 guests', () => {
     const answer = parsed(outcome);
     expect(outcome.stats.requests).toBeGreaterThan(READABLE * perGuest);
     expect(outcome.stats.requests).toBeLessThanOrEqual(READABLE * perGuest + besides);
-    expect(answer.summary).toContain(`${check.length} of ${check.length} checks run`);
     expect([...new Set(answer.findings.map((f) => f.id))]).toEqual(finds);
     expect(answer.incomplete_checks.filter((row) => row.run === 'no')).toEqual([]);
     expect(outcome.structured).not.toHaveProperty('cursor');
@@ -660,7 +659,7 @@ describe('5 nodes and 500 guests', () => {
     large.session.clearCache();
     const outcome = await large.call('check_health', { check: ['S07', 'G20'] }, until(24));
     expect(outcome.structured).not.toHaveProperty('cursor');
-    expect(parsed(outcome).summary).toMatch(/None of the 2 checks could be run/);
+    expect(parsed(outcome).summary).toMatch(/Nothing could be checked/);
     expect(left(parsed(outcome), 'G20')?.why).toMatch(
       /^only \d+ of 396 guests could be read in one call: the cluster is too large for one call; node= compares/,
     );
@@ -669,14 +668,14 @@ describe('5 nodes and 500 guests', () => {
     // If only some guests were read, check F01 can still find problems, but must not be reported as complete.
     large.session.clearCache();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
-    expect(off.summary).toContain('1 of 1 checks run, 1 of them incomplete');
+    expect(off.summary).toContain('Time ran out');
     expect(off.incomplete_checks.some((row) => row.run === 'partly' && /^only \d+ of 396 guests/.test(row.why))).toBe(true);
   });
 
   test('node= compares only the guests on that node, and says so', async () => {
     const node = [...worldOf(large.demo).guests.values()].find((g) => g.vmid === 101)?.node ?? '';
     const answer = parsed(await large.call('check_health', { check: ['S07', 'G20', 'F10'], node }, WHOLE));
-    expect(answer.summary).toContain('2 of 3 checks run');
+    expect(answer.incomplete_checks.filter(({ run }) => run === 'no')).toMatchObject([{ checks: 'F10' }]);
     expect(answer.incomplete_checks).toEqual(
       expect.arrayContaining([
         expect.objectContaining({
@@ -714,7 +713,7 @@ describe('individual checks', () => {
   test('check= reads everything the chosen checks need, and runs no others', async () => {
     const answer = await ask(auditor, { check: ['PVE-G12', 'n05'] });
     expect(found(answer)).toEqual({ 'PVE-N05 warning': AUDITOR['PVE-N05 warning'], 'PVE-G12 info': AUDITOR['PVE-G12 info'] });
-    expect(answer.summary).toContain('2 of 2 checks run');
+    expect(answer.incomplete_checks.filter(({ run }) => run === 'no')).toEqual([]);
   });
 
   test.each([
@@ -744,10 +743,9 @@ test('checks that compare nodes are not run for a single node, nor counted as ru
   });
   const comparing = left(answer, 'V01')?.checks ?? '';
   expect(comparing).toMatchInlineSnapshot(`"N12, N14, V01, V02, V05"`);
-  const [, run, total] = /(\d+) of (\d+) checks run/.exec(answer.summary) ?? [];
-  expect(Number(total) - Number(run)).toBe(healthChecks.filter(({ id }) => isIn(comparing, id)).length);
+  expect(answer.incomplete_checks.filter(({ run }) => run === 'no')).toMatchObject([{ checks: comparing }]);
   const all = await ask(auditor, { area: ['nodes', 'versions', 'certificates'] });
-  expect(all.summary).toMatch(/ (\d+) of \1 checks run/);
+  expect(all.incomplete_checks.filter(({ run }) => run === 'no')).toEqual([]);
 });
 
 describe('checks that need an offline node are not counted as run', () => {
@@ -756,7 +754,7 @@ describe('checks that need an offline node are not counted as run', () => {
     const answer = await ask(auditor, { ...args, deep: true });
     const asked = healthChecks.filter(({ id, about }) => matching.test(id) && about !== 'cluster');
     expect(asked.length).toBeGreaterThan(20);
-    expect(answer.summary).toMatch(/; not checked: pve3/);
+    expect(answer.summary).toMatch(/^pve3 is offline/);
     expect(answer.findings.map((f) => f.id)).toContain(finds);
     return runOf(answer, asked);
   }
@@ -792,14 +790,15 @@ test('does not report a gap because a standalone node has no peers to compare wi
   try {
     const [node] = worldOf(alone.demo).nodes;
     const answer = parsed(await alone.call('check_health', { node: node?.node, area: ['versions'] }, WHOLE));
-    expect(answer.summary).toMatch(/^Nothing found; (\d+) of \1 checks run$/);
+    expect(answer.summary).toBe('No problems found in the area versions on pve1.');
+    expect(answer.incomplete_checks).toEqual([]);
   } finally {
     await alone.close();
   }
 });
 
 test('an answer for one node or guest states its limited scope', async () => {
-  const but = /^Note: Showing only findings for (\S+(?: \d+)?)\. Omit node= and vmid=/m;
+  const but = /^Note: This covers only (\S+(?: \d+)?), not the cluster/m;
   expect(but.exec((await auditor.call('check_health', { node: 'pve2' })).text)?.[1]).toBe('pve2');
   expect(but.exec((await auditor.call('check_health', { vmid: 100 })).text)?.[1]).toBe('guest 100');
   expect((await auditor.call('check_health', {})).text).not.toMatch(but);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { worldOf } from '../../../test/support/demo-world.ts';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { headlineOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, recordOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
 import { withoutHardDisks } from '../../../test/support/without-hard-disks.ts';
 
 describe('get_cluster_overview', () => {
@@ -15,8 +15,8 @@ describe('get_cluster_overview', () => {
     const { text } = await h.call('get_cluster_overview');
     expect(text.length).toBeLessThan(3_500);
     expect(text).not.toMatch(/undefined|NaN|\[object/);
-    expect(text.split('\n')[0]).toMatch(
-      /\. Cluster demo \(Proxmox VE 9\.3\.1\): quorate, 2 of 3 nodes online; 32 guests \(17 running\) and 3 templates; /,
+    expect(sublineOf(text)).toMatch(
+      /\. Cluster demo \(Proxmox VE 9\.3\.1\): quorate, 2 of 3 nodes online\. 32 guests \(17 running\) and 3 templates\. /,
     );
     const findings = tableOf(text, 'findings').map((row) => `${row['what']}: ${row['on']} ${row['evidence']}`);
     const says = (words: RegExp) => expect(findings.filter((finding) => words.test(finding))).toHaveLength(1);
@@ -25,8 +25,8 @@ describe('get_cluster_overview', () => {
     // Failures, and when they started.
     says(/^Node offline: pve3 .*HA last heard from it .*1\.1 d ago/);
     // The failing disk is a hard disk, which the overview doesn't wake.
-    says(/^ZFS pool not healthy: pve1 tank/);
-    expect(text).toMatch(/^Note: Left out: SMART of hard disks/m);
+    says(/^ZFS pool [a-z ]+: pve1 tank/);
+    expect(text).toMatch(/^Not checked: SMART of hard disks/m);
     const guests = recordOf(text, 'guests');
     expect(guests['off']).toContain('205 samba');
     expect(guests['suspended']).toMatch(/^125 sleepy[,;] 107 hibernated \(suspended to disk, locked\)$/);
@@ -78,15 +78,15 @@ describe('get_cluster_overview', () => {
   });
 
   test('reports the same number of failed tasks as list_recent_tasks', async () => {
-    const [first = ''] = (await h.call('get_cluster_overview')).text.split('\n');
+    const [, second = ''] = (await h.call('get_cluster_overview')).text.split('\n');
     const { text } = await h.call('list_recent_tasks', { state: 'failed', since: '24h' });
-    expect(/(\d+) failed tasks/.exec(first)?.[1]).toBe(/^(\d+) failed tasks/m.exec(text)?.[1]);
+    expect(/(\d+) failed tasks/.exec(second)?.[1]).toBe(/^(\d+) failed tasks/m.exec(text)?.[1]);
   });
 
   test('T7 reports no quorum problem on a standalone node', async () => {
     const alone = await openHarness({ standalone: true, coarseHistory: true });
     const { text } = await alone.call('get_cluster_overview');
-    expect(text).toMatch(/^Standalone node pve1( \(Proxmox VE 9\.3\.1\))?, no cluster;/);
+    expect(sublineOf(text)).toMatch(/Standalone node pve1( \(Proxmox VE 9\.3\.1\))?, no cluster\./);
     expect(recordOf(text, 'cluster')['quorum']).toBe('not needed: standalone node');
     expect(text).not.toMatch(/quorate/i);
     expect(alone.demo.requests.some((r) => r.path.startsWith('/cluster/config'))).toBe(false);
@@ -95,12 +95,12 @@ describe('get_cluster_overview', () => {
 
   test('without privileges, shows what is known, and reports the rest as hidden', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'get_cluster_overview');
-    expect(text.split('\n')[0]).toMatch(/Cluster.*: 2 of 3 nodes online; this token can't see any guests; /);
+    expect(sublineOf(text)).toMatch(/Cluster.*: 2 of 3 nodes online\. This token can't see any guests\./);
     for (const what of ['Sys.Audit on /', 'VM.Audit on /vms', 'Datastore.Audit on /storage'])
       expect(text).toMatch(new RegExp(`^Hidden: .*: needs ${what}`, 'm'));
     expect(text).not.toMatch(/## guests|if_node_fails/);
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"This token has no privileges, so almost nothing can be seen; pve3 is offline. Cluster (Proxmox VE 9.3.1): 2 of 3 nodes online; this token can't see any guests; 2 critical, 2 warnings; not checked: pve3 and most checks of cluster, disks, ha, guests, backups and 8 more"`,
+      `"This token has no privileges, so almost nothing can be seen. pve3 is offline."`,
     );
   });
 
@@ -118,7 +118,7 @@ describe('get_cluster_overview', () => {
     nodes.splice(0, nodes.length, ...nodes.map((node) => ({ ...node, online: node.local === true })));
     const { text } = await lost.call('get_cluster_overview');
     expect(text).toMatch(
-      /^No quorum, so nothing can be changed or started; pve2 and pve3 are offline, so the state of their 10 guests is unknown/,
+      /^No quorum, so nothing can be changed or started\. pve2 and pve3 are offline, so the state of their 10 guests is unknown/,
     );
     expect(recordOf(text, 'cluster')['quorum']).toMatchInlineSnapshot(
       `"NO: the configuration is read-only, 1 of 3 votes present, 2 needed"`,

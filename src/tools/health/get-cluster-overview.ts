@@ -112,7 +112,7 @@ export const getClusterOverview = defineTool({
     const facts = cause && factsStep(cause);
     const frame: Overview = {
       headline: opening.headline,
-      subline: sentences([opening.besides, ...figuresOf(examination, problems)]),
+      subline: sentences(figuresOf(examination, problems)),
       sections: {
         verdict: verdictRecord(examination, opening, 'warning'),
         counts: countsRecord(verdict, 'warning'),

@@ -36,13 +36,17 @@ export function ownGaps(gaps: Gaps, isAsked = false): Pick<Answer, 'gaps' | 'sai
 /** Saved reports know data by its name, so that can't change where it would mislead here. */
 const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
   ['available updates', 'the full list of updates'],
-  ['whether logged backups still exist', 'whether logged backups still exist and pass verification'],
+  ['whether logged backups still exist', 'whether logged backups still exist or verify'],
 ]);
 
 function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
   const spared = unique(standing.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
   const ours = standing.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
-  const denied = standing.filter(({ needs }) => needs !== undefined);
+  // All that is hidden of such a guest follows from its settings.
+  const denied = standing.flatMap((gap) => {
+    if (gap.needs === undefined) return [];
+    return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
+  });
   const limit = (name: string): Limit => ({ what: CLEARER_NAMES.get(name) ?? name });
   return [
     ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
