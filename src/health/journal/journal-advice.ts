@@ -41,7 +41,7 @@ export const OF_STATES: Readonly<Record<StateKind, StateAdvice & { readonly is: 
     happened: 'RAID array is degraded',
     why: 'it lacks a member until one is added and rebuilt, and another failure may destroy its data',
     remark:
-      'make sure that your backups are current, then add the missing member back to the array if it is sound, or add a new disk; leave the working members in place',
+      'make sure that your backups are current, then add the missing member back to the array if it is sound, or add a new disk, with a boot loader if the node boots from the array; leave the working members in place',
     command: SEE_ARRAYS,
   },
   'raid-failed': {
@@ -94,7 +94,7 @@ const REMARKS: Readonly<Record<FaultKind, string | undefined>> = {
   'disk-link': "reseat or replace the disk's cable, and check its power supply and SMART values",
   disk: CHECK_DISK,
   'raid-member':
-    "check the disk's cable and SMART values, and see whether its array still lacks it; if so, add it back if it is sound, or else a new disk",
+    "check the disk's cable and SMART values, and see whether its array still lacks it; if so, add it back if it is sound, or else a new disk, with a boot loader if the old one had it",
   'raid-failed': undefined,
   'raid-degraded': undefined,
   'missing-member': undefined,

@@ -18,6 +18,10 @@ export const ALL_ALLOCATED: StateAdvice = {
   why: 'its guests have their space already, but there is little left for new disks and snapshots',
 };
 
+export const FULL: StateAdvice = { happened: 'Storage full', headline: 'Storage <label> is full' };
+
+export const NEARLY_FULL: StateAdvice = { happened: 'Storage nearly full', headline: 'Storage <label> is running out of space' };
+
 export const THIN_POOL_FULL: StateAdvice = {
   why: 'writes to the pool fail, so its guests pause or get I/O errors',
   remark:

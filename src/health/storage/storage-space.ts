@@ -32,7 +32,7 @@ import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck, whenFull } from '../engine/define-check.ts';
 import { disksOf } from '../guests/each-guest.ts';
 import { withAmpleRoom } from './ample-room.ts';
-import { ALL_ALLOCATED, metadataAdvice, THIN_POOL_FULL } from './space-states.ts';
+import { ALL_ALLOCATED, FULL, metadataAdvice, NEARLY_FULL, THIN_POOL_FULL } from './space-states.ts';
 import { type StorageUsers, usersOf } from './storage-users.ts';
 import { wasteOn } from './storage-waste.ts';
 
@@ -55,7 +55,6 @@ export const storageSpaceChecks: readonly Check[] = [
     severity: 'critical',
     gauge: 'space',
     what: 'Storage full or nearly full',
-    headline: 'Storage <label> is running out of space',
     why: 'guests on a full storage stop at their next write, and backups fail',
     remark: 'enlarge the storage, move something elsewhere, or delete backups, snapshots or disks that you no longer need',
     command: 'ssh <node> pvesm list <storage>',
@@ -96,6 +95,7 @@ export const storageSpaceChecks: readonly Check[] = [
             evidence: waste === undefined ? filling : `${filling}; ${waste.evidence}`,
             ...advice,
             remark: waste?.remark ?? advice.remark,
+            ...(isUsedUp(s.used, s.total) || outlook?.free === 0 ? FULL : NEARLY_FULL),
             ...fullStorageAdvice(s, outlook?.free, isReserved),
             causedBy: fullBase(s, facts.storageMap?.definitions, facts.storageMap),
           },

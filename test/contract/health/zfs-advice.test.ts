@@ -83,6 +83,11 @@ describe('a full storage', () => {
     })[0];
   }
 
+  test('is called full only when nothing is left', () => {
+    const titles = [90, 100].map((used) => found(95, vm(), { used: used * GIB }).happened);
+    expect(titles).toEqual(['Storage nearly full', 'Storage full']);
+  });
+
   test('names reservations only if the figures show them', () => {
     const all = [found(1, vm()), found(95, vm()), found(1, vm(), { sparse: true })];
     expect(all.map(({ remark }) => /refreservation=none.*overfill/.test(remark))).toEqual([true, false, false]);
