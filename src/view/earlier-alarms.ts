@@ -18,7 +18,8 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
   const { changes, lostBackups } = comparison;
   const remembered = saved.findings.filter(isKnownOnlyToReport);
   const unchecked = changes.flatMap(({ kind, finding }) => (kind === 'unchecked' && finding.severity !== 'info' ? finding : []));
-  if (unchecked.length + lostBackups.length + remembered.length === 0) return replies;
+  const accepted = saved.findings.filter(({ check, accepted }) => check === UNREAD_CHECK && accepted === true);
+  if (unchecked.length + lostBackups.length + remembered.length + accepted.length === 0) return replies;
   const critical = unchecked.filter(({ severity }) => severity === 'critical').length;
   const lostStates = unchecked.filter(isState);
   const sentences = [
@@ -30,7 +31,12 @@ export function withEarlierAlarms(replies: Replies, { comparison, saved }: News)
   ];
   const judged = record(today['verdict']);
   const corrected = { ...judged, all_clear: false, says: sentences.filter(Boolean).join(' ') };
-  const answer = { ...withProblems(today, remembered), verdict: judged['all_clear'] === true ? corrected : judged };
+  const isOnlyAlarm = remembered.length > 0 && rows(today, 'troubles').every((row) => severityOf(row) === 'info');
+  const answer = {
+    ...withProblems(today, remembered),
+    accepted: inColumns([...rows(today, 'accepted'), ...accepted.map(rowOf)]),
+    verdict: judged['all_clear'] === true || isOnlyAlarm ? corrected : judged,
+  };
   return { ...replies, Health: { answer } };
 }
 
@@ -40,13 +46,15 @@ function isKnownOnlyToReport({ check, isRemembered, accepted }: CurrentFinding):
 
 /** Each state is listed and counted as a problem of its own, and all that can't be read as one. */
 function withProblems(health: Answer, findings: readonly CurrentFinding[]): Answer {
-  const added = findings.map(({ check, severity, what, title = what, on, label, figures }) => {
-    const trouble = check === UNREAD_CHECK ? check : `${check} ${on}`;
-    return { trouble, id: check, check, severity, what: title, on, label, evidence: figures };
-  });
-  const heads = new Map(added.map((row) => [row.trouble, row])).values();
+  const added = findings.map(rowOf);
+  const heads = new Map(added.map((row) => [row['trouble'], row])).values();
   const problems = [...rows(health, 'troubles'), ...heads].sort((a, b) => rankOf(severityOf(a)) - rankOf(severityOf(b)));
   return { ...health, troubles: inColumns(problems), details: inColumns([...rows(health, 'details'), ...added]) };
+}
+
+function rowOf({ check, severity, what, title = what, on, label, figures, remark }: CurrentFinding): Row {
+  const trouble = check === UNREAD_CHECK ? check : `${check} ${on}`;
+  return { trouble, id: check, check, severity, what: title, on, label, evidence: figures, remark };
 }
 
 /** The reverse of `rows`. */

@@ -62,7 +62,7 @@ describe('a request that keeps failing', () => {
     const [accepted, more] = [await read([NO_POOLS], [entry]), await read([NO_POOLS, NO_DISKS], [entry])];
     const reports = reportsOf([blind, blind, accepted, accepted, more, more]);
     expect(reports.map(({ told }) => told)).toEqual(['', 'new pve2:pools', 'accepted pve2:pools', '', '', 'new pve2:disks']);
-    expect(reports[3].subject).toMatch(/nothing new/);
+    expect(reports[3]).toMatchObject({ subject: expect.stringMatching(/nothing new/), json: { counts: { accepted: 1 } } });
   });
 
   test("isn't resolved when its whole node stops answering", async () => {
