@@ -92,7 +92,7 @@ export function packageRows(v: NodeVersions) {
 export function versionClauses({ manager = '(version unknown)', runningKernel, newestKernel }: NodeVersions): readonly string[] {
   const running = `it runs Proxmox VE ${manager}${runningKernel === undefined ? '' : ` with kernel ${runningKernel}`}`;
   if (kernelPending(runningKernel, newestKernel) !== true) return [running];
-  return [running, `kernel ${newestKernel} is installed: reboot the node, unless the kernel is pinned`];
+  return [running, `kernel ${newestKernel} is installed and needs a reboot, unless the kernel is pinned`];
 }
 
 export function subscriptionRecord(s: Subscription) {
