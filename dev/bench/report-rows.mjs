@@ -8,12 +8,17 @@ import { startCluster } from './start-cluster.mjs';
 const MAX_MIB = 400;
 const MAX_AT_A_TIME = 8;
 
-/** Loaded before the program. A request is open until its response begins, or it fails. */
+/**
+ * Loaded before the program. A request is open until its response begins, or it fails. The checks whether a slow node is alive bypass
+ * the queue, and come only when this machine is overloaded, so they aren't counted.
+ */
 const METER = `
 const { subscribe } = require('node:diagnostics_channel');
 const open = new Set();
 let most = 0;
-subscribe('http.client.request.start', ({ request }) => { most = Math.max(most, open.add(request).size); });
+subscribe('http.client.request.start', ({ request }) => {
+  if (!/(subscription|json.version)$/.test(request.path)) most = Math.max(most, open.add(request).size);
+});
 for (const end of ['response.finish', 'request.error']) subscribe('http.client.' + end, ({ request }) => open.delete(request));
 process.on('exit', () => console.error('peak', process.resourceUsage().maxRSS, most));
 `;

@@ -277,7 +277,8 @@ async function whyNotAllRead(context: ReadContext, fact: GuestFact, advice: stri
   const all = guestsToScan(context);
   const { after = 0, upTo = Number.POSITIVE_INFINITY } = context;
   const isWhole = stoppedAfter === undefined && all.every(({ vmid }) => vmid > after && vmid <= upTo);
-  return isWhole ? undefined : { why: `only ${read} of ${all.length} guests could be read in one call: ${advice}` };
+  const why = `only ${read} of ${all.length} guests could be read in one call: ${advice}`;
+  return isWhole ? undefined : { why, isLate: stoppedAfter !== undefined || undefined };
 }
 
 /**

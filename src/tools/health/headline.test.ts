@@ -41,8 +41,8 @@ test.each<[Partial<Unchecked>, string]>([
   [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks from n2."],
   [{ kind: 'upstream', nodes: ['n1', 'n2', 'n3'] }, "Couldn't read disks from 3 nodes."],
   [{ kind: 'unreachable' }, "Couldn't read disks (partly)."],
-  [{ isLate: true, nodes: ['n2'] }, 'Time ran out before disks from n2 could be read.'],
-  [{ isLate: true, skipped: 'budget', guests: 40 }, 'Time ran out before details of 40 guests could be read.'],
+  [{ isLate: true, nodes: ['n2'] }, 'Time ran out while reading disks from n2.'],
+  [{ isLate: true, skipped: 'budget', guests: 40 }, 'Time ran out while reading details of 40 guests.'],
   [{ isDown: true, nodes: ['n2'], why: 'n2 is offline' }, "n2 is offline, so it couldn't be checked."],
 ])('%j comes before an all-clear, and after an alarm', (gap, news) => {
   expect(opening([], { gap })).toEqual({ says: `${news} ${NONE_SEEN}`, headline: `${news} ${NONE_SEEN}`, isAllClear: false });

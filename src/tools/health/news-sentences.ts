@@ -57,7 +57,7 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
     failures: [
       ...worded('down', (those) => downText(those, verdict)),
       ...worded('failed', (those) => `Couldn't read ${dataOf(those)}`),
-      ...worded('late', (those) => `Time ran out before ${dataOf(those)} could be read`),
+      ...worded('late', (those) => `Time ran out while reading ${dataOf(those.map((gap) => ({ ...gap, isUnread: true })))}`),
     ],
     others: [...hiddenSentences([...gaps.hidden, ...denied]), ...worded('other', (those) => `Couldn't check ${dataOf(those)}`)],
   };

@@ -190,7 +190,11 @@ export const listNodeDisks = defineTool({
       },
       gaps: mergeGaps(gaps, journal),
       notes,
-      next: [...steps, ...(journal.data === undefined ? toTimeline(ailing[0]?.node, health ? args.node : undefined) : [])],
+      next: [
+        ...steps,
+        ...(health && gaps.isLate ? [toRest(args.node)] : []),
+        ...(journal.data === undefined ? toTimeline(ailing[0]?.node, health ? args.node : undefined) : []),
+      ],
     };
   },
 });
@@ -203,6 +207,10 @@ function toSmart(parts: readonly NodeDisks[], asked: string | undefined): readon
     return [...ofPools, ...odd].filter((disk) => disk !== asked).map((disk) => `node=${part.node} smart=${disk}`);
   });
   return first === undefined ? [] : [see('list_node_disks', `${first} shows its counters, also those of its cable.`)];
+}
+
+function toRest(node: string | undefined): Words {
+  return see('check_health', `area=disks${node === undefined ? '' : ` node=${node}`} reads all disks, page by page`);
 }
 
 /** @param examined the node whose SMART values were asked for */

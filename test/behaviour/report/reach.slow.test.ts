@@ -74,6 +74,14 @@ test("check_health's cursor reaches the last disk, even if each page is read by 
     const { structured } = await lab.run(lab.start().call('check_health', { cursor: pages.at(-1)?.cursor, limit: 200 }));
     pages.push(structured);
   } while (pages.at(-1).cursor && pages.length < 9);
+  expect(pages[0].summary).toContain('Time ran out');
   expect(pages).toHaveLength(3);
   expect(JSON.stringify(pages.at(-1).findings)).toContain(last);
+});
+
+test('a list of disks that runs out of time says so, and leads to the call that pages', async () => {
+  const { lab } = await withDisks(40, 1_000);
+  const { structured } = await lab.run(lab.start().call('list_node_disks', { node: 'pve1', health: true }));
+  expect(structured.summary).toContain('Time ran out');
+  expect(structured.next).toContainEqual(expect.stringContaining('check_health area=disks node=pve1'));
 });
