@@ -66,7 +66,7 @@ test.each([
   ['src/pbs/api/a.ts', "import type { A } from '../../cli/a.ts';", false],
   ['src/server/http/a.ts', "const a = await import('../../cli/a.ts');", false],
   ['src/health/storage/a.ts', "export * from '../../tools/storage/a.ts';", false],
-  ['src/pve/guests/a.ts', "import '../../../src/pve/guests/../storage/a.ts';", false],
+  ['src/pve/nodes/a.ts', "import '../../../src/pve/nodes/../storage/a.ts';", false],
   ['src/api/a.ts', "import { a } from '../../test/support/a.ts';", false],
   ['src/models/placement/a.ts', "import { a } from '../../health/storage/a.ts';", false],
   ['src/health/backups/a.ts', "import { a } from '../../models/backups/a.ts';", true],
