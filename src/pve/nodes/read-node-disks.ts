@@ -10,7 +10,7 @@ import { readZfsPools, type ZfsPool } from './read-zfs.ts';
 export const DISK_SECTIONS = ['disks', 'lvm', 'lvmthin', 'zfs', 'directories'] as const;
 export type DiskSection = (typeof DISK_SECTIONS)[number];
 
-const WORDS: Readonly<Record<DiskSection, string>> = {
+export const WORDS: Readonly<Record<DiskSection, string>> = {
   disks: 'disks',
   lvm: 'volume groups',
   lvmthin: 'thin pools',

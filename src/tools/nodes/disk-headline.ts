@@ -8,8 +8,9 @@ import { failedAttributes, hasErrors, judgeDisk, oddCounters } from '../../healt
 import { deviceName, judgePool, stateInWords } from '../../health/disks/zfs-health.ts';
 import type { Disk } from '../../pve/nodes/read-disks.ts';
 import { missingDevices, type ThinPool } from '../../pve/nodes/read-lvm.ts';
-import type { NodeDisks } from '../../pve/nodes/read-node-disks.ts';
+import { type NodeDisks, WORDS } from '../../pve/nodes/read-node-disks.ts';
 import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 
 /** Whether a share has reached a threshold of the health checks. */
@@ -48,6 +49,17 @@ export function diskLines(
     const further = others.length === 0 ? '' : `Also, ${inSentence(others, 'and', MAX_FURTHER)}. `;
     return { headline: `${capitalise(worst)}.`, subline: `${further}${count}${caveat}` };
   }
+  const blind = parts.filter((part) => unreadOn(part).length > 0);
+  if (blind.length > 0) {
+    const nodes = blind.map(({ node }) => node);
+    const said = { ...gaps, problems: gaps.problems.filter(({ where: { node = '' } }) => nodes.includes(node)) };
+    const unread = inSentence(unique(blind.flatMap(unreadOn)), 'or');
+    return {
+      headline: `Couldn't read the ${unread} of ${inSentence(nodes, 'and', MAX_FURTHER)}.`,
+      subline: count + caveat,
+      said,
+    };
+  }
   const seen = {
     disks: disks.filter(({ health }) => health !== undefined),
     'ZFS pools': parts.flatMap(({ zfs = [] }) => zfs),
@@ -55,13 +67,14 @@ export function diskLines(
     'thin pools': parts.flatMap(({ thin = [] }) => thin),
   };
   const judged = Object.entries(seen).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
-  if (judged.length === 0 || !parts.every(isWhole)) return { headline: `${count}${caveat}` };
+  if (judged.length === 0 || seen['ZFS pools'].some(({ detail }) => detail === undefined))
+    return { headline: `${count}${caveat}` };
   return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: count };
 }
 
-function isWhole({ asked, disks, groups, thin, zfs, directories }: NodeDisks): boolean {
+function unreadOn({ asked, disks, groups, thin, zfs, directories }: NodeDisks): readonly string[] {
   const read = { disks, lvm: groups, lvmthin: thin, zfs, directories };
-  return [...asked].every((section) => read[section] !== undefined) && (zfs ?? []).every(({ detail }) => detail !== undefined);
+  return [...asked].flatMap((section) => (read[section] === undefined ? WORDS[section] : []));
 }
 
 function smartCaveat(disks: readonly Disk[], hasSmart: boolean): string {
