@@ -163,7 +163,7 @@ export interface Finding extends Advice {
   readonly formerFault?: string | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */
   readonly faultTitle?: string | undefined;
-  /** What happened, in our own words and without the object, if the check's title covers many things. A mail heads it with this. */
+  /** What happened, in our own words and without the object, if the check's title covers many things. People see this instead. */
   readonly happened?: string | undefined;
   /** Replaces the check's. */
   readonly headline?: string | undefined;

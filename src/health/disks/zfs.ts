@@ -42,6 +42,7 @@ export const zfsChecks: readonly Check[] = [
         if (badState === undefined) return [];
         const state = resilvering ? `${badState}, resilvering` : badState;
         const advice: StateAdvice = {
+          happened: `ZFS pool ${stateInWords(badState)}`,
           headline: `ZFS pool <name> is ${stateInWords(badState)}`,
           ...unhealthyPoolAdvice(pool),
         };

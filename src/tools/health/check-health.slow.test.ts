@@ -591,7 +591,7 @@ describe('5 nodes and 500 guests', () => {
     const ofGuests = large.demo.requests.filter(({ path }) => /\/(?:qemu|lxc)\/\d+\/(?!config)/.test(path));
     expect(ofGuests.length).toBeLessThanOrEqual(FULLY_CHECKED * requestsPerGuest(healthChecks));
     const answer = parsed(outcome);
-    expect(answer.summary).toMatch(/Couldn't check .*details of \d+ guests/);
+    expect(answer.summary).toMatch(/Couldn't (?:read|check) .*details of \d+ guests/);
     expect(answer.coverage).toBe('partial');
     expect(outcome.structured?.['next']).toContainEqual(expect.stringMatching(/^check_health deep=true /));
     expect(found(await ask(large))).toEqual(found(answer));
@@ -668,7 +668,7 @@ describe('5 nodes and 500 guests', () => {
     // If only some guests were read, check F01 can still find problems, but must not be reported as complete.
     large.session.clearCache();
     const off = parsed(await large.call('check_health', { check: ['F01'] }, until(24)));
-    expect(off.summary).toContain('Time ran out');
+    expect(off.summary).toMatch(/time ran out/i);
     expect(off.incomplete_checks.some((row) => row.run === 'partly' && /^only \d+ of 396 guests/.test(row.why))).toBe(true);
   });
 

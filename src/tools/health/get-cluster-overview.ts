@@ -11,6 +11,7 @@ import { acceptedNotes } from '../../findings/accept-text.ts';
 import type { Problem } from '../../findings/causes.ts';
 import { type FindingGroup, groupsOf, problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
+import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
 import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { type Examination, examine } from '../../health/run/examine.ts';
 import { corosyncTable, readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
@@ -175,9 +176,12 @@ function* everShorter(frame: Overview, problems: readonly FindingGroup<Problem>[
   }
 }
 
-/** The privileges that the recommended token lacks are left to check_health. */
+/** The privileges that the recommended token lacks are left to check_health. So are lesser gaps while an outage needs the room. */
 function gapsFor(examination: Examination): Gaps {
-  const gaps = healthGaps(examination);
+  const { verdict, outages } = examination;
+  const isPressing = (gap: Unchecked): boolean => gap.skipped === 'spared' || (isNews(gap) && isReportedElsewhere(gap));
+  const unchecked = outages.every(({ isLag }) => isLag) ? verdict.unchecked : verdict.unchecked.filter(isPressing);
+  const gaps = healthGaps({ ...examination, verdict: { ...verdict, unchecked } });
   const hidden = gaps.hidden.filter((needs) => !isStanding({ needs }));
   return explainedBy('check_health says why some data was not checked', { ...gaps, hidden });
 }

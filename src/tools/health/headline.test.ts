@@ -19,12 +19,12 @@ const HEALTHY = 'No problems found: everything looks healthy.';
 const DENIED = { needs: { privilege: 'Sys.Modify', path: '/' } };
 
 interface Given extends Partial<Question> {
-  readonly gap?: Partial<Unchecked>;
+  readonly gap?: Partial<Unchecked> | Partial<Unchecked>[];
   readonly outages?: readonly Outage[];
 }
 
-function opening(checks: readonly Check[], { gap, outages = [], ...question }: Given = {}) {
-  const unchecked = gap ? [{ check: PASSES, why: '', whole: false, what: 'disks', isUnread: false, ...gap }] : [];
+function opening(checks: readonly Check[], { gap = [], outages = [], ...question }: Given = {}) {
+  const unchecked = [gap].flat().map((own) => ({ check: PASSES, why: '', whole: false, what: 'disks', isUnread: false, ...own }));
   const verdict = { ...verdictOn([PASSES, ...checks]), unchecked };
   const problems = problemGroups(verdict.findings, question.severity);
   return openingOf({ verdict, outages, gaps: NO_GAPS, cluster: undefined }, problems, { context: rowContext([]), ...question });
@@ -59,6 +59,17 @@ test.each<[Given, string]>([
   [{ outages: [{ what: 'the data is old', isLag: true, next: '' }] }, 'The data is old.'],
 ])('%j is news, but no failure', (given, news) => {
   expect(opening([], given)).toEqual({ says: NONE_SEEN, headline: `${NONE_SEEN} ${news}`, isAllClear: true });
+});
+
+test('all news shares one sentence', () => {
+  const gap: Partial<Unchecked>[] = [
+    { isDown: true, nodes: ['n3'] },
+    { kind: 'timeout', nodes: ['n1'] },
+    { isLate: true, what: 'pools' },
+  ];
+  expect(opening([disk('warning')], { gap }).headline).toBe(
+    "$& sdb is failing. Time ran out, and n3, disks (n1) and 1 more couldn't be read.",
+  );
 });
 
 test('a storage that is usually away has not failed', () => {

@@ -45,30 +45,27 @@ export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): b
 
 export function openingOf(outcome: Outcome, problems: Problems, question: Question): Opening {
   const { verdict, outages } = outcome;
-  const { failures, others } = newsOf(outcome, asksForGaps(verdict, question));
-  const caveats = [...lagSentences(outages), ...others];
+  const { sentence: news, isFailure = false } = newsOf(outcome, asksForGaps(verdict, question));
+  const failure = isFailure && news;
+  const caveats = sentences([...lagSentences(outages), !isFailure && news]);
   const broken = outageSentences(outages);
   if (verdict.run.length === 0) {
-    const says = sentences([
-      ...broken,
-      ...failures,
-      verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked',
-    ]);
-    return { says, isAllClear: false, headline: sentences([says, ...caveats]) };
+    const says = sentences([...broken, failure, verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked']);
+    return { says, isAllClear: false, headline: sentences([says, caveats]) };
   }
   const alarms = problems.filter(({ severity }) => severity !== 'info');
   if (broken.length + alarms.length === 0) {
-    const isWhole = failures.length + caveats.length === 0 && question.isPart !== true;
+    const isWhole = !isFailure && caveats === '' && question.isPart !== true;
     // Someone who reads only the first words mustn't take them for an all-clear.
-    const says = sentences([...failures, quietVerdict(verdict, problems, question, isWhole)]);
-    return { says, isAllClear: failures.length === 0, headline: sentences([says, ...caveats]) };
+    const says = sentences([failure, quietVerdict(verdict, problems, question, isWhole)]);
+    return { says, isAllClear: !isFailure, headline: sentences([says, caveats]) };
   }
   const told = broken.length === 0 ? [LAST_VOTE] : [LAST_VOTE, NO_QUORUM, NODE_OFFLINE];
   const first = alarms.find(({ check }) => !told.includes(check.id));
   const worst = first && sentenceAbout(first, question);
   const says = sentences([...(broken.length === 0 ? [worst] : broken), lastVote(problems)]);
   const besides = broken.length > 0 && first !== undefined ? `Worst of the rest: ${worst}` : undefined;
-  return { says, isAllClear: false, headline: sentences([says, ...failures, ...caveats]), besides };
+  return { says, isAllClear: false, headline: sentences([says, failure, caveats]), besides };
 }
 
 function sentenceAbout({ members }: FindingGroup, { context }: Question): string {

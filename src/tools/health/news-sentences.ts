@@ -10,7 +10,6 @@ import { missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
-import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NAMED = 2;
@@ -27,50 +26,39 @@ export interface Outcome {
 }
 
 interface News {
-  /** What normally answers, and didn't. */
-  readonly failures: readonly string[];
-  readonly others: readonly string[];
+  readonly sentence?: string | undefined;
+  /** True if something that normally answers didn't. */
+  readonly isFailure?: boolean;
 }
 
 /**
- * Leaves out what the outages stand for.
+ * One sentence for all the news, apart from what the outages stand for. The labelled lines have the details.
  *
  * @param isAsked true if the call named its checks
  */
 export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): News {
-  if (outages.includes(NO_PRIVILEGES)) return { failures: [], others: [] };
+  if (outages.includes(NO_PRIVILEGES)) return {};
   const lost = nodesLostTo(outages);
   const isTold = ({ broken, nodes }: Unchecked): boolean =>
     broken !== undefined || nodes?.every((node) => lost.has(node)) === true;
   const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isNews(gap, isAsked) && !isTold(gap));
+  const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
+  const unread = news.filter(({ needs }) => needs === undefined).sort((a, b) => bySeverity(a.check, b.check));
+  if (unread.length === 0) return { sentence: hiddenSentences(denied)[0] };
   const absent = absentStorages(verdict);
-  const kinds = groupBy(
-    news.toSorted((a, b) => bySeverity(a.check, b.check)),
-    (gap) => kindOf(gap, absent),
-  );
-  const worded = (kind: Kind, sentence: (those: readonly Unchecked[]) => string): readonly string[] => {
-    const those = kinds.get(kind);
-    return those === undefined ? [] : [sentence(those)];
-  };
-  const denied = (kinds.get('denied') ?? []).flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []));
-  return {
-    failures: [
-      ...worded('down', (those) => downText(those, verdict)),
-      ...worded('failed', (those) => `Couldn't read ${dataOf(those)}`),
-      ...worded('late', (those) => `Time ran out while reading ${dataOf(those.map((gap) => ({ ...gap, isUnread: true })))}`),
-    ],
-    others: [...hiddenSentences([...gaps.hidden, ...denied]), ...worded('other', (those) => `Couldn't check ${dataOf(those)}`)],
-  };
+  const isExpected = ({ places }: Unchecked): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
+  const isFailure = unread.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isExpected(gap)));
+  const limited = denied.length > 0 ? ", and this token's view is limited" : '';
+  return { sentence: unreadText(unread, isFailure ? 'read' : 'check', verdict) + limited, isFailure };
 }
 
-type Kind = 'down' | 'denied' | 'late' | 'failed' | 'other';
-
-function kindOf(gap: Unchecked, absent: ReadonlySet<string | undefined>): Kind {
-  if (gap.isDown) return 'down';
-  if (gap.needs !== undefined) return 'denied';
-  if (gap.isLate) return 'late';
-  const isExpected = gap.places?.every(({ storage }) => absent.has(storage)) === true;
-  return hasFailed(gap) && !isExpected ? 'failed' : 'other';
+function unreadText(unread: readonly Unchecked[], verb: string, { findings }: HealthVerdict): string {
+  const [state, another] = unique(unread.map(({ why }) => String(why)));
+  const isOneNode = another === undefined && unread.every(({ isDown }) => isDown);
+  if (isOneNode && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${state}, so it couldn't be checked`;
+  const late = unread.filter(({ isLate }) => isLate).map((gap) => ({ ...gap, isUnread: true }));
+  if (late.length === unread.length) return `Time ran out while reading ${dataOf(late)}`;
+  return late.length > 0 ? `Time ran out, and ${dataOf(unread)} couldn't be read` : `Couldn't ${verb} ${dataOf(unread)}`;
 }
 
 /** Storages that are known to be away at times, or that the administrator knows about. They don't normally answer. */
@@ -79,21 +67,18 @@ function absentStorages({ findings, accepted }: HealthVerdict): ReadonlySet<stri
   return new Set(known.filter(({ check }) => check.id === STORAGE_AWAY).flatMap(({ finding }) => finding.on.storage ?? []));
 }
 
-function downText(down: readonly Unchecked[], { findings }: HealthVerdict): string {
-  const [state, another] = unique(down.map(({ why }) => String(why)));
-  const isFinding = findings.some(({ check }) => check.id === NODE_OFFLINE);
-  if (isFinding) return `Couldn't check ${nodesOf(down)}`;
-  return another === undefined ? `${state}, so it couldn't be checked` : `No answer from ${nodesOf(down)}`;
-}
-
 function dataOf(gaps: readonly Unchecked[]): string {
-  const listed = (names: readonly string[]): string => inSentence(names, 'and', MAX_NAMED) || 'some data';
-  const isOnStorage = ({ problem }: Unchecked): boolean => problem !== undefined;
-  if (gaps.every((gap) => gap.nodes !== undefined && !isOnStorage(gap)))
-    return `${listed(unique(gaps.flatMap(({ what }) => what ?? [])))} from ${nodesOf(gaps)}`;
-  // All kinds of data are missing from a storage that can't be read, so it stands for them.
-  const storages = unique(gaps.flatMap(({ problem }) => (problem === undefined ? [] : `storage ${problem.where.storage}`)));
-  return listed([...storages, ...namesOf(gaps.filter((gap) => !isOnStorage(gap)))]);
+  const listed = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || 'some data';
+  // All kinds of data are missing from a node, guest or storage that wasn't read, so it stands for them.
+  const down = gaps.filter(({ isDown }) => isDown);
+  const places = [
+    ...(down.length === 0 ? [] : [nodesOf(down)]),
+    ...namesOf(gaps.filter(({ guests }) => guests !== undefined)),
+    ...gaps.flatMap(({ problem }) => (problem === undefined ? [] : `storage ${problem.where.storage}`)),
+  ];
+  const rest = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
+  if (places.length > 0 || rest.some(({ nodes }) => nodes === undefined)) return listed([...places, ...namesOf(rest)]);
+  return `${listed(rest.flatMap(({ what }) => what ?? []))} from ${nodesOf(rest)}`;
 }
 
 function nodesOf(gaps: readonly Unchecked[]): string {

@@ -60,3 +60,9 @@ test('a fault in the journal is headed by its own name, and no headline keeps a 
   expect(headlines).toContain('ZFS pool tank is degraded');
   expect(headlines.filter((headline) => /[<>]|undefined/.test(headline))).toEqual([]);
 });
+
+test('a check whose title has an "or" gives each finding a title without one', () => {
+  const isVague = (title: string): boolean => title.includes(' or ');
+  const vague = healthChecks.filter(({ id, what }) => findingsOf(id).some(({ happened = what }) => isVague(happened)));
+  expect(vague.map(({ id }) => id)).toEqual([]);
+});
