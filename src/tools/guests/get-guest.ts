@@ -70,7 +70,7 @@ export const getGuest = defineTool({
       inText: shortenedForText(shown, review, said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
-      asked: hiddenBy('VM.Config.Options', gaps),
+      asked: hiddenBy('VM.Config.Options', details),
       said: offlineGaps(inventory, new Set([target.node])),
       // The sizes of its backups don't bear on how it is doing.
       aside:
