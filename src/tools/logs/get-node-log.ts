@@ -9,7 +9,7 @@ import type { JournalEntry } from '../../logs/journal-entry.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
-import { requireNode, requireOnlineNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { requireNode, requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import { type JournalSearch, searchJournal, shownLines } from '../../pve/logs/journal-search.ts';
 import {
   type LogPart,
@@ -20,7 +20,7 @@ import {
   readFirewallLog,
   readGuestFirewallLog,
 } from '../../pve/logs/read-node-log.ts';
-import { joinWords, onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
+import { joinWords, onlyWith, see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
@@ -61,7 +61,7 @@ export const getNodeLog = defineTool({
     const { from, to, notes: ofPeriod } = await readPeriod(call, args, asked);
     const period = { since: from, until: to };
     if (isJournal) {
-      const name = await readableNode(call, source, args.node);
+      const name = await readableNode(call, args.node);
       const answer = await journalAnswer(call, source, {
         ...period,
         node: name,
@@ -159,15 +159,11 @@ async function read(
     return readClusterLog(call, { ...query, node: place.node });
   }
   const readLog = source === 'ceph' ? readCephLog : readFirewallLog;
-  return { part: await readLog(call, { ...query, node: await readableNode(call, source, place.node) }), gaps: NO_GAPS };
+  return { part: await readLog(call, { ...query, node: await readableNode(call, place.node) }), gaps: NO_GAPS };
 }
 
-async function readableNode(call: Call, source: Source, wanted: string | undefined): Promise<string> {
-  if (wanted === undefined)
-    throw new ApiError('bad-argument', `Which node's ${source}?`, {
-      hint: phrase`Give node=${onlyWith('list_nodes', '; list_nodes shows the node names')}.`,
-    });
-  const name = requireOnlineNode(await readInventory(call), wanted);
+async function readableNode(call: Call, wanted: string | undefined): Promise<string> {
+  const name = requireOnlineNode(await readInventory(call), await resolveNodeName(call, wanted));
   await requireSyslog(call, name);
   return name;
 }
