@@ -43,7 +43,7 @@ test.each(TABLE)('$outage, via $entries', async ({ outage, entries, atOnce, culp
 
   demo.faults.clear();
   ahead += 10_500;
-  expect(await ask('get_guest_status', { vmid: 124 })).toMatch(/^ci-node \(VM 124\) on pve2: running/);
+  expect(await ask('get_guest_status', { vmid: 124 })).toMatch(/^ci-node \(VM 124\) on pve2 is running/);
   timers.mockImplementation(untimedClock.after);
   expect((await askEach(KINDS)).map(lacksIn)).toEqual(usual);
   await h.close();

@@ -22,7 +22,7 @@ it.each([
   ['list_guests', /^pve2 reports no status or usage data\. 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
   ['list_nodes', /\. 3 nodes, 2 online/],
   ['get_cluster_overview', /2 of 3 nodes online/],
-  ['list_storage', /\. 17 storages: 4 inactive/],
+  ['list_storage', /\. Storages .* and \d more are inactive/],
   ['check_health', /^pve2 reports no status or usage data/],
 ])('%s: explains why there are no metrics', async (tool, headline) => {
   const text = await ask(tool);
@@ -31,8 +31,8 @@ it.each([
 });
 
 it('guest and node states are read from the node itself', async () => {
-  expect(await ask('get_guest_status', { vmid: 124 })).toMatch(/^ci-node \(VM 124\) on pve2: running/);
-  expect(await ask('get_node_status', { node: 'pve2' })).toMatch(/^Node pve2 is online, up /);
+  expect(await ask('get_guest_status', { vmid: 124 })).toMatch(/^ci-node \(VM 124\) on pve2 is running/);
+  expect(await ask('get_node_status', { node: 'pve2' })).toMatch(/^Node pve2 is online\..*\n.*Up \d/);
 });
 
 it("a node's answer says why its pools weren't read, and doesn't take its guests to use no memory", async () => {

@@ -34,7 +34,7 @@ function leadsNowhere(line: string, [tool, args]: ToolCall, { text }: ToolOutcom
   const isForJournal = 'service' in args || 'grep' in args || /logged|journal|lines/.test(line);
   if (tool === 'get_incident_timeline')
     return isForJournal && /^(?:Hidden: the journal|Not checked: .*\bthe journal[,.])/m.test(text);
-  return tool.startsWith('list_') && /^0 visible /.test(text);
+  return tool.startsWith('list_') && /^(?:0|No|Found no) visible /.test(text);
 }
 
 /**

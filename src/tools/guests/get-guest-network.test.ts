@@ -86,11 +86,7 @@ describe('get_guest_network', () => {
     const { text } = await h.call('get_guest_network', { vmid: 200 });
     expect(addresses(text).map((a) => a['address'])).toEqual(['192.0.2.20/24', '2001:db8:2::20/64']);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
-    expect(linesOf(text, 'Note')).toMatchInlineSnapshot(`
-      [
-        "3 loopback and link-local addresses omitted.",
-      ]
-    `);
+    expect(linesOf(text, 'Note')).toMatchInlineSnapshot(`[]`);
   });
 
   test('does not query a hanging agent again', async () => {

@@ -46,7 +46,14 @@ export const getGuestNetwork = defineTool({
       next: isMultiGuest
         ? []
         : [
-            ...(lacksAddress ? [see('get_guest', `vmid=${target.vmid} checks its agent, bridges and firewall`)] : []),
+            ...(lacksAddress
+              ? [
+                  see(
+                    'get_guest',
+                    `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
+                  ),
+                ]
+              : []),
             ...sdnSteps(inventory, target.node, network.nics),
           ],
     };

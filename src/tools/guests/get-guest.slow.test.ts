@@ -58,7 +58,7 @@ describe('get_guest', () => {
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
     expect(await first(h, 107)).toMatch(/It can't start: .*Could not open: No such file or directory \(last attempt 2 d ago\)\./);
     expect(await first(h, 108)).toMatchInlineSnapshot(
-      `"büro-srv-ñ (VM 108) on pve1 is stopped; its disk move failed 1.2 d ago: received interrupt"`,
+      `"büro-srv-ñ (VM 108) on pve1 is stopped. Its disk move failed 1.2 d ago: received interrupt. Couldn't read storage pbs-offsite."`,
     );
     expect(await first(h, 108)).not.toContain("It can't start");
     const full = h.as('full');
@@ -82,9 +82,9 @@ describe('get_guest', () => {
     const guest = world.guests.get(100);
     const facts = guest?.detail.agent.kind === 'answers' ? guest.detail.agent.facts : undefined;
     const { text } = await older.call('get_guest', { name: 'web-01' });
-    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. Disk on an unavailable storage');
+    expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1 is running; critical: Disk on an unavailable storage (scsi1 is on nas-media, which is not reachable)"`,
+      `"web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage: scsi1 is on nas-media, which is not reachable. Couldn't read storage pbs-offsite."`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
       cpus: String(guest?.cpus),
@@ -144,7 +144,8 @@ describe('get_guest', () => {
     const { text, stats } = await h.call('get_guest', { vmid: 100, sections: ['agent'] });
     const { cpus } = worldOf(h.demo).guests.get(100) ?? {};
     expect(recordOf(text, 'guest')).toMatchObject({ clock_offset_from_api_node: '0 s', cpus_online: `${cpus} of ${cpus}` });
-    expect(stats.requests).toBeLessThanOrEqual(10);
+    // The running tasks are read too, to see that no backup is using the agent.
+    expect(stats.requests).toBeLessThanOrEqual(11);
   });
 
   test('sections=snapshots says whether snapshots and clones are possible', async () => {

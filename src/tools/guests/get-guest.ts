@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { deniedAsHidden, type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
+import { deniedAsHidden, mergeGaps, NO_GAPS, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
@@ -56,8 +56,11 @@ export const getGuest = defineTool({
     }
     const shown = guestSections(call, review, migration, more);
     const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
+    const hidden = deniedAsHidden(details).hidden.filter(({ privilege }) => privilege === 'VM.Config.Options');
+    const ofSettings = { ...NO_GAPS, hidden };
     return {
       ...lines,
+      headline: hidden.length === 0 ? lines.headline : `${lines.headline} This token can't read its settings.`,
       subject: {
         kind: 'guest',
         id: String(target.vmid),
@@ -70,13 +73,8 @@ export const getGuest = defineTool({
       inText: shortenedForText(shown, review, said),
       inExport: guestSections(call, review, migration, WHOLE_LISTS),
       gaps,
-      asked: hiddenBy('VM.Config.Options', details),
-      said: offlineGaps(inventory, new Set([target.node])),
-      // The sizes of its backups don't bear on how it is doing.
-      aside:
-        sections === undefined && review.details.backups?.best !== undefined
-          ? hiddenBy('Datastore.AllocateSpace', gaps)
-          : undefined,
+      asked: ofSettings,
+      said: mergeGaps(ofSettings, offlineGaps(inventory, new Set([target.node]))),
       notes: [
         ...notes,
         ...(migration === undefined ? [] : migrationNotes(migration)),
@@ -87,7 +85,3 @@ export const getGuest = defineTool({
     };
   },
 });
-
-function hiddenBy(privilege: string, gaps: Gaps): Gaps {
-  return { ...NO_GAPS, hidden: deniedAsHidden(gaps).hidden.filter((needs) => needs.privilege === privilege) };
-}

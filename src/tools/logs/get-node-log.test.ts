@@ -113,7 +113,7 @@ describe('get_node_log with Sys.Syslog', () => {
   });
 
   test('gives a hint for invalid arguments', async () => {
-    expect((await h.call('get_node_log')).text).toContain("Which node? Give node=.");
+    expect((await h.call('get_node_log')).text).toContain('Which node? Give node=.');
     expect((await h.call('get_node_log', { node: 'pvee1' })).text).toContain('Did you mean pve1?');
     expect((await h.call('get_node_log', { node: 'pve1', since: '1h', until: '2h' })).text).toContain(
       'since must be before until',

@@ -50,10 +50,15 @@ export function serviceRows(services: readonly Service[]) {
     .map((s) => ({ ...s, unit_state: s.unit }));
 }
 
-export function servicesText(services: readonly Service[]): string {
+export function serviceClauses(services: readonly Service[]): readonly string[] {
   const running = services.filter((one) => serviceVerdict(one) === 'running').length;
   const down = serviceRows(services).map(({ service }) => service);
-  return `it runs ${counted(running, 'service')}, ${down.length === 0 ? 'and none is stopped or has failed' : `but not ${inSentence(down, 'or', 4)}`}`;
+  const absent = services.filter((one) => serviceVerdict(one) === 'absent').map(({ service }) => service);
+  const ofDown = down.length === 0 ? 'and none is stopped or has failed' : `but not ${inSentence(down, 'or', 4)}`;
+  return [
+    `it runs ${counted(running, 'service')}, ${ofDown}`,
+    ...(absent.length === 0 ? [] : [`not installed: ${absent.join(', ')}`]),
+  ];
 }
 
 export function clockRecord(clock: NodeClock) {

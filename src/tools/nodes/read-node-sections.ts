@@ -23,8 +23,8 @@ import {
   clockRecord,
   packageRows,
   pressureRecord,
+  serviceClauses,
   serviceRows,
-  servicesText,
   subscriptionRecord,
   versionClauses,
   versionRecord,
@@ -101,7 +101,7 @@ export async function readNodeSections(call: Call, node: string, wanted: readonl
         (subscription.status === 'notfound' ? 'it has no subscription' : `its subscription is ${subscription.status}`),
       dns && (dns.servers.length === 0 ? 'it has no name server' : `it resolves names with ${inSentence(dns.servers)}`),
       // With the status, the checks judge these two.
-      !wants('status') && services && servicesText(services),
+      ...(wants('status') || services === undefined ? [] : serviceClauses(services)),
       !wants('status') &&
         clock?.ahead !== undefined &&
         fault === undefined &&

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
 import { openWorkers } from '../../../test/support/node-workers.ts';
-import { headlineOf, linesOf, sublineOf, tableOf } from '../../../test/support/read-answer.ts';
+import { headlineOf, linesOf, tableOf } from '../../../test/support/read-answer.ts';
 
 describe('list_storage_content', () => {
   let h: Harness;
@@ -70,13 +70,7 @@ describe('list_storage_content', () => {
         .sort(),
     );
     expect(text).toMatch(/^Not checked: .*backup size/m);
-    expect(headlineOf(text)).toMatchInlineSnapshot(`"44 volumes on nas-backup (shared)"`);
-  });
-
-  test('many backups without sizes take one row per guest in the text, under their retention', async () => {
-    const { text } = await h.call('list_storage_content', { storage: 'nas-backup' });
-    expect(tableOf(text)).toHaveLength(new Set(backupsIn('nas-backup', 'pve1').map(({ vmid }) => vmid)).size);
-    expect(sublineOf(text)).toContain('keep-last=3');
+    expect(headlineOf(text)).toMatchInlineSnapshot(`"Found 44 backups on nas-backup."`);
   });
 
   test('T5 backups on PBS are reported as hidden, and can be found by guest', async () => {
@@ -103,7 +97,7 @@ describe('list_storage_content', () => {
     expect(text).toContain('Hidden: ');
     expect([headlineOf(text), ...linesOf(text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "0 visible volumes on local-lvm; in 24 guest configurations: 17 disks of 11 guests, 848 GiB configured; 2 guests with snapshots: 101, 117",
+        "Going by 24 guest configurations, local-lvm holds 17 disks of 11 guests, 848 GiB configured. Guests with snapshots: 101, 117. pve3 is offline. This token can't see guest disks on local-lvm.",
         "Sizes are as configured, not the space in use. They don't include snapshots, replicas, unused or orphaned disks.",
       ]
     `);

@@ -157,7 +157,7 @@ describe('a VM that hangs', () => {
 
   test("get_guest doesn't open by calling it running", async () => {
     const { answer } = await askLive({ vms: [FROZEN] }, 'get_guest', { vmid: 100 });
-    expect(answer['summary']).toContain('n1: not responding');
+    expect(answer['summary']).toContain('n1 is not responding');
   });
 
   test('is found behind many VMs that are paused on purpose', async () => {

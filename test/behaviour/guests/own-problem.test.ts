@@ -2,6 +2,7 @@
 
 import { afterAll, expect, test } from 'vitest';
 import { openRecording } from '../../recorded/open-recording.ts';
+import { sublineOf, tableOf } from '../../support/read-answer.ts';
 
 const [mill, shed, garage] = [openRecording('mill'), openRecording('shed'), openRecording('garage')];
 afterAll(() => Promise.all([mill.close(), shed.close(), garage.close()]));
@@ -48,4 +49,10 @@ test.each([
 ])('%s needs a name only in a cluster', async (tool, args) => {
   expect((await linesOf(tool, args, garage))[0]).toBe((await linesOf(tool, { ...args, node: 'lab1' }, garage))[0]);
   expect((await linesOf(tool, args))[0]).toMatch(/^Error \(bad-argument\).*Give node/);
+});
+
+test('98 backups without sizes take one row per guest in the text, under their retention', async () => {
+  const { text } = await shed.call('list_storage_content', { storage: 'synology' });
+  expect(tableOf(text).map(({ backups }) => backups)).toEqual(Array(14).fill('7'));
+  expect(sublineOf(text)).toContain('keep-last=7');
 });

@@ -34,7 +34,7 @@ test('a snapshot is not stuck while its task is running', async () => {
   const upid = 'UPID:pve1:00000001:00000001:6B0D6000:qmsnapshot:109:root@pam:';
   change(/\/cluster\/tasks$/, (rows) => [{ upid, node: 'pve1', type: 'qmsnapshot', id: '109', starttime: 0x6b0d6000 }, ...rows]);
   expect(await findings('G01', 'G13')).not.toContain('109 stuck-snapshot');
-  expect(await ask('list_snapshots', { vmid: 109 })).toContain('2 UNFINISHED');
+  expect(await ask('list_snapshots', { vmid: 109 })).toContain('2 unfinished');
 });
 
 test('a security group can drop traffic that the policy accepts', async () => {

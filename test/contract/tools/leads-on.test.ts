@@ -56,7 +56,7 @@ test("no step leads to a journal that the token or the caller can't read", async
 
 test("a service that isn't installed is named", async () => {
   const { text } = await auditor.call('get_node_status', { node: 'pve1', sections: ['services'] });
-  expect(linesOf(text, 'Note').join()).toContain('systemd-timesyncd');
+  expect(text).toMatch(/Not installed: .*systemd-timesyncd/);
 });
 
 test('a backup job shows how it makes its backups', async () => {
@@ -76,8 +76,8 @@ test("a storage is found by its server's whole address", async () => {
   expect(await storagesAt('10.20.0.2')).toEqual([]);
 });
 
-test("the call that get_guest_network offers has the bridges' ports and the firewall, also of a guest without faults", async () => {
-  for (const vmid of [101, 120]) {
+test("the call that get_guest_network offers for a guest that reports no address has the bridges' ports and the firewall", async () => {
+  for (const vmid of [101, 121]) {
     const [offered = ['', {}]] = callsIn(await auditor.call('get_guest_network', { vmid }));
     const { text } = await auditor.call(...offered);
     expect(recordOf(text, 'firewall')).toHaveProperty('state');
