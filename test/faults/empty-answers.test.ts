@@ -96,7 +96,7 @@ test("a quiet timeline doesn't vouch for an empty history", async () => {
   expect(await headline('get_incident_timeline', args)).not.toContain('history is empty');
   h.session.clearCache();
   serve(/rrddata/, (rows) => rows.map(({ time }) => ({ time })));
-  expect(await headline('get_incident_timeline', args)).toMatch(/^0 events.*history is empty/);
+  expect(await headline('get_incident_timeline', args)).toMatch(/^Nothing stands out.*history is empty/);
 });
 
 test.each([

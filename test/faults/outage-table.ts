@@ -75,7 +75,7 @@ export const TABLE: readonly Row[] = [
       [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked;/],
       [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
       // Any node has the history, but only pve2 has the tasks that could explain it.
-      [...HISTORY, /^pve2 is not responding\. Metrics for guest 124 \(ci-node\) on pve2/],
+      [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
       [...SHARED, /^\d+ .*volumes/],
     ],
@@ -87,7 +87,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...GUESTS, ALL_GUESTS],
       [...STATUS_1, /^web-01 \(VM 100\) on pve1: running/],
-      [...HISTORY, /^pve2 is not responding\. Metrics for guest 124/],
+      [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124/],
     ],
   },
   {
@@ -136,7 +136,7 @@ export const TABLE: readonly Row[] = [
     culprit: /pvedaemon on pve1 is not responding/,
     lines: [
       [...OVERVIEW, /: quorate, 2 of 3 nodes online/],
-      [...HISTORY, /^Metrics for guest 124/],
+      [...HISTORY, /^(?!pve).*\n.*Metrics for guest 124/],
     ],
   },
   {
@@ -185,7 +185,7 @@ export const TABLE: readonly Row[] = [
       [...NODES, /\. 3 nodes, 2 online/],
       [...GUESTS, /35 guests: state unknown/],
       [...OVERVIEW, /32 guests \(17 running\) and 3 templates/, /\b0 running/],
-      ['get_ha_status', {}, /^HA: /, /guest is unknown/],
+      ['get_ha_status', {}, /\d managed resources/, /guest is unknown/],
     ],
   },
   {

@@ -145,9 +145,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('a backup job whose storage is missing is reported as failing', () => {
-    expect(answer(role, 'list_backup_jobs')).toContain(
-      "usbdisk on pve1 can't be reached, so job usb-monthly will fail on that node.",
-    );
+    expect(answer(role, 'list_backup_jobs')).toContain("Job usb-monthly will fail: usbdisk on pve1 can't be reached.");
   });
 
   it('the first overview already reports the pool that has lost a disk', () => {
@@ -250,7 +248,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it('no answer claims that the cluster can lose a node', () => {
     for (const args of BASEMENT_QUESTIONS['check_capacity'] ?? [])
       expect(answer(role, 'check_capacity', args).split('\n')[0]).toContain(
-        args['node'] === 'pve3' ? 'Node pve3 is offline; its load' : 'quorum is lost and no guest can start',
+        args['node'] === 'pve3' ? 'pve3 is offline' : 'quorum is lost and no guest can start',
       );
   });
 
@@ -333,7 +331,6 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
   `);
   expect(linesOf(answer('saver', 'check_backup_coverage'), 'Note')).toMatchInlineSnapshot(`
     [
-      "If this token can't see a backup's size and verification state, the backup is assumed to be usable.",
       "On shared storage, backups with no matching guest may belong to another cluster.",
     ]
   `);

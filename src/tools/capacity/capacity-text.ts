@@ -38,7 +38,7 @@ function placeName(s: Storage): string {
   return s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
 }
 
-/** Worst first. A storage that fills up is certain, while the loss of a node is only possible. */
+/** Worst first. A storage that fills up leads, unless the loss of one node would stop everything. */
 export function capacityNews(
   nodes: readonly NodeOutlook[],
   onNode: string | undefined,
@@ -47,7 +47,8 @@ export function capacityNews(
 ): readonly Sentence[] {
   const urgent = urgentAmong(forecasts).map((one) => storageSentence(one));
   const loss = nodeLossSentences(nodes, onNode, visible);
-  if (urgent.length > 0) return [...urgent, ...loss];
+  const isFragile = nodes.some(({ quorum, ceph }) => quorum === 'lost' || ceph?.isCertain === true);
+  if (urgent.length > 0) return isFragile ? [...loss, ...urgent] : [...urgent, ...loss];
   const [fullest] = fullestFirst(forecasts.filter(({ storage }) => storage.total !== undefined));
   const ofFullest = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
   return nodes.length === 1 && onNode === undefined ? [ofFullest, ...loss] : [...loss, ofFullest];

@@ -185,11 +185,11 @@ export const getMetrics = defineTool({
   },
 });
 
-/** The first observation, and a severe daily one if the first is mild. The headline counts the gaps already. */
+/** The first observation, after a severe daily one if it is mild. The headline counts the gaps already. */
 function leadsOf(all: readonly Circumstances[]): readonly Circumstances[] {
   const moved = all.filter(({ observation }) => !isGap(observation));
   const severe = moved.find(({ observation }) => observation.isSevere);
-  return moved.filter((one, at) => at === 0 || one === severe);
+  return [...new Set([severe, moved[0]])].filter((one) => one !== undefined);
 }
 
 /** Much trouble leaves no mark in the history, or one that no task explains. */

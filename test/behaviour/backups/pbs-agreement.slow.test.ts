@@ -1,14 +1,16 @@
 /** Troubles that the backup server itself shows as green. Every tool must tell the same of each. */
+
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import type { ServerDatastore, ServerGroup, ServerJob, ServerRole, ServerSnapshot, ServerWorld } from 'fake-proxmox/pbs/types.ts';
 import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert, describe, expect, test } from 'vitest';
+import { summaryOf } from '../../../src/answer/summary.ts';
 import { isoTime } from '../../../src/answer/units.ts';
 import { rowsOf } from '../../../src/api/lenient.ts';
 import { checkContext } from '../../../src/findings/check.ts';
 import { datastoreChecks } from '../../../src/health/backup-server/datastores.ts';
 import { readReports } from '../../../src/models/backup-server/read-reports.ts';
-import { headlineOf } from '../../../src/tools/backup-server/briefing-headline.ts';
+import { briefingLines } from '../../../src/tools/backup-server/briefing-headline.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { dataOf, WHOLE } from '../../recorded/pbs/answers.ts';
 import { openRecordedServer } from '../../recorded/pbs/replay.ts';
@@ -89,7 +91,7 @@ async function tell(change: (scene: Scene) => unknown, { role, state }: { role?:
 test('a server that is in order is green everywhere', async () => {
   const { alarms, group, guest, briefing } = await tell(({ store }) => Object.assign(store, { collectedFiles: 4 }));
   expect([alarms, group.state, guest?.['state']]).toEqual([[], 'ok', 'covered']);
-  expect(briefing.summary).toMatch(/^Backup server pbs: nothing found;/);
+  expect(briefing.summary).toMatch(/^No problems found on backup server pbs\./);
 });
 
 describe('a backup that is known or likely to be broken', () => {
@@ -411,11 +413,13 @@ describe('the headline of a briefing without findings', () => {
       ...report,
       groups: groups.slice(0, 5).map((verdict, index) => (index < 2 ? { ...verdict, snapshots: undefined } : verdict)),
     }));
-    expect(headlineOf({ ...read, reports }, [])).toMatch(/^2 of 5 backup groups were not read\./);
+    expect(briefingLines({ ...read, reports }, [], 0).headline).toMatch(/^2 of 5 backup groups were not read\./);
   });
 
   test('begins with a server that stopped partway, and keeps what it showed', () => {
     const unread = read.survey.identities.map((identity) => ({ ...identity, kind: 'timeout' as const, reason: 'it stopped' }));
-    expect(headlineOf({ ...read, unread }, [])).toMatch(/^Backup server pbs could not be read in full .* 1 datastore,/);
+    expect(summaryOf(briefingLines({ ...read, unread }, [], 0))).toMatch(
+      /^Backup server pbs could not be read in full .* 1 datastore,/,
+    );
   });
 });

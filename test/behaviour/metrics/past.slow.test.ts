@@ -14,7 +14,7 @@ import { readInventory } from '../../../src/pve/inventory/read-inventory.ts';
 import { DAY, HOUR, MINUTE } from '../../../src/util/time/durations.ts';
 import { repeated } from '../../support/digest.ts';
 import { openHarness } from '../../support/harness.ts';
-import { headlineOf, linesOf, recordOf, tableOf } from '../../support/read-answer.ts';
+import { headlineOf, linesOf, openingOf, recordOf, tableOf } from '../../support/read-answer.ts';
 
 const MIB = 2 ** 20;
 const STALL = { iowait: 0.46, pressureiosome: 78 };
@@ -86,7 +86,7 @@ describe('get_metrics', () => {
     expect(await stepAt(3 * DAY)).toMatchInlineSnapshot(`
       {
         "guests_then": "none of the 4 guests compared",
-        "headline": "Metrics for node pve1 over the past 8.5 d: 69 samples at 3 h intervals, no gaps; at 2026-11-27T18:00Z, CPU rose from 9% to 30%; the node last booted within 3 h of that; none of the 4 guests compared rose with it",
+        "headline": "At 2026-11-27T18:00Z, CPU rose from 9% to 30%. The node last booted within 3 h of that. None of the 4 guests compared rose with it.",
         "tasks_then": "startall by root@pam (within 3 h of that); vzstart 401 by root@pam (within 3 h of that); qmstart 303 by root@pam (within 3 h of that)",
         "time": "2026-11-27T18:00Z, 3 d ago",
         "what": "CPU rose from 9% to 30%; the node last booted within 3 h of that",
@@ -131,7 +131,7 @@ describe('get_metrics', () => {
 
   test('the headline names the backup behind a nightly peak', async () => {
     const h = await open({ release: '8.4', history: { pve1: daily(16 * HOUR, HOUR, STALL) } });
-    expect(headlineOf((await h.call('get_metrics', { node: 'pve1' })).text)).toMatch(/daily.*vzdump[^;]*$/);
+    expect(openingOf((await h.call('get_metrics', { node: 'pve1' })).text)).toMatch(/daily.*vzdump[^.]*\. CPU averaged/);
   });
 
   test.each([
@@ -169,11 +169,13 @@ describe('get_metrics', () => {
   test('the headline keeps a severe daily peak beside a mild one-off', async () => {
     const pve1: History = (ago) => daily(4 * HOUR, HOUR, STALL)(ago) ?? once(20 * HOUR, HOUR, { netin: 60 * MIB })(ago);
     const { text } = await (await open({ history: { pve1 } })).call('get_metrics', { node: 'pve1', timeframe: 'week' });
-    expect(headlineOf(text)).toMatch(/2026-11-29T21:00Z.* 46%/);
+    expect(openingOf(text)).toMatch(/ 46%.*2026-11-29T21:00Z/);
   });
 
   test('without a subject, it leads to the timeline', async () => {
-    expect((await (await open({})).call('get_metrics', {})).text).toContain('get_incident_timeline');
+    const h = await openHarness({ guests: 1 });
+    onTestFinished(() => h.close());
+    expect((await h.call('get_metrics', {})).text).toContain('get_incident_timeline');
   });
 
   test('finds the guest behind a low rhythm of minutes, though the week shows a daily one', async () => {

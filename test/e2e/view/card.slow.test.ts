@@ -43,7 +43,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     ['check_health', {}, /^pve3 is offline/],
     ['check_backup_coverage', {}, /^14 of 32 guests have a fresh backup/],
     ['get_guest', WEB, /^web-01 is running/],
-    ['get_incident_timeline', { since: '7d' }, /^\d+ incidents/],
+    ['get_incident_timeline', { since: '7d' }, /\. \d+ incidents in all\.$/],
     ['get_metrics', { ...WEB, node: null }, /^web-01 used/],
   ])('draws %s %j from the result alone, without links', async (name, args, title) => {
     const { card, calls } = await show(name, args);
@@ -73,7 +73,8 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     [{ state: 'no-job' }, 8],
   ])('has the headline and the guests of check_backup_coverage %j', async (args, guests) => {
     const { card, headline } = await show('check_backup_coverage', args);
-    expect(await titleOf(card)).toBe(headline);
+    // The title goes on with the second line.
+    expect((await titleOf(card))?.slice(0, headline.length)).toBe(headline);
     expect(await card.locator('.ro').count()).toBe(guests);
   });
 
