@@ -64,7 +64,7 @@ const DAMAGE_CODES = ['PG_DAMAGED', 'OBJECT_UNFOUND', 'OSD_SCRUB_ERRORS'];
 
 /** What Ceph says of copies that are bad or can't be found, even if muted. It doesn't say which OSDs have the good ones. */
 export function damageIn({ status }: CephMap): string | undefined {
-  const group = status.groupStates.find(({ state }) => /inconsistent|unfound|incomplete|down/.test(state));
+  const group = status.groupStates.find(({ state }) => /inconsistent|unfound|incomplete|down|stale|unknown/.test(state));
   if (group !== undefined) return `${counted(group.count, 'PG')} ${group.state}`;
   return status.checks.find(({ check }) => DAMAGE_CODES.includes(check))?.summary;
 }

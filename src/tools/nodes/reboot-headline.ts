@@ -57,7 +57,7 @@ function dangersOf(plan: Plan): readonly string[] {
   const parts: string[] = [];
   if (quorum === 'lost') parts.push(describeQuorumLoss(fenced));
   if (ceph?.isCertain === true) parts.push(describeStall(ceph));
-  if (cephDamage !== undefined) parts.push('Ceph has damaged or missing data, and may need the copies on this node');
+  if (cephDamage !== undefined) parts.push('Ceph has damaged or unavailable data, and may need the copies on this node');
   if (stalled.length > 0) parts.push(`${describeLostStorages(lostStorages)}, stalling ${vmidsOf(stalled)} on other nodes`);
   if (stuck.length > 0) parts.push(`HA can't ${policy === 'migrate' ? 'move' : 'restart'} ${vmidsOf(stuck)} safely${until}`);
   if (stayingOff.length > 0) parts.push(`${vmidsOf(stayingOff)} won't come back`);
