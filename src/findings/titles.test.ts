@@ -21,7 +21,7 @@ test.each([
   [[on('a')], check.what],
   [[on('a', slow), on('b', slow)], 'Fan slow'],
   [[on('a', slow), on('b', loud)], 'Fan slow; Fan loud'],
-  [[on('a', slow), on('b', loud), on('c', stopped)], check.what],
+  [[on('a', slow), on('b', loud), on('c', stopped), on('d')], 'Fan slow; Fan loud; Fan stopped; and 1 more'],
 ])('a row has a title that holds for all its findings (%#)', (all, title) => {
   expect(whatHappenedTo(all)).toBe(title);
 });

@@ -9,6 +9,7 @@ import { titleOf } from './finding.ts';
 type Titled = Pick<Found, 'check' | 'finding'>;
 
 const MAX_NAMED = 2;
+const MAX_TITLES = 3;
 
 /** The verdict without alarms, if a gap is news. */
 export const NONE_SEEN = 'No problems found in what could be checked.';
@@ -20,7 +21,8 @@ export function whatHappened({ check, finding }: Titled): string {
 /** The title of a row of one check's findings. */
 export function whatHappenedTo(all: readonly Titled[]): string {
   const titles = unique(all.map(whatHappened));
-  return (titles.length > MAX_NAMED ? unique(all.map(({ check }) => check.what)) : titles).join('; ');
+  const more = titles.length > MAX_TITLES ? [`and ${titles.length - MAX_TITLES} more`] : [];
+  return [...titles.slice(0, MAX_TITLES), ...more].join('; ');
 }
 
 /** A finding as a sentence, if it has one. The check's would say less than a finding's own title. */
