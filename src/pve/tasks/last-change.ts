@@ -289,9 +289,12 @@ export function describeLastChange(change: LastChange, guest: Guest, now: number
   if (by !== undefined) {
     if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(by)}, and didn't start again`;
     const done = `it was ${event} ${ago(time)} by ${actorText(by)}`;
+    const isHaAlone = by.kind === 'HA' && by.user === undefined;
+    if (isHaAlone && event === 'migrated')
+      return `${done} with no request on record, as happens for failback, a rule or maintenance`;
     if (earlierStop !== undefined) return `${done}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
     if (earlierStart === undefined) return done;
-    const isHaRestart = by.kind === 'HA' && by.user === undefined && !isExplained;
+    const isHaRestart = isHaAlone && !isExplained;
     return `${done}, after it had gone down without a task${isHaRestart ? ' (HA restarts a guest even after a shutdown from inside)' : ''}`;
   }
   if (event === 'started') {
