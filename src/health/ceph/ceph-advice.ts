@@ -46,7 +46,7 @@ export function holdsUpRecovery(flag: string, { groupStates, checks }: CephStatu
 export const UNSET_FLAG = 'unset the flag once the work that it was set for is done';
 
 export function flagAdvice(flag: string, flags: readonly string[], status: CephStatus): CodeAdvice {
-  const advice = { remark: UNSET_FLAG, ...unsetting(flag, flags, status) };
+  const advice = { remark: `${UNSET_FLAG}, with ceph osd unset`, ...unsetting(flag, flags, status) };
   if (isHalting(flag)) return { ...advice, happened: "A flag stops Ceph's I/O", why: 'guests on Ceph hang', hindersIo: true };
   if (!holdsUpRecovery(flag, status)) return { ...advice, happened: 'Ceph has flags set' };
   return {

@@ -67,6 +67,7 @@ test.each(['get_ceph_status', 'list_ceph_osds'])('%s says that an OSD that is ou
 test('only the flag that holds up a recovery is blamed, and it shares a problem with the OSD that is out', async () => {
   expect((await askCeph(STALLED, 'get_ceph_status')).answer['summary']).toMatch(/^Flags hold up Ceph's recovery \(nobackfill\)/);
   const { findings } = await askCeph(STALLED, 'check_health', { area: 'ceph' });
+  expect(findingsOf('E03', { ceph: { ...ceph(), flags: ['noup'] } })[0]?.remark).toContain('ceph osd unset');
   expect(findings.find(({ id }) => id === 'PVE-E08')).toMatchObject({ related: ['PVE-E03'] });
 });
 
@@ -87,4 +88,12 @@ test('a dead OSD is named before the lack of space that follows from it', async 
     osds: { 1: { status: 'down', in: 0 } },
   };
   expect((await askCeph(cluster, 'get_ceph_status')).answer['summary']).toMatch(/^osd\.1 on n1 is down and out\./);
+});
+
+test.each([
+  ['RECENT_CRASH', [], 'ceph crash archive'],
+  ['PG_DAMAGED', ['pg 1.1f is active+clean+inconsistent, acting [5,3,0]'], 'ceph pg repair'],
+  ['POOL_APP_NOT_ENABLED', [], 'ceph osd pool application enable'],
+])('the sentence that is mailed for %s names the command that ends it', (code, details, command) => {
+  expect(found(code, details)?.remark).toContain(command);
 });

@@ -53,7 +53,7 @@ const DAMAGED: CodeAdvice = {
   happened: 'Ceph has found damaged data',
   why: 'usually one copy is bad, often on a failing disk, and nothing is lost while the others are good',
   remark:
-    "find the OSD with the bad copy and check its disk, then repair the PG if another copy is good; until then, don't restart or remove its other OSDs",
+    "find the OSD with the bad copy and check its disk, then repair the PG with ceph pg repair if another copy is good; until then, don't restart or remove its other OSDs",
 };
 
 const UNREPAIRABLE: CodeAdvice = {
@@ -73,7 +73,8 @@ export const OSD_DOWN = {
 export const OSD_OUT = {
   why: "Ceph moves their data to the other OSDs, and doesn't use their space",
   command: 'ceph osd df tree',
-  remark: "mark the OSD in again if its disk is sound; if it is to go, don't stop or wipe it until Ceph calls it safe to destroy",
+  remark:
+    "mark the OSD in again if its disk is sound; if it is to go, don't stop or wipe it until ceph osd safe-to-destroy agrees",
 };
 
 export const MON_DOWN = {
@@ -160,7 +161,7 @@ const CRASH: CodeAdvice = {
   happened: 'Ceph has recorded a crash',
   why: 'the warning stays for two weeks, even if the daemon runs again; by itself, it puts no data at risk',
   command: 'ceph crash ls-new',
-  remark: 'read the crash report and make sure that the daemon runs again, then archive the crash, which ends the warning',
+  remark: 'read the crash report and make sure that the daemon runs again, then end the warning with ceph crash archive',
   change: {
     steps: ['ceph crash archive-all'],
     risk: "This marks all new crashes as seen, and keeps their reports. It doesn't fix their cause, so read them first",
@@ -187,7 +188,7 @@ const PG_COUNT: CodeAdvice = {
 const NO_APPLICATION: CodeAdvice = {
   happened: 'A Ceph pool has no application set',
   why: 'only a label is missing; no data is at risk',
-  remark: "enable the application that uses the pool, which is rbd for guests' disks",
+  remark: "label the pool with ceph osd pool application enable, as rbd if it holds guests' disks",
   sparesGuests: true,
 };
 

@@ -104,18 +104,22 @@ function adviceOf(map: CephInUse, check: CephCheck, lines?: readonly string[]): 
 /** The call that shows what Ceph's own words leave out. */
 export function stepFor(map: CephInUse, check: CephCheck): Words | undefined {
   if (OF_FILE_SYSTEMS.test(check.check)) return whatWasLogged(map, 'mds');
-  const [monitor] = check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check) : [];
-  const skewed = monitor && hostOf(map, monitor);
-  if (skewed !== undefined) return see('get_node_status', `node=${skewed} shows whether its time service runs.`);
-  // The primary logs a scrub error, whichever OSD has the bad copy.
-  const lines = check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details;
-  const group = groupsIn(lines).find(({ state }) => state.includes('inconsistent'));
-  const node = hostOf(map, { kind: 'osd', name: group?.primary ?? '' });
+  const [skewed] = skewedNodes(map, check);
+  if (skewed !== undefined) return see('get_node_status', `node=${skewed} shows its clock and time service.`);
+  const [node] = scrubbingNodes(map, check.check === 'OSD_SCRUB_ERRORS' ? damagedGroups(map) : check.details);
   if (node === undefined) return undefined;
-  return withJournal(
-    node,
-    see('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`),
-  );
+  const step = see('get_incident_timeline', `node=${node} grep=shard since=7d shows the bad copy: shard N is on osd.N.`);
+  return withJournal(node, step);
+}
+
+export function skewedNodes(map: CephInUse, check: CephCheck): readonly string[] {
+  return check.check === 'MON_CLOCK_SKEW' ? daemonsIn(check).flatMap((monitor) => hostOf(map, monitor) ?? []) : [];
+}
+
+/** The primary of an inconsistent PG logs the scrub error, whichever OSD has the bad copy. */
+export function scrubbingNodes(map: CephInUse, lines = damagedGroups(map)): readonly string[] {
+  const inconsistent = groupsIn(lines).filter(({ state }) => state.includes('inconsistent'));
+  return inconsistent.flatMap(({ primary = '' }) => hostOf(map, { kind: 'osd', name: primary }) ?? []);
 }
 
 /** All that Ceph says about its old keys is one problem, with one fix. */

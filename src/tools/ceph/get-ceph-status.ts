@@ -12,7 +12,7 @@ import {
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
-import { stepFor } from '../../health/ceph/ceph-health.ts';
+import { scrubbingNodes, skewedNodes, stepFor } from '../../health/ceph/ceph-health.ts';
 import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
@@ -34,9 +34,10 @@ import { readCephMap } from '../../pve/ceph/read-ceph-map.ts';
 import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephCheck, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
 import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { idleTimeService, readServices } from '../../pve/inventory/read-services.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
 import { keepSilence } from '../../pve/needs/ceph-storages.ts';
-import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
+import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
@@ -152,12 +153,14 @@ export const getCephStatus = defineTool({
       crush: read('crush', readCephCrush),
     });
     const { map, daemons, fileSystems, rules, config, crush } = parts;
-    const known = map ?? (data && { status: data });
+    const known = data && { status: data, ...map, nodes: inventory.nodes };
     const dead = known === undefined ? [] : deadDaemons(known, inventory);
     const problems = known === undefined ? [] : problemsOf(known, flags.data);
-    const [users, errors] = await Promise.all([
+    const [users, errors, badCopies, clock] = await Promise.all([
       map === undefined ? NOT_ASKED : readPoolUsers(call, inventory, map),
       readLastErrors(call, dead),
+      readLinesAbout(call, known === undefined ? [] : scrubbingNodes(known), { names: ['shard'] }),
+      known === undefined ? NOT_ASKED : readClockNotes(call, known),
     ]);
     const pools = map && poolRows(map, users.data);
     return {
@@ -178,14 +181,25 @@ export const getCephStatus = defineTool({
         settings: config?.data.settings,
         config: config?.data.file,
         crush,
-        journal: pickedText(errors.data, call.now()),
+        journal: pickedText([...errors.data, ...badCopies.data], call.now()),
       },
-      gaps: mergeGaps(status, flags, versions, gaps, users, errors, ...(config === undefined ? [] : [config])),
-      notes: [...(status.data?.notes ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map)],
-      next: known === undefined ? [] : nextSteps({ ...known, nodes: inventory.nodes }, dead),
+      gaps: mergeGaps(status, flags, versions, gaps, users, errors, badCopies, clock, ...(config === undefined ? [] : [config])),
+      aside: mergeGaps(badCopies, clock),
+      notes: [...(status.data?.notes ?? []), ...(clock.data ?? []), ...mixedVersions(versions.data ?? []), ...roomNotes(map)],
+      next: known === undefined ? [] : nextSteps(known, dead),
     };
   },
 });
+
+/** Ceph says whose clock is off, but not why. */
+async function readClockNotes(call: Call, map: CephInUse): Promise<Reading<readonly string[] | undefined>> {
+  const [node] = map.status.checks.flatMap((check) => skewedNodes(map, check));
+  if (node === undefined) return NOT_ASKED;
+  return attempt({ node }, async () => {
+    const idle = idleTimeService(await readServices(call, node));
+    return idle === undefined ? [] : [`The time service ${idle.service} isn't running on ${node}.`];
+  });
+}
 
 async function silentAnswer(call: Call, { message, monitors }: CephSilent, inventory: Inventory) {
   const daemons = monitors.map(({ kind, name, host = name }) => ({ kind, name, node: host }));
