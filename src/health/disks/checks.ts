@@ -158,7 +158,7 @@ export const diskChecks: readonly Check[] = [
     what: 'Volume group has lost a disk',
     why: "volumes that lie on the missing disk can't be read, and mirrored ones have no redundancy",
     remark:
-      'reconnect the missing disk and activate its volumes; only if it is dead, replace it, rebuild or restore those volumes, and then remove it from the group, which gives up its data for good',
+      'reconnect the missing disk, take it back with vgextend --restoremissing if LVM still calls it missing, and activate its volumes; only if it is dead, replace it, rebuild or restore those volumes, and then remove it from the group, which gives up its data for good',
     command: 'ssh <node> lvs -a -o +devices <name>',
     needs: ['volumeGroups'],
     uses: ['storageMap'],

@@ -1,6 +1,7 @@
 /** The states that a ZFS pool's findings can be in. Each advice begins with the harmless step, and ends with the one that clears it. */
 
 import type { Change, StateAdvice } from '../../findings/finding.ts';
+import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
 import { stoppedPoolAdvice, withBootStep } from '../../findings/zfs-advice.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
 import { expansionOf, isExpendable, judgePool, scrubFoundDamage } from './zfs-health.ts';
@@ -25,7 +26,7 @@ const MISSING = `${BACKUPS}, then reconnect the missing disk and bring it back w
 
 const EXPENDABLE: StateAdvice = {
   why: 'the pool keeps its data without this log, cache or spare device, but may be slower or less protected',
-  remark: `check that device and its cable, bring it online and ${CLEAR}; if it is dead, replace it or remove it from the pool`,
+  remark: `check that device and its cable, bring it online and ${CLEAR}; if it is dead, replace it or remove it from the pool; see to a missing log device before you reboot, or the pool may not be imported`,
 };
 
 /** By the state of a disk that holds data. With several, the first row that fits decides. */
@@ -88,31 +89,34 @@ export const FAILED_READS = {
 const DAMAGED: StateAdvice = {
   happened: "ZFS pool has data that it can't repair",
   why: 'a scrub found no good copy of some data in the listed files or guest disks',
-  remark: `check the disks, cables and memory, and save what is newer than your backup; restore only the listed files or guest disks, then delete the damaged ones and their snapshots; scrub twice, and ${CLEAR}`,
+  remark: `check the disks, cables and memory, and save what is newer than your backup; restore to a new VMID or folder, and take only the listed files or guest disks from there; once that works, delete the damaged ones and their snapshots; scrub twice, and ${CLEAR}`,
 };
 
 export function dataErrorAdvice(pool: ZfsPool): StateAdvice {
-  // A disk that is out may hold the good copy.
-  const isDiskOut = judgePool(pool).faults.some(
-    (device) => !isExpendable(pool, device) && device.state !== 'ONLINE' && device.state !== 'DEGRADED',
-  );
-  return scrubFoundDamage(pool) && !isDiskOut ? DAMAGED : FAILED_READS;
+  return scrubFoundDamage(pool) && !lacksDisk(pool) ? DAMAGED : FAILED_READS;
+}
+
+/** A disk that is out may hold the good copy of what can't be read. */
+function lacksDisk(pool: ZfsPool): boolean {
+  return judgePool(pool).faults.some((one) => !isExpendable(pool, one) && one.state !== 'ONLINE' && one.state !== 'DEGRADED');
 }
 
 /** What to do first about a pool's faults. Empty if it has none. */
 export function poolAdvice(pool: ZfsPool): StateAdvice {
   const { badState, dataErrors, faults } = judgePool(pool);
-  if (dataErrors !== undefined) return dataErrorAdvice(pool);
+  if (dataErrors !== undefined && !lacksDisk(pool)) return dataErrorAdvice(pool);
   if (badState !== undefined) return unhealthyPoolAdvice(pool);
   return faults[0] === undefined ? {} : deviceAdvice(pool, faults[0]);
 }
 
+export const MAKE_ROOM = `${FREE_ZFS_SPACE}; or enlarge the pool with larger disks, one at a time, or a whole mirror or RAIDZ group, as a single added disk has no redundancy`;
+
 /** For a pool that is filling up. An expansion adds its space only when it has finished. */
 export function fullPoolAdvice(pool: ZfsPool): StateAdvice {
   const remarks = {
-    running: 'its expansion adds space only when it has finished; until then, delete snapshots and disks that you no longer need',
+    running: `its expansion adds space only when it has finished; until then, ${FREE_ZFS_SPACE}`,
     paused: "its expansion adds no space until the resilver has finished or the disks' errors are cleared, so see to those first",
   };
   const expansion = expansionOf(pool);
-  return expansion === undefined ? {} : { remark: remarks[expansion] };
+  return { remark: expansion === undefined ? withBootStep(MAKE_ROOM, pool.name) : remarks[expansion] };
 }

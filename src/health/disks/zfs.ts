@@ -1,6 +1,5 @@
 import { formatDuration } from '../../answer/units.ts';
 import { type Finding, type FindingTarget, onPart, type StateAdvice } from '../../findings/finding.ts';
-import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
 import { hasStopped, withBootStep } from '../../findings/zfs-advice.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
@@ -17,6 +16,7 @@ import {
   deviceAdvice,
   FAILED_READS,
   fullPoolAdvice,
+  MAKE_ROOM,
   unhealthyPoolAdvice,
 } from './zfs-states.ts';
 
@@ -59,7 +59,7 @@ export const zfsChecks: readonly Check[] = [
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
-    remark: `${FREE_ZFS_SPACE}; or enlarge the pool with larger disks or a whole mirror or RAIDZ group, as a single added disk has no redundancy`,
+    remark: MAKE_ROOM,
     command: 'ssh <node> zfs list -o space -r <name>',
     needs: ['zfsPools'],
     uses: ['storageOutlooks'],

@@ -18,7 +18,7 @@ const BY_ERROR: readonly (readonly [wording: RegExp, remark: string])[] = [
     /no common base|volume .* already exists/i,
     "make sure that the guest's disks on the source are the current ones, and back it up; only then remove the named volumes from the target, which leaves it without a replica until a full copy has finished",
   ],
-  [NO_SPACE, `the target node has too little room, so ${FREE_ZFS_SPACE}`],
+  [/out of space|space quota exceeded/i, `the target node has too little room, so ${FREE_ZFS_SPACE}`],
   [
     /host key|permission denied \(publickey/i,
     "make sure that root can log in from the source to the target by SSH; pvecm updatecerts on both nodes restores the cluster's keys",

@@ -125,7 +125,8 @@ export const replicationChecks: readonly Check[] = [
     needsOwnAdvice: true,
     what: 'Replication source or target node not online',
     why: 'nothing is copied until it is back',
-    remark: 'bring the node back, or replicate to another if it is gone for good',
+    remark:
+      'bring the node back; if a target is gone for good, replicate to another, and drop the old job with pvesr delete --force, which deletes no data',
     command: 'pvecm nodes',
     needs: ['replication', 'nodes'],
     reads: [],

@@ -26,8 +26,6 @@ export interface ReplicationState {
   readonly duration: number | undefined;
   readonly failCount: number;
   readonly error: string | undefined;
-  /** The remedy that Proxmox VE appends to some errors. */
-  readonly advice?: string | undefined;
   readonly running: boolean;
 }
 
@@ -145,7 +143,8 @@ export function parseReplicationJobs(data: unknown): readonly ReplicationJob[] {
 export function parseReplicationRow(row: Raw): readonly { readonly job: ReplicationJob; readonly state: ReplicationState }[] {
   const job = jobOf(row);
   if (job === undefined) return [];
-  const [error, advice] = textOf(row['error'])?.split(/\n(?=Please )/) ?? [];
+  // Proxmox VE appends the advice to delete the replica, without asking which copy is the good one.
+  const [error] = textOf(row['error'])?.split(/\n(?=Please )/) ?? [];
   return [
     {
       job,
@@ -156,7 +155,6 @@ export function parseReplicationRow(row: Raw): readonly { readonly job: Replicat
         duration: numberOf(row['duration']),
         failCount: intOf(row['fail_count']) ?? 0,
         error: error && shortenError(lineOf(error, Number.POSITIVE_INFINITY), MAX_STATUS_CHARS),
-        advice: advice && lineOf(advice),
         running: row['pid'] !== undefined && row['pid'] !== null,
       },
     },

@@ -4,13 +4,14 @@ import { formatDuration, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
-import { hasLostSource, lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
+import { failureAdvice, hasLostSource, lacksRoomOnSource, lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import { neverSynced, type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { failsVaguely, readReplicationLogs } from '../../pve/ha/read-replication-logs.ts';
 import { REPLICATION_STATUSES, replicationStatus, runningFor } from '../../pve/ha/replication-status.ts';
 import { guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { asSentence } from '../common/first-line.ts';
@@ -100,6 +101,7 @@ export const listReplication = defineTool({
       said: rows.length > 0 && rows.every((row) => hasLostSource(row, inventory.nodes)) ? reading : undefined,
       next: fault === undefined ? nextForJobs(rows, args.job !== undefined) : findingSteps(fault, 'list_replication'),
       notes: [
+        ...adviceNotes(rows),
         ...lostSourceNotes(rows, inventory.nodes),
         ...(log?.lines.length === 0 ? ['The source node has no log for this job.'] : []),
         ...(never.length === 0 ? [] : [`No replica has been created yet for ${never.join(', ')}.`]),
@@ -162,6 +164,14 @@ export function nextForJobs(rows: readonly JobState[], showsLog: boolean): reado
   return failing === undefined ? [toTimeline] : [see('check_health', `check=R01 node=${source} says what to do.`), toTimeline];
 }
 
+/** The cure for a full source depends on its storage, whose finding has it. */
+function adviceNotes(rows: readonly (JobRow & { readonly why: string | undefined })[]): readonly string[] {
+  const failing = rows.filter(({ state, error }) => state === 'failing' && !lacksRoomOnSource(error));
+  return [...groupBy(failing, (row) => failureAdvice(row, row.why ?? row.error).remark)].flatMap(([remark, same]) =>
+    remark === undefined ? [] : `For ${shortList(same.map(({ job }) => job))}, ${remark}.`,
+  );
+}
+
 /** A job that is behind needs its guest's ZFS storages at both ends. */
 function operationsOf({ state, vmid, target, error }: JobRow, { guests }: Inventory): readonly Operation[] {
   const guest = guests.find((one) => one.vmid === vmid);
@@ -184,7 +194,7 @@ function toRow({ job, state, interval }: Replication, inventory: Inventory, now:
     took: state?.duration,
     running_for: runningFor({ state }, now),
     failures: state === undefined || state.failCount === 0 ? undefined : state.failCount,
-    error: state?.error && [state.error, state.advice].filter(Boolean).join('. '),
+    error: state?.error,
     next: job.disabled ? undefined : state?.nextSync,
   };
 }

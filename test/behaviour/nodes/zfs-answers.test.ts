@@ -74,3 +74,24 @@ test.each([
     expect(/ssh n2 zfs list -t snapshot.*stays off.*man pvesr/s.test(text), text).toBe(offline);
   }
 });
+
+test("Proxmox's advice to delete a replica isn't passed on without the backup before it", async () => {
+  const error = 'No common base snapshot on volume(s) tank:vm-100-disk-0\nPlease delete and re-create the job';
+  const { text } = await askSmall(replicated({ fail_count: 2, error }), 'list_replication');
+  expect(text).toMatch(/back it up; only then remove/);
+  expect(text).not.toContain('re-create');
+});
+
+test('a degraded boot pool with data errors gets the steps for its disk first', async () => {
+  const mirror = vdev('mirror-0', {}, vdev('a', { state: 'REMOVED' }), vdev('b'));
+  const { text } = await askSmall(
+    {},
+    'list_node_disks',
+    { node: 'n1', sections: ['zfs'] },
+    {
+      '/nodes/n1/disks/zfs': [{ name: 'rpool', health: 'DEGRADED' }],
+      '/nodes/n1/disks/zfs/rpool': zfsPool([mirror], { state: 'DEGRADED', errors: '2 data errors' }).detail,
+    },
+  );
+  expect(text).toMatch(/zpool online.*proxmox-boot-tool/);
+});

@@ -22,6 +22,8 @@ test('a node that also lacks the disk still needs a rule', () => {
 
 test.each([
   ['G29', /mounted.*restore to a new VMID/],
+  ['D13', /reconnect.*restoremissing.*only if it is dead/],
+  ['S06', /^extend.*no longer need/],
   ['G41', /storage before you reset/],
   ['V03', /quorum.*reboot/],
   ['Q10', /remove one.* only if/],

@@ -153,3 +153,29 @@ test.each([
   const found = findingsOf('R04', { replication: { jobs: [replication('100-0')], clockOffset: 0 }, nodes });
   expect(found.some(({ remark }) => /stays off.*man pvesr/.test(remark))).toBe(isOffered);
 });
+
+test("a full file system on the source isn't blamed on the target's pool", () => {
+  const error = "unable to write '/var/lib/pve-manager/pve-replication-state.json.tmp.7' - No space left on device";
+  const jobs = [replication('100-0', {}, { failCount: 2, error })];
+  expect(findingsOf('R01', { replication: { jobs, clockOffset: 0 } })[0].remark).toContain('which of the two nodes');
+});
+
+test('the job of a target that is gone for good has to be removed', () => {
+  const nodes = [node('n1'), node('n2', { status: 'offline' })];
+  const [{ remark }] = findingsOf('R04', { replication: { jobs: [replication('100-0')], clockOffset: 0 }, nodes });
+  expect(remark).toMatch(/^bring the node back.*gone for good.*pvesr delete/);
+});
+
+test("a restore of damaged data doesn't overwrite the guest's sound disks", () => {
+  expect(findingsOf('D09', pool(zfsPool([mirror()], CONFIRMED)))[0].remark).toMatch(/new VMID.*once that works, delete/);
+});
+
+test('a missing log device is dealt with before the next boot', () => {
+  const given = zfsPool([mirror()], DEGRADED, { logs: [vdev('c', { state: 'UNAVAIL' })] });
+  expect(findingsOf('D03', pool(given))[0].remark).toContain('before you reboot');
+});
+
+test.each(['rpool', 'tank'])('larger disks for %s', (name) => {
+  const [{ remark }] = findingsOf('D04', pool(undefined, { name, size: 100, alloc: 95 }));
+  expect(remark.includes('proxmox-boot-tool')).toBe(name === 'rpool');
+});
