@@ -26,15 +26,9 @@ export function setApart(text: string): string {
   return beginsLikeOurs(text) ? `"${text}"` : text;
 }
 
-const CURSOR = 'cursor="';
-
 /** @param rest what the next page holds: `12 more` */
 export function cursorLine(rest: string, cursor: string): string {
-  return `${LABELS.next}: ${rest} with ${CURSOR}${cursor}"`;
-}
-
-export function isCursorLine(line: string): boolean {
-  return line.startsWith(LABELS.next) && line.includes(CURSOR);
+  return `${LABELS.next}: ${rest} with cursor="${cursor}"`;
 }
 
 /** Whether the line is one of those that follow the sections. */

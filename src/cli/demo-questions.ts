@@ -1,4 +1,4 @@
-import type { Excerpt } from './demo-text.ts';
+import type { Excerpt } from './terminal-answer.ts';
 
 export interface Question {
   readonly ask: string;

@@ -5,11 +5,11 @@ import type { CallToolResult, Client } from '@modelcontextprotocol/client';
 import { VERSION } from '../server/version.ts';
 import { ownCommand } from '../util/words/own-command.ts';
 import { QUESTIONS } from './demo-questions.ts';
-import { answerForTerminal, callText } from './demo-text.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { linePrinter } from './print-line.ts';
 import { type Demo, startDemo } from './start-demo.ts';
 import { alignColumns, type Paint, paintFor, widthOf, wrapWords } from './terminal.ts';
+import { answerForTerminal, callText, paintLine } from './terminal-answer.ts';
 
 export interface DemoFlags {
   /** Show answers in full. */
@@ -100,7 +100,7 @@ async function walk(client: Client, flags: DemoFlags): Promise<number> {
     // What is missing from an answer is the point of a simulated outage.
     const isWhole = flags.full === true || flags.fault !== undefined || isError;
     for (const line of answerForTerminal(textOf(result), width, isWhole ? undefined : shown))
-      print((INDENT + (isError ? paint.bad(line) : line)).trimEnd());
+      print((INDENT + (isError ? paint.bad(line) : paintLine(line, paint))).trimEnd());
     if (isError) failed += 1;
   }
   return failed;

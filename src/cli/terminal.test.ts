@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { alignColumns, clip, hangingColumns, paintFor, widthOf, wrapWords } from './terminal.ts';
+import { alignColumns, hangingColumns, paintFor, widthOf, wrapWords } from './terminal.ts';
 
 describe('paintFor', () => {
   it('uses colour only on a terminal, and not with NO_COLOR', () => {
@@ -15,11 +15,6 @@ describe('layout', () => {
     expect([widthOf({}), widthOf({ columns: 3 }), widthOf({ columns: 200 })]).toEqual([100, 40, 200]);
   });
 
-  it('truncates by code point and adds an ellipsis', () => {
-    expect(clip('üüüü', 4)).toBe('üüüü');
-    expect(clip('😀😀😀😀', 3)).toBe('😀😀…');
-  });
-
   it('aligns all columns but the last', () => {
     expect(
       alignColumns([
@@ -27,7 +22,6 @@ describe('layout', () => {
         ['aaaa', 'b', ''],
       ]),
     ).toEqual(['a     bbb  c', 'aaaa  b']);
-    expect(alignColumns([['abcdef', 'x']], 4)).toEqual(['abc…  x']);
   });
 
   it('wraps at spaces, and never splits a long word', () => {

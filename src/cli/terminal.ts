@@ -30,22 +30,15 @@ export function widthOf(screen: Screen): number {
   return Math.max(MIN_COLUMNS, screen.columns ?? DEFAULT_COLUMNS);
 }
 
-/** Truncates the text to a width, with an ellipsis. Counts code points, which is close enough for a terminal. */
-export function clip(text: string, width: number): string {
-  const points = [...text];
-  return points.length <= width ? text : `${points.slice(0, Math.max(0, width - 1)).join('')}…`;
-}
-
 /** Aligns cells in columns, two spaces apart. The last column isn't padded. */
-export function alignColumns(rows: readonly (readonly string[])[], maxCell = Number.POSITIVE_INFINITY): readonly string[] {
+export function alignColumns(rows: readonly (readonly string[])[]): readonly string[] {
   const widths: number[] = [];
-  const cut = rows.map((row) => row.map((cell, i) => (i === row.length - 1 ? cell : clip(cell, maxCell))));
-  for (const row of cut) {
+  for (const row of rows) {
     row.forEach((cell, i) => {
       if (i < row.length - 1) widths[i] = Math.max(widths[i] ?? 0, [...cell].length);
     });
   }
-  return cut.map((row) =>
+  return rows.map((row) =>
     row
       .map((cell, i) => (i === row.length - 1 ? cell : cell + ' '.repeat(Math.max(0, (widths[i] ?? 0) - [...cell].length))))
       .join('  ')
@@ -53,11 +46,11 @@ export function alignColumns(rows: readonly (readonly string[])[], maxCell = Num
   );
 }
 
-/** Wraps words into lines of at most `width` characters. A longer word gets a line of its own. */
+/** Wraps words into lines of at most `width` characters. A longer word gets a line of its own. Leading spaces stay. */
 export function wrapWords(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let line = '';
-  for (const word of text.split(' ')) {
+  for (const word of text.split(/(?<!^ *) /)) {
     if (line !== '' && line.length + 1 + word.length > width) {
       lines.push(line);
       line = word;

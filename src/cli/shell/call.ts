@@ -1,6 +1,6 @@
 import { ConfigErrors } from '../../config/config-error.ts';
 import type { Settings } from '../../config/settings.ts';
-import { closest } from '../../config/suggest.ts';
+import { nearest } from '../../config/suggest.ts';
 import { BACKUP_SERVER_TOOLSET } from '../../config/toolsets.ts';
 import { scopeRuntime } from '../../server/caller.ts';
 import { closeOnSignal } from '../../server/close-on-signal.ts';
@@ -11,11 +11,11 @@ import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 import { catalog, toolsOf } from '../../tools/catalog.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { ownCommand } from '../../util/words/own-command.ts';
-import { columnsOf } from '../demo-text.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import { openSettings } from '../open-settings.ts';
 import { linePrinter } from '../print-line.ts';
-import { hangingColumns, widthOf, wrapWords } from '../terminal.ts';
+import { hangingColumns, paintFor, widthOf, wrapWords } from '../terminal.ts';
+import { answerForTerminal, paintLine } from '../terminal-answer.ts';
 import { exportJson, INVENTORY_TOOLS } from './export-json.ts';
 import { exportTable } from './export-table.ts';
 import { progressLine } from './progress.ts';
@@ -72,12 +72,12 @@ function findTool(name: string): Tool {
   const wanted = name.replaceAll('-', '_').toLowerCase();
   const tool = catalog.find((t) => t.name === wanted);
   if (tool !== undefined) return tool;
-  const near = closest(
+  const near = nearest(
     wanted,
     catalog.map((t) => t.name),
   );
   throw new UsageError(
-    `there is no tool ${JSON.stringify(name.slice(0, 60))}; ${near === undefined ? `${ownCommand('tools')} lists them` : `did you mean ${near}?`}`,
+    `there is no tool ${JSON.stringify(name.slice(0, 60))}; ${near.length === 0 ? `${ownCommand('tools')} lists them` : `did you mean ${near.join(' or ')}?`}`,
   );
 }
 
@@ -129,14 +129,15 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
       progress.end();
       if ('csv' in outcome) {
         process.stdout.write(outcome.csv);
-        for (const line of outcome.remarks) process.stderr.write(`${line}\n`);
+        for (const line of outcome.remarks) print(process.stderr, line);
         return EXIT.ok;
       }
       if (outcome.isError) {
-        process.stderr.write(`${outcome.text}\n`);
+        print(process.stderr, outcome.text);
         return exitCodeFor(outcome.errorKind);
       }
-      process.stdout.write(`${forOutput(outcome.text, outcome.structured)}\n`);
+      if (outcome.structured === undefined) print(process.stdout, outcome.text);
+      else process.stdout.write(`${JSON.stringify(outcome.structured, undefined, 2)}\n`);
       return outcome.errorKind === undefined ? EXIT.ok : exitCodeFor(outcome.errorKind);
     } finally {
       process.off('SIGINT', interrupt);
@@ -147,10 +148,11 @@ async function ask(tool: Tool, { flags, params }: CallWords): Promise<ExitCode> 
   }
 }
 
-/** Formats a structured answer as JSON. A text answer is aligned in columns on a terminal, and left as is otherwise. */
-function forOutput(text: string, structured: Readonly<Record<string, unknown>> | undefined): string {
-  if (structured !== undefined) return JSON.stringify(structured, undefined, 2);
-  return process.stdout.isTTY === true ? columnsOf(text).join('\n') : text;
+/** A pipe gets the text as an MCP client does. */
+function print(stream: NodeJS.WriteStream, text: string): void {
+  const paint = paintFor(stream, process.env);
+  const lines = stream.isTTY ? answerForTerminal(text, widthOf(stream)).map((line) => paintLine(line, paint)) : [text];
+  stream.write(`${lines.join('\n')}\n`);
 }
 
 async function argumentsFromJson(given: string, params: CallWords['params']): Promise<Readonly<Record<string, unknown>>> {

@@ -11,8 +11,8 @@ function record(isTTY: boolean) {
   return { line: progressLine(screen, () => time), wait, text: () => parts.join('') };
 }
 
-it('prints nothing at first, then at most a line every half second', () => {
-  const { line, wait, text } = record(false);
+it('shows nothing at first, then updates one line every half second, and clears it', () => {
+  const { line, wait, text } = record(true);
   line.report(1, 5);
   expect(text()).toBe('');
   wait(1_000);
@@ -23,13 +23,13 @@ it('prints nothing at first, then at most a line every half second', () => {
   wait(500);
   line.report(5, 5);
   line.end();
-  expect(text()).toBe('mcp-proxmox call: 2 of 5 read\nmcp-proxmox call: 4 of 5 read\n');
+  expect(text()).toBe('\r\u001b[K2 of 5 read\r\u001b[K4 of 5 read\r\u001b[K');
 });
 
-it('uses a single line on a terminal, and clears it at the end', () => {
-  const { line, wait, text } = record(true);
+it('prints nothing without a terminal', () => {
+  const { line, wait, text } = record(false);
   wait(1_000);
   line.report(1, 3);
   line.end();
-  expect(text()).toBe('\r\u001b[K1 of 3 read\r\u001b[K');
+  expect(text()).toBe('');
 });

@@ -16,7 +16,7 @@ export interface ProgressLine {
 const ERASE = '\r\u001b[K';
 
 /**
- * Shows progress: overwrites a single line on a terminal, otherwise prints one line per update.
+ * Shows progress in a single line, and only on a terminal.
  *
  * @param now returns the current time in milliseconds
  */
@@ -24,9 +24,8 @@ export function progressLine(screen: ProgressScreen, now: () => number = systemC
   let shown = false;
   return {
     report: throttled((done, total) => {
-      const text = `${done} of ${total} read`;
-      screen.write(screen.isTTY === true ? `${ERASE}${text}` : `mcp-proxmox call: ${text}\n`);
       shown = screen.isTTY === true;
+      if (shown) screen.write(`${ERASE}${done} of ${total} read`);
     }, now),
     end() {
       if (shown) screen.write(ERASE);

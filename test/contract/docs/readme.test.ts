@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { REBOOT_QUESTION, RESTORE_QUESTION } from '../../../src/cli/demo-questions.ts';
-import { answerForTerminal } from '../../../src/cli/demo-text.ts';
+import { answerForTerminal } from '../../../src/cli/terminal-answer.ts';
 import { openHarness } from '../../support/harness.ts';
 import { keepPart } from './keep.ts';
 
