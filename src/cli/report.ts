@@ -93,7 +93,7 @@ async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
     printLine(`warning: a real report would fail. ${thrown.message}`);
   });
   await opened?.close();
-  const failure = await senderFor(command, opened?.secrets)(testMessage(plan));
+  const failure = await senderFor(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
   if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
   else printLine(notDelivered(failure));
   return failure === undefined ? EXIT.ok : EXIT.failed;
@@ -171,7 +171,7 @@ function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: No
 }
 
 function notDelivered({ what }: SendFailure): string {
-  return `not delivered: the command of --send ${what}. Its output may hold a key and isn't shown; to see it, run the command yourself`;
+  return `not delivered: the command of --send ${what}. Its errors may hold a key, so only --test on a terminal shows them`;
 }
 
 function now(): number {

@@ -5,7 +5,8 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DIST } from '../../test/support/run-cli.ts';
+import { DIST, runCli } from '../../test/support/run-cli.ts';
+import { hasTerminal, openTerminal } from '../../test/support/terminal-session.ts';
 import { senderFor } from './send-command.ts';
 
 function nodeRunning(script: string): string {
@@ -36,6 +37,21 @@ test("a command that can't be started is not repeated", async () => {
     what: "couldn't be started (ERR_INVALID_ARG_VALUE)",
     hasHung: false,
   });
+});
+
+test.skipIf(!hasTerminal)("only a test on a terminal shows the command's error", async () => {
+  const env = { HOME: mkdtempSync(join(tmpdir(), 'send-')) };
+  const args = ['report', '--send', 'echo ITS-OUTPUT; echo ITS-ERROR >&2; exit 7'];
+  async function onTerminal(...more: string[]): Promise<string> {
+    const terminal = openTerminal([process.execPath, join(DIST, 'mcp-proxmox.mjs'), ...args, ...more], env);
+    await terminal.ended;
+    return terminal.text();
+  }
+  const marksIn = (text: string) => text.match(/ITS-\w+|code 7/g);
+  const page = join(env.HOME, 'report.html');
+  expect(marksIn(await onTerminal('--test'))).toEqual(['ITS-ERROR', 'code 7']);
+  expect(marksIn(await onTerminal('--out', page, '--previous', page))).toEqual(['code 7']);
+  expect(marksIn(JSON.stringify(await runCli([...args, '--test'], env)))).toEqual(['code 7']);
 });
 
 /** A command whose child holds a connection, and ignores a polite signal. */

@@ -1,9 +1,9 @@
 /**
  * Runs the owner's command for `report --send`. The command may hold a key and may repeat it in its output, so neither is ever
- * shown or saved. The message goes only to its standard input.
+ * saved, and only a test on a terminal shows its errors. The message goes only to its standard input.
  */
 
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { codeOf } from '../config/read-file.ts';
 import type { Environment } from '../config/variables.ts';
@@ -28,10 +28,10 @@ const SHELL_CODES: Readonly<Record<number, string>> = {
 };
 
 /** @param secrets those of all configured servers, or undefined if they aren't known */
-export function senderFor(command: string, secrets: readonly Secret[] | undefined): Send {
+export function senderFor(command: string, secrets: readonly Secret[] | undefined, showsErrors = false): Send {
   return async (message) => {
     try {
-      return await feed(start(command, withoutTokens(process.env, secrets)), withoutEscapes(message));
+      return await feed(start(command, withoutTokens(process.env, secrets), showsErrors), withoutEscapes(message));
     } catch (thrown) {
       // Node's own error quotes the command.
       return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
@@ -44,13 +44,13 @@ function withoutEscapes(message: string): string {
   return message.replace(/^~/gm, ' ~');
 }
 
-function start(command: string, env: Environment): ChildProcess {
-  if (process.platform === 'win32')
-    return spawn(command, { env, stdio: ['pipe', 'ignore', 'ignore'], shell: true, windowsHide: true });
+function start(command: string, env: Environment, showsErrors: boolean): ChildProcess {
+  const stdio: StdioOptions = ['pipe', 'ignore', showsErrors ? 'inherit' : 'ignore'];
+  if (process.platform === 'win32') return spawn(command, { env, stdio, shell: true, windowsHide: true });
   // Node's pipe is a socket, which a command can't open as /dev/stdin. `cat` puts a real pipe in between.
   const words = ['-c', 'command -p cat | /bin/sh -c "$1"', 'sh', command];
   // In a process group of its own, it can be stopped with all its children.
-  return spawn('/bin/sh', words, { env, stdio: ['pipe', 'ignore', 'ignore'], detached: true });
+  return spawn('/bin/sh', words, { env, stdio, detached: true });
 }
 
 async function feed(child: ChildProcess, message: string): Promise<SendFailure | undefined> {
