@@ -21,3 +21,15 @@ test('tools lists those of the backup server that setup saved', async () => {
   const { stdout } = await runCli(['tools', '--json'], { HOME });
   expect(JSON.parse(stdout).map(({ toolset }) => toolset)).toEqual(expect.arrayContaining(['pbs', 'guests']));
 });
+
+test.each([
+  [['--help'], 0, 'call check_health'],
+  [['health'], 2, 'call check_health'],
+  [['list_guests', '--demo'], 2, 'call list_guests'],
+  [['reprot'], 2, 'mcp-proxmox report'],
+  [['call', 'health'], 2, 'check_health'],
+])('%j leads to what was meant', async (words, exitCode, meant) => {
+  const { code, stdout, stderr } = await runCliInProcess(words);
+  expect([code, stdout + stderr]).toEqual([exitCode, expect.stringContaining(meant)]);
+  expect(stderr).not.toContain('mean help');
+});

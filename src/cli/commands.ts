@@ -1,5 +1,6 @@
 import { Command, CommanderError, Help, Option } from 'commander';
 import { ConfigErrors } from '../config/config-error.ts';
+import { closest } from '../config/suggest.ts';
 import { VERSION } from '../server/version.ts';
 import { ownCommand } from '../util/words/own-command.ts';
 import { addAcceptCommand } from './accept/command.ts';
@@ -25,7 +26,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .configureHelp({ visibleCommands: inOrderOfUse, subcommandTerm: (command) => command.name() })
     .addHelpText(
       'after',
-      `\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.\nStart with: ${ownCommand('setup')}`,
+      `\nEach command has its own --help. Without a command, it serves an MCP client, as serve does.\nStart with: ${ownCommand('setup')}\nIs everything OK? ${ownCommand('call check_health')}`,
     )
     .version(VERSION)
     .configureOutput({ outputError: (error, write) => write(withoutSendCommand(error, argv)) })
@@ -104,6 +105,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   addViewCommands(program, done);
   addAcceptCommand(program, done);
   addShellCommands(program, done);
+  program.on('command:*', ([word = '']: string[]) => program.error(unknownCommand(word, program)));
 
   try {
     await program.parseAsync(withCommand(argv), { from: 'user' });
@@ -127,6 +129,12 @@ function withCommand(argv: readonly string[]): readonly string[] {
   const [first] = argv;
   if (first === '--help') return argv;
   return first === undefined || first.startsWith('--') ? ['serve', ...argv] : argv;
+}
+
+function unknownCommand(word: string, program: Command): string {
+  const names = inOrderOfUse(program).map((command) => command.name());
+  const tool = word.includes('_') ? word : 'check_health';
+  return `error: unknown command '${word}'. Try: ${ownCommand(closest(word, names) ?? `call ${tool}`)}`;
 }
 
 function inOrderOfUse(parent: Command): Command[] {
