@@ -322,6 +322,13 @@ describe('--settings', () => {
     ]);
   });
 
+  test("doesn't call PROXMOX_CONFIG unused if its file is read", async () => {
+    const files = filesOf({ '/x.json': '{"maxAnswerChars": 5000}' });
+    const either: typeof readFile = (path) => (path === '/x.json' ? files(path) : readFile(path));
+    const settings = await load({ env: { PROXMOX_CONFIG: '/x.json' }, flags: { ...flags, config: '/x.json' }, readFile: either });
+    expect(settings).toMatchObject({ maxAnswerChars: 5000, warnings: [] });
+  });
+
   test.each(['PROXMOX_URL', 'PROXMOX_TOKEN_ID', 'PROXMOX_TOKEN_SECRET'])(
     '%s is not taken from the environment if it is missing from the file',
     async (name) => {

@@ -59,7 +59,8 @@ export function gatherSources(options: SourceOptions, problems: Problems): Sourc
 
   const fromFileOnly: readonly string[] =
     flags.envFile === undefined ? [] : [...CONNECTION_VARIABLES, ...BACKUP_SERVER_VARIABLES];
-  const ignored = options.connection ? fromFileOnly.filter((name) => isSet(env[name])) : [];
+  const isUsed = (name: string): boolean => name === 'PROXMOX_CONFIG' && env[name] === flags.config;
+  const ignored = options.connection ? fromFileOnly.filter((name) => isSet(env[name]) && !isUsed(name)) : [];
   if (ignored.length > 0) {
     warnings.push(
       `--settings defines the connection: ${ignored.join(', ')} from the environment ${ignored.length === 1 ? 'is' : 'are'} not used`,
