@@ -17,7 +17,6 @@ import {
 import { backupHeading, backupKind, backupLevel, backupMap, isByLogs, isMany, KINDS } from './backup-map.ts';
 import { age, capital, count, thousands } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
-import { timeElement } from './local-time.ts';
 import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
 import { HEALTH } from './problems.ts';
 import { table } from './table.ts';
@@ -275,5 +274,5 @@ export function orphansPart(place: ViewContext, answer: Answer | undefined): Chi
 
 function describeNewest(row: Row): Child {
   const newest = time(row, 'newest');
-  return newest !== undefined && ['from ', timeElement(newest)];
+  return newest !== undefined && `from ${new Date(newest * 1000).toLocaleDateString('en-GB', { dateStyle: 'medium' })}`;
 }
