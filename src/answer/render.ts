@@ -3,6 +3,7 @@ import { renderStructured } from './render-structured.ts';
 import { renderText } from './render-text.ts';
 import { resolveSections } from './sections.ts';
 import type { OutputSpec } from './spec.ts';
+import { LABELS } from './text-lines.ts';
 
 /**
  * Renders an answer within its budget. An answer that is too long is truncated at a row or line boundary, with a notice. A paged
@@ -40,5 +41,9 @@ function renderPage<O extends OutputSpec>(output: O, page: Answer<O>, options: R
   const answer = page.switchedOff === undefined ? page : { ...page, notes: [...(page.notes ?? []), page.switchedOff] };
   const shown = options.form === 'text' ? { ...answer, sections: { ...answer.sections, ...answer.inText } } : answer;
   const sections = resolveSections(output, shown, options);
-  return options.form === 'text' ? { text: renderText(sections, answer, options) } : renderStructured(sections, answer, options);
+  if (options.form === 'text') return { text: renderText(sections, answer, options) };
+  // The data has no other place for a limit that leaves the coverage as it is.
+  const unlisted = answer.gaps.limits?.flatMap(({ what = [], why }) => (why === undefined ? what : [])) ?? [];
+  const notes = unlisted.length === 0 ? answer.notes : [...(answer.notes ?? []), `${LABELS.standing}: ${unlisted.join(', ')}.`];
+  return renderStructured(sections, { ...answer, notes }, options);
 }

@@ -300,7 +300,10 @@ describe('after a report with a failing disk', () => {
       summary: "1 critical finding can't be checked now. No problems found in what could be checked.",
     });
     const sound = quietReport([{ name: failing.on, missing: [] }], mute.saved);
-    expect(sound.json).toMatchObject({ summary: 'Fine.', changes: { resolved: [{ on: failing.on }] } });
+    expect(sound.json).toMatchObject({
+      summary: 'No problems found in what could be checked.',
+      changes: { resolved: [{ on: failing.on }] },
+    });
     expect([mute, sound].map(({ html }) => html.includes('nothing to act on'))).toEqual([false, true]);
   });
 

@@ -20,7 +20,7 @@ import { runningText } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { type ClusterStatus, isolatedNode } from '../../pve/inventory/read-cluster-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { onlyWith, phrase, textFor } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, see, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
@@ -41,6 +41,8 @@ const TOP_ROWS = 8;
 const FEWEST_ROWS = 3;
 /** More than this many never fit. */
 const MAX_ROWS = 24;
+
+const TO_JOURNAL = see('get_incident_timeline', 'since=24h reads the journal, if something still seems wrong.');
 
 const output = {
   verdict: record(verdictColumns),
@@ -109,6 +111,7 @@ export const getClusterOverview = defineTool({
     const context = rowContext(inventory.guests, call.missing, call.session.name);
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
     const opening = openingOf(examination, problems, { context });
+    const sparesJournal = examination.facts.journal.omissions.some(({ skipped }) => skipped === 'spared');
     const cause = worstCause(problems);
     const facts = cause && factsStep(cause);
     const frame: Overview = {
@@ -136,6 +139,7 @@ export const getClusterOverview = defineTool({
         ...(facts === undefined ? [] : [facts]),
         ...lateSteps(examination, healthChecks),
         ...optionalSteps(verdict.findings),
+        ...(problems.length === 0 && sparesJournal ? [TO_JOURNAL] : []),
       ],
       notes: [
         ...(nodes > MAX_NODES

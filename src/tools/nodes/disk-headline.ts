@@ -50,7 +50,8 @@ export function diskLines(
     return { headline: `${capitalise(worst)}.`, subline: `${further}${count}${caveat}` };
   }
   const blind = parts.filter((part) => unreadOn(part).length > 0);
-  if (blind.length > 0) {
+  // The renderer names what is hidden from the token.
+  if (blind.length > 0 && gaps.hidden.length === 0) {
     const nodes = blind.map(({ node }) => node);
     const said = { ...gaps, problems: gaps.problems.filter(({ where: { node = '' } }) => nodes.includes(node)) };
     const unread = inSentence(unique(blind.flatMap(unreadOn)), 'or');
@@ -67,7 +68,7 @@ export function diskLines(
     'thin pools': parts.flatMap(({ thin = [] }) => thin),
   };
   const judged = Object.entries(seen).flatMap(([kind, { length }]) => (length > 0 ? kind : []));
-  if (judged.length === 0 || seen['ZFS pools'].some(({ detail }) => detail === undefined))
+  if (judged.length === 0 || blind.length > 0 || seen['ZFS pools'].some(({ detail }) => detail === undefined))
     return { headline: `${count}${caveat}` };
   return { headline: `No problems found in the ${inSentence(judged)} of ${place}.${caveat}`, subline: count };
 }

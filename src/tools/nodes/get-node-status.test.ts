@@ -37,7 +37,7 @@ describe('get_node_status', () => {
       load: node?.loadavg.map(String).join(', '),
       boot: 'efi',
     });
-    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online\. Disk worn out/);
+    expect(text.split('\n')[0]).toMatch(/^Node pve1 is online\. Disk \/dev\/sdd .*is worn out/);
   });
 
   test('sections=backup_defaults shows the backup defaults, with nested settings on one line', async () => {
