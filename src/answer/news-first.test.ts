@@ -6,12 +6,13 @@ import { newsFirst } from './news-first.ts';
 import { renderAnswer } from './render.ts';
 
 const options = { form: 'text', maxChars: 10_000, now: 0, redacted: 0, cursorFor: () => '' } as const;
-const answerWith = (gaps: Gaps, more: Partial<Answer> = {}) => newsFirst({ headline: 'Fine.', sections: {}, gaps, ...more });
+const answerWith = (gaps: Gaps, more: Partial<Answer> = {}) =>
+  newsFirst({ headline: 'Fine.', sections: {}, gaps, ...more }, { filtersBy: ['VM.Audit'] });
 const linesOf = (answer: Answer) => renderAnswer({}, answer, options).text.split('\n');
 const hidden = (what: string, privilege: string, path = '/'): Gaps => ({
   problems: [],
   coverage: 'partial',
-  hidden: [{ what, privilege, path }],
+  hidden: [{ what, privilege, path, vmid: path.split('/')[2] }],
 });
 const failed = (problem: Omit<ReadProblem, 'message'>): Gaps => ({
   problems: [{ ...problem, message: 'no' }],

@@ -63,8 +63,9 @@ function hiddenIn(gaps: Gaps): (needs: Hidden) => boolean {
 
 /** @param own the guest that the answer is about, which needs no naming */
 function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly Limit[] {
+  const guestAt = new Map(hidden.map(({ path, vmid }) => [path, vmid]));
   return groupHidden(hidden).map(({ what, paths }) => {
-    const vmids = paths.flatMap((path) => /^\/vms\/(\d+)$/.exec(path)?.[1] ?? []).filter((vmid) => vmid !== own);
+    const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== own);
     return { what: vmids.length === paths.length ? `${what} (${shortList(vmids)})` : what, isOfToken: true };
   });
 }

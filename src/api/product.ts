@@ -20,6 +20,8 @@ export interface Product<E extends Endpoints = Endpoints> {
   readonly segments: SegmentRules;
   readonly redaction: RedactionRules;
   readonly help: ConnectionHelp;
+  /** The privileges by which it filters its lists, so that a token without them everywhere may still see a part. */
+  readonly filtersBy?: readonly string[];
   /** The endpoint that returns `{version}`. Any token can read it, and a healthy server responds at once. */
   readonly versionPath: string;
   /** How long to wait for a connection, in milliseconds, if the usual wait is too long for this product. */

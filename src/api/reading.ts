@@ -37,6 +37,8 @@ export interface ReadProblem {
 export interface Hidden extends Requirement {
   /** Describes the hidden data, e.g. `backups of guests`. */
   readonly what: string;
+  /** Set before an answer is rendered, if the path is one guest's. */
+  readonly vmid?: string | undefined;
   /** Set in multi-cluster answers. */
   readonly cluster?: string | undefined;
 }

@@ -26,6 +26,7 @@ export const pbs: Product<typeof endpoints> = {
     upid: { pattern: UPID, means: "a backup server's task id, as list_backup_server_tasks shows it" },
   },
   redaction,
+  filtersBy: ['Datastore.Audit'],
   versionPath: '/version',
   connectMs: LIMIT_MS.connectToBackupServer,
   authorization: (tokenId, secret) => `PBSAPIToken=${tokenId}:${secret}`,

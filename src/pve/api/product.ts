@@ -16,6 +16,7 @@ export const pve: Product<typeof endpoints> = {
   endpoints,
   segments,
   redaction,
+  filtersBy: ['VM.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit'],
   versionPath: '/version',
   authorization: (tokenId, secret) => `PVEAPIToken=${tokenId}=${secret}`,
   toError: ({ path, params }, response, release) => errorFromResponse(path, params, response, release),

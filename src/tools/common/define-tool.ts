@@ -70,7 +70,8 @@ async function reachingNode(call: Call, node: string | undefined, run: () => Pro
 /** A missing privilege reads like advice to grant it, so the answer says if that would let the token change anything. */
 function withRisks(answer: Answer): Answer {
   const gaps = deniedAsHidden(answer.gaps);
-  const hidden = gaps.hidden.map((needs) =>
+  const placed = gaps.hidden.map((needs) => ({ ...needs, vmid: /^\/vms\/(\d+)$/.exec(needs.path)?.[1] }));
+  const hidden = placed.map((needs) =>
     [needs.privilege, ...(needs.and ?? [])].some(allowsChanges) ? { ...needs, allowsChanges: true } : needs,
   );
   return { ...answer, gaps: { ...gaps, hidden } };
