@@ -207,7 +207,7 @@ function blindQuestions(cluster) {
     () => ({
       name: 'list_guests',
       args: {},
-      wrong: (text) => (/^0 visible guests/.test(text) && text.includes('Hidden: guests') ? undefined : 'it sees guests'),
+      wrong: (text) => (/^Found 0 visible guests/.test(text) && text.includes('Hidden: guests') ? undefined : 'it sees guests'),
     }),
     () => ({ name: 'get_guest_status', args: { vmid: guest.vmid }, failsWith: /forbidden/, wrong: () => 'it sees a guest' }),
   ];

@@ -123,12 +123,14 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
   return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
 }
 
-/** Adds the columns that `fields` has made up, such as a guest's settings. They are the same for all clusters. */
+/** Adds the columns that `fields` has made up, such as a guest's settings, and shows those that the answer adds to the usual ones. */
 function withFurtherColumns(output: OutputSpec, own: OutputSpec = {}): OutputSpec {
   const sections = Object.entries(output).map(([name, section]): [string, SectionSpec] => {
     const further = own[name];
     if (section.form !== 'table' || further?.form !== 'table') return [name, section];
-    const added = Object.entries(further.columns).filter(([key, { extra }]) => extra && !Object.hasOwn(section.columns, key));
+    const added = Object.entries(further.columns).filter(([key, { extra }]) =>
+      extra ? !Object.hasOwn(section.columns, key) : section.columns[key]?.extra,
+    );
     return [name, { ...section, columns: { ...section.columns, ...Object.fromEntries(added) } }];
   });
   return Object.fromEntries(sections);

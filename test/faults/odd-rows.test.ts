@@ -85,7 +85,7 @@ describe('T9 incomplete rows', () => {
   });
 
   it("templates don't count as stopped guests", async () => {
-    expect((await textOf('list_guests')).split('\n')[0]).toMatch(/^3 (?:visible )?guests: 2 running/);
+    expect((await textOf('list_guests')).split('\n')[0]).toMatch(/^Found 3 (?:visible )?guests: 2 running/);
     expect(tableOf(await textOf('list_guests')).find((r) => r['vmid'] === '900')?.['status']).toBe('template');
   });
 });

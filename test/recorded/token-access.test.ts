@@ -26,9 +26,7 @@ const row = (text: string, area: string) =>
 describe('check_token_access with responses recorded from a real 9.2.11 cluster', () => {
   it('an auditor sees everything, though /nodes lists its privileges as held but not inherited', async () => {
     const text = await ask('readonly');
-    expect(text).toContain(
-      "mcp@pve!readonly can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write",
-    );
+    expect(text).toContain('mcp@pve!readonly is read-only. It can see all 11 areas that PVEAuditor covers.');
     expect(text).toContain('privilege_separated: yes');
     expect(row(text, 'nodes')[1]).toBe('all');
     // The user has another role on /mapping through a group. The command for the token must not include that role.
@@ -44,7 +42,7 @@ describe('check_token_access with responses recorded from a real 9.2.11 cluster'
 
   it('a token with no privileges sees nothing', async () => {
     const text = await ask('noacl');
-    expect(text).toContain('it has no privileges');
+    expect(text).toContain('noacl has no privileges');
     expect(row(text, 'guests')[1]).toBe('none');
   });
 

@@ -122,7 +122,7 @@ describe('a request body', () => {
     const response = await post(server.url, JSON.parse(call(`{"${key}":{"limit":1,"vmid":100}}`)), alice.headers);
     // The key is either rejected or dropped by the protocol parser. If it is dropped, the call runs without arguments.
     expect(rpcOf(response).result?.content?.[0]?.text).toMatch(
-      /^Error \(bad-argument\)|^35 guests: [^(]+ \(on pve3\), 3 templates\n/,
+      /^Error \(bad-argument\)|^Found 35 guests: [^(]+ \(on pve3\), [^.]+, 3 templates\. /,
     );
     expect(Object.hasOwn(Object.prototype, 'limit')).toBe(false);
   });

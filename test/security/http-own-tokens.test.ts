@@ -34,8 +34,8 @@ describe("a caller's own Proxmox token", () => {
       callTool(server.url, 'list_guests', {}, as('auditor')),
       callTool(server.url, 'list_guests', {}, as('noacl')),
     ]);
-    expect(auditor.text).toMatch(/^3\d guests/);
-    expect(blind.text).toMatch(/^0 visible guests/);
+    expect(auditor.text).toMatch(/^Found 3\d guests/);
+    expect(blind.text).toMatch(/^Found 0 visible guests/);
     expect(blind.text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
@@ -103,7 +103,7 @@ describe('caller-supplied tokens', () => {
     );
     const before = other.requests.length;
     const { text } = await callTool(both.url, 'list_nodes', {}, as('auditor', 'x-proxmox-token-lab'));
-    expect(text).toMatch(/^1 of 2 clusters answered: lab: 3 nodes/);
+    expect(text).toMatch(/^1 of 2 clusters answered: lab: 2 of 3 nodes/);
     expect(text).toMatch(/Problem: cluster prod \(unauthenticated\): This request has no Proxmox token/);
     expect(other.requests.length).toBe(before);
     await both.close();

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Release } from '../../api/release.ts';
 import { effectOf } from '../../pve/api/privileges.ts';
 import { type AclRow, type HeldPrivileges, parsePermissions } from '../../pve/api/rights.ts';
-import { missingText, tokenHeadline } from '../../tools/access/token-text.ts';
+import { missingText, tokenLines } from '../../tools/access/token-text.ts';
 import { assessToken, excessOf, type TokenAccess } from './token-access.ts';
 import { areasOf, type OwnerFacts, type Reach, type Read, type TokenFacts } from './token-areas.ts';
 
@@ -68,8 +68,8 @@ describe('assessToken', () => {
     const access = assessToken(facts(AUDIT));
     expect(access).toMatchObject({ good: true, canWrite: false, holdsAny: true, excess: [] });
     expect(access.areas.flatMap((a) => a.lacks)).toEqual([]);
-    expect(tokenHeadline(access)).toMatchInlineSnapshot(
-      `"mcp@pve!a can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write"`,
+    expect(tokenLines(access).headline).toMatchInlineSnapshot(
+      `"mcp@pve!a is read-only. It can see all 11 areas that PVEAuditor covers."`,
     );
   });
 

@@ -1,4 +1,4 @@
-import { formatBytes, formatPercent, shareOf } from '../../answer/units.ts';
+import { formatBytes, formatPercent, shareOf, shortList } from '../../answer/units.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -25,6 +25,11 @@ export function reportsOwnMemory(guest: Guest): boolean {
 
 export function listedMemoryNotes(guests: readonly Guest[]): readonly string[] {
   return guests.some(reportsOwnMemory) ? ['mem is % of configured memory, ignoring ballooning.'] : [];
+}
+
+export function hostMemoryNotes(guests: readonly Guest[]): readonly string[] {
+  const vmids = guests.filter(showsHostMemory).map(({ vmid }) => vmid);
+  return vmids.length === 0 ? [] : [`For ${shortList(vmids, 8)}, memory usage is what the VM takes on the host, cache included.`];
 }
 
 /** The bytes that the balloon leaves a VM, if it has taken any. */

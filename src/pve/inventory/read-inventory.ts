@@ -47,6 +47,8 @@ export interface Guest {
   readonly maxDisk: number | undefined;
   /** In seconds. */
   readonly uptime: number | undefined;
+  /** Bytes since the guest's process started, which a migration also does. */
+  readonly counters?: Readonly<Record<'diskRead' | 'diskWrite' | 'netIn' | 'netOut', number | undefined>> | undefined;
   /** True if pvestatd seems to have had no answer from QEMU. It then lists "running", and the host's view of the memory. */
   readonly isGuessed?: true | undefined;
   /** In bytes, and only from a VM's live status: what the balloon leaves it, what its system sees, and what that has swapped out. */
@@ -226,6 +228,7 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
   const status = textOf(row['status']) ?? 'unknown';
   const running = status === 'running';
   const cpu = numberOf(row['cpu']);
+  const isGuessed = type === 'qemu' && running && lacksQemuFigures(row);
   return {
     vmid,
     type,
@@ -247,7 +250,17 @@ function parseGuest(row: Raw, type: GuestType, node: string | undefined): Guest 
     disk: type === 'lxc' && running ? numberOf(row['disk']) : undefined,
     maxDisk: numberOf(row['maxdisk']),
     uptime: running ? numberOf(row['uptime']) : undefined,
-    isGuessed: type === 'qemu' && running && lacksQemuFigures(row) ? true : undefined,
+    counters: running ? parseCounters(row, isGuessed) : undefined,
+    isGuessed: isGuessed || undefined,
+  };
+}
+
+function parseCounters(row: Raw, isGuessed: boolean): Guest['counters'] {
+  return {
+    diskRead: isGuessed ? undefined : numberOf(row['diskread']),
+    diskWrite: isGuessed ? undefined : numberOf(row['diskwrite']),
+    netIn: numberOf(row['netin']),
+    netOut: numberOf(row['netout']),
   };
 }
 
@@ -273,7 +286,7 @@ export async function readGuestFromNode(call: Call, known: Guest): Promise<Guest
 
 /** Clears a guest's state and metrics, because the cluster keeps serving an offline node's last report for several minutes. */
 function withoutState(guest: Guest): Guest {
-  return { ...guest, status: 'unknown', cpu: undefined, mem: undefined, disk: undefined, uptime: undefined };
+  return { ...guest, status: 'unknown', cpu: undefined, mem: undefined, disk: undefined, uptime: undefined, counters: undefined };
 }
 
 function parseNode(row: Raw, node: string): Node {

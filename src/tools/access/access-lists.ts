@@ -49,7 +49,7 @@ export function accessList(wanted: AccessList, data: AccessData, activity: Activ
     case 'users':
       return (
         data.users && {
-          headline: counted(data.users.length, 'user'),
+          headline: `Found ${counted(data.users.length, 'user')}.`,
           sections: { users: sorted(userRows(data.users, data, activity), (row) => row.user) },
         }
       );
@@ -63,16 +63,21 @@ export function accessList(wanted: AccessList, data: AccessData, activity: Activ
           ),
           (row) => row.token,
         );
-      return rows && { headline: counted(rows.rows.length, 'token'), sections: { tokens: rows } };
+      return rows && { headline: `Found ${counted(rows.rows.length, 'token')}.`, sections: { tokens: rows } };
     }
     case 'groups':
-      return data.groups && { headline: counted(data.groups.length, 'group'), sections: { groups: groups(data.groups, data) } };
+      return (
+        data.groups && {
+          headline: `Found ${counted(data.groups.length, 'group')}.`,
+          sections: { groups: groups(data.groups, data) },
+        }
+      );
     case 'roles':
-      return data.roles && { headline: counted(data.roles.length, 'role'), sections: { roles: roles(data.roles) } };
+      return data.roles && { headline: `Found ${counted(data.roles.length, 'role')}.`, sections: { roles: roles(data.roles) } };
     case 'acl':
       return (
         data.acl && {
-          headline: `${counted(data.acl.length, 'entry', 'entries')} in the access control list`,
+          headline: `The access control list has ${counted(data.acl.length, 'entry', 'entries')}.`,
           sections: { acl: acl(data.acl) },
         }
       );

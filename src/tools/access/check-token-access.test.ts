@@ -34,7 +34,7 @@ describe('check_token_access', () => {
   it('auditor: sees every area, holds no other privileges, and is shown the commands to grant more', async () => {
     const { text, data, requests } = await as('auditor');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"mcp@pve!auditor can see all 11 areas that PVEAuditor covers (logs and updates need extra privileges); it holds only audit privileges and can't write"`,
+      `"mcp@pve!auditor is read-only. It can see all 11 areas that PVEAuditor covers."`,
     );
     expect(text).toContain('can_write: no');
     expect(text).toContain('privilege_separated: yes');
@@ -79,7 +79,7 @@ describe('check_token_access', () => {
   it('noacl: sees no areas, and is shown the commands to grant them all', async () => {
     const { text, requests } = await as('noacl');
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"mcp@pve!noacl has full read access to 0 of the 11 areas that PVEAuditor covers (logs and updates need extra privileges); it has no privileges"`,
+      `"mcp@pve!noacl has no privileges. It lacks full read access to 11 of 11 areas: guests, guest agents, nodes and 8 more."`,
     );
     expect(row(text, 'guests')).toEqual(expect.arrayContaining(['guests', 'none', 'VM.Audit on /vms']));
     expect(text).toContain(

@@ -6,7 +6,7 @@ import type { AreaAccess } from '../../models/access/token-areas.ts';
 import type { Grant } from '../../models/access/token-grants.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { expiryText, missingText, reachText, tokenHeadline } from './token-text.ts';
+import { expiryText, missingText, reachText, tokenLines } from './token-text.ts';
 
 export const checkTokenAccess = defineTool({
   name: 'check_token_access',
@@ -54,7 +54,7 @@ export const checkTokenAccess = defineTool({
     const offered = grantsToShow(access.grants);
     const grants = offered.filter(({ risk }) => risky || risk === undefined);
     return {
-      headline: tokenHeadline(access),
+      ...tokenLines(access),
       sections: {
         token: tokenRecord(access, call.now()),
         areas: access.areas.map(areaRow),
@@ -125,6 +125,5 @@ function notesOf(access: TokenAccess, grants: readonly Grant[]): readonly string
     notes.push(
       "The token can't read its own expiry date or privilege separation setting: that needs Sys.Audit on /access/groups.",
     );
-  if (grants.length > 0) notes.push('The commands are for an administrator to run. This server changes nothing.');
   return [...new Set(notes)];
 }

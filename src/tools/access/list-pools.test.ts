@@ -24,7 +24,7 @@ describe('list_pools', () => {
     for (const row of rows) expect(Number(row['guests'])).toBe(guests.filter((g) => g.pool === row['pool']).length);
     const prod = rows.find((r) => r['pool'] === 'prod');
     expect(Number(prod?.['guests_including_nested'])).toBe(guests.filter((g) => g.pool?.startsWith('prod') === true).length);
-    expect(text.split('\n')[0]).toContain(`${guests.filter((g) => g.pool === undefined).length} guests not in any pool`);
+    expect(text.split('\n')[0]).toContain(`${guests.filter((g) => g.pool === undefined).length} guests are not in any pool`);
     expect(
       h.demo.requests
         .filter((r) => !r.path.startsWith('/access/'))
@@ -85,7 +85,7 @@ describe('list_pools', () => {
     expect(text).toContain('Pool.Audit on /pool/prod');
     expect(h.demo.requests.slice(before).some((r) => r.query['poolid'] !== undefined)).toBe(false);
     const list = await blind.call('list_pools');
-    expect(list.text).toMatch(/^0 visible pools; this token can't see any guests/);
+    expect(list.text).toMatch(/^Found 0 visible pools\. This token has a limited view of pools and guests/);
     expect(list.text).toContain('Hidden: pools: needs Pool.Audit on /pool');
     await blind.close();
   });
@@ -100,7 +100,9 @@ test('guests in a hidden pool are not reported as having no pool', async () => {
     path === '/cluster/resources' ? rows : path === '/access/permissions' ? { '/vms/100': { 'VM.Audit': 1 } } : [],
   );
   const { headline } = await listPools.prepare({}).run(call, FIRST_PAGE);
-  expect(headline).toMatchInlineSnapshot(`"0 visible pools; 1 visible guest not in any visible pool"`);
+  expect(headline).toMatchInlineSnapshot(
+    `"Found 0 visible pools. 1 visible guest is not in any visible pool. This token has a limited view of pools and guests."`,
+  );
 });
 
 test("a pool's VNets are among its members", async () => {

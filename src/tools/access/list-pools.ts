@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
-import { counted, shareOf } from '../../answer/units.ts';
+import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import {
   guestsIn,
@@ -12,13 +12,16 @@ import {
   sumGuests,
 } from '../../pve/access/read-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { listedMemoryNotes, memoryShare } from '../../pve/guests/guest-memory.ts';
+import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../pve/guests/guest-memory.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import { checkPoolName } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, type Storage } from '../../pve/storage/read-storage.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 export const listPools = defineTool({
   name: 'list_pools',
@@ -75,22 +78,31 @@ export const listPools = defineTool({
     const [pools, inventory, guests] = await Promise.all([readPools(call), readInventory(call), guestCoverage(call)]);
     if (args.pool !== undefined) return onePool(call, args.pool, pools.data, inventory);
     const rows = pools.data.map((p) => poolRow(p, pools.data, inventory, guests));
+    const pooled = inventory.guests.filter((g) => g.pool !== undefined);
+    const [largest] = [...groupBy(pooled, (g) => g.pool)]
+      .map(([pool, members]) => ({ pool, ...sumGuests(members) }))
+      .sort((a, b) => b.memory - a.memory);
+    const loose = inventory.guests.length - pooled.length;
+    const count = (some: number) => counted(some, `${visiblePrefix(guests)}guest`);
     return {
-      headline: `${counted(rows.length, `${visiblePrefix(pools)}pool`)}${describeGuests(inventory.guests, pools, guests)}`,
+      ...twoLines(
+        [
+          `Found ${counted(rows.length, `${visiblePrefix(pools)}pool`)}${pooled.length === 0 ? '' : ` with ${count(pooled.length)}`}`,
+          // If the token can't see a pool, its guests appear not to be in any pool.
+          loose > 0 && `${count(loose)} ${loose === 1 ? 'is' : 'are'} not in any ${visiblePrefix(pools)}pool`,
+        ],
+        largest && rows.length > 1 && `Pool ${largest.pool} has the most memory assigned: ${formatBytes(largest.memory)}`,
+      ),
+      notes: hostMemoryNotes(pooled),
+      next: largest?.pool === undefined ? [] : [stepToDisks(largest.pool)],
       sections: { pools: { rows, key: (row) => [row.pool ?? ''] } },
       gaps: mergeGaps(pools, guests, offlineOf(inventory, inventory.guests)),
     };
   },
 });
 
-/** Describes the guest counts, omitting them if the token can't see any guests. */
-function describeGuests(guests: readonly Guest[], pools: Gaps, gaps: Gaps): string {
-  if (guests.length === 0 && gaps.coverage !== 'complete') return "; this token can't see any guests";
-  const loose = guests.filter((g) => g.pool === undefined).length;
-  const count = (some: number) => counted(some, `${visiblePrefix(gaps)}guest`);
-  const inside = guests.length - loose;
-  // If the token can't see a pool, its guests appear not to be in any pool.
-  return `${inside === 0 ? '' : ` with ${count(inside)}`}${loose === 0 ? '' : `; ${count(loose)} not in any ${visiblePrefix(pools)}pool`}`;
+function stepToDisks(pool: string): Words {
+  return see('list_guests', `pool=${pool} list=disks adds up all of a pool's disks, not only the boot disks`);
 }
 
 async function onePool(call: Call, name: string, pools: readonly Pool[], inventory: Inventory) {
@@ -112,7 +124,7 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
   if (members.networks.length > 0) contents.push(counted(members.networks.length, 'network'));
   if (nested.length > 0) contents.push(counted(nested.length, 'nested pool'));
   return {
-    headline: `Pool ${name}: ${contents.join(', ')}`,
+    headline: `Pool ${name} has ${inSentence(contents)}.`,
     sections: {
       pool: {
         ...sums,
@@ -126,7 +138,8 @@ async function onePool(call: Call, name: string, pools: readonly Pool[], invento
       storages: nonEmpty(storages),
     },
     gaps: offlineOf(inventory, guests),
-    notes: listedMemoryNotes(guests),
+    notes: [...hostMemoryNotes(guests), ...listedMemoryNotes(guests)],
+    next: guests.length === 0 ? [] : [stepToDisks(name)],
   };
 }
 

@@ -23,12 +23,12 @@ describe('review_access', () => {
   test.each<[string, RegExp, [string, string, string][]]>([
     [
       'Carla',
-      /^carla@pve, in group operators; can make changes$/m,
+      /^carla@pve can make changes on \/pool\/prod\..*\nThe user is in group operators/,
       [['carla@pve', 'PVEVMAdmin', 'group operators on /pool/prod']],
     ],
     [
       'erik@pve',
-      /^erik@pve, not in any group, disabled: currently has no access; regains its permissions when reactivated$/m,
+      /^erik@pve currently has no access \(disabled\)\. It regains its permissions when reactivated/,
       [
         ['erik@pve', 'PVEVMAdmin', 'permission on /vms'],
         ['erik@pve!script', 'PVEVMAdmin', 'permission on /vms'],
@@ -36,13 +36,13 @@ describe('review_access', () => {
     ],
     [
       'mcp@pve!scoped',
-      /^mcp@pve!scoped, not in any group; read-only$/m,
+      /^mcp@pve!scoped is read-only on \/pool\/prod and \/storage\/nas-media/,
       [
         ['mcp@pve!scoped', 'PVEAuditor', 'permission on /pool/prod'],
         ['mcp@pve!scoped', 'PVEAuditor', 'permission on /storage/nas-media'],
       ],
     ],
-    ['hana', /^hana@pve, not in any group, disabled: currently has no access; no permissions$/m, []],
+    ['hana', /^hana@pve currently has no access \(disabled\)\.(?! It regains)/, []],
   ])('shows what %s can do, and through which permission', async (user, headline, rights) => {
     const { text } = await h.call('review_access', { user });
     expect(text).toMatch(headline);
@@ -168,7 +168,7 @@ describe('review_access', () => {
   test('shows who is locked out by NoAccess', async () => {
     const { blindVmid } = worldOf(h.demo).areas.access.scenario;
     const { text } = await h.call('review_access', { on: String(blindVmid) });
-    expect(text.split('\n')[0]).toContain('locked out by NoAccess');
+    expect(text.split('\n')[1]).toContain('locked out by NoAccess');
     expect(tableOf(text).find((r) => r['who'] === 'mcp@pve!blind-one')?.['level']).toBe('locked out');
   });
 
@@ -176,7 +176,7 @@ describe('review_access', () => {
     const broken = await openHarness();
     broken.demo.faults.add({ match: '/storage', kind: 'html' });
     expect((await broken.call('review_access', { on: 'old-smb' })).text).toContain("The storage list can't be read");
-    expect((await broken.call('review_access', { on: 'web-01' })).text).toContain('have permissions on /vms/100');
+    expect((await broken.call('review_access', { on: 'web-01' })).text).toContain('can make changes on /vms/100');
     await broken.close();
   });
 
@@ -266,7 +266,7 @@ describe('review_access', () => {
     expect(whole).not.toContain(caveat);
     expect(linesOf(whole, 'Hidden')).toEqual([]);
     const { text } = await as('blind-one');
-    expect(text).toMatch(/^\d+ access findings/);
+    expect(text).toMatch(/^anna@pve is an administrator without a second factor/);
     expect(text).toContain(caveat);
     expect(text).toMatch(/^Hidden: guests at \/vms\/\d+/m);
   });

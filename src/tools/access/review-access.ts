@@ -1,9 +1,13 @@
 import { z } from 'zod';
-import { bool, extra, int, list, record, table, text, whole } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { inOrder } from '../../answer/page.ts';
+import { bool, extra, int, list, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
+import { counted, inSentence } from '../../answer/units.ts';
+import { hasNews } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attemptReading, complete, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { changeText } from '../../findings/advice.ts';
+import { NONE_SEEN } from '../../findings/titles.ts';
+import type { AccessFinding } from '../../models/access/access-finding.ts';
 import {
   accessFindings,
   administrators,
@@ -26,8 +30,10 @@ import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { namesThat, twoLines } from '../common/two-lines.ts';
 import {
   ACCESS_LISTS,
   ACCESS_TABLES,
@@ -100,7 +106,8 @@ export const reviewAccess = defineTool({
     const facts = factsOf(data, call.now(), pools.poolsOf);
     if (facts === undefined || facts.users === undefined) {
       return {
-        headline: `Can't show who can do what on ${path}: this token can't read ${lacking(data)}`,
+        headline: `Can't show who can do what on ${path}: this token can't read ${lacking(data)}.`,
+        said: gaps,
         sections: {},
         gaps: all,
       };
@@ -109,7 +116,7 @@ export const reviewAccess = defineTool({
     const selection = args.user === undefined ? undefined : resolveUser(args.user, facts.users);
     const holders = holdersOf(facts, path, args.privilege).filter((h) => selection === undefined || matchesUser(h, selection));
     return {
-      headline: holdersHeadline(path, holders, args.privilege),
+      ...holdersLines(path, holders, args.privilege, selection),
       sections: {
         holders: {
           rows: holders.map(holderRow),
@@ -155,15 +162,25 @@ function resolveUser(given: string, users: readonly AccessUser[]): UserSelection
   return { user, token };
 }
 
+function topLevel(holders: readonly Holder[]): Holder['level'] {
+  return LEVELS.find((level) => holders.some((h) => h.level === level)) ?? 'locked out';
+}
+
 function strongest(holders: readonly Holder[]): string {
-  const level = LEVELS.find((level) => holders.some((h) => h.level === level)) ?? 'locked out';
+  const level = topLevel(holders);
+  if (level === 'read-only' || level === 'locked out') return `is ${level}`;
   return level === 'can use' ? describeUseLevel(holders.flatMap((h) => h.privileges)) : level;
 }
 
 async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Call, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts?.users === undefined)
-    return { headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}`, sections: {}, gaps };
+    return {
+      headline: `Can't show what ${given} can do: this token can't read ${lacking(data)}.`,
+      said: gaps,
+      sections: {},
+      gaps,
+    };
   const selection = resolveUser(given, facts.users);
   const { user, token } = selection;
   const holders = rightsOf(facts, user).filter((h) => matchesUser(h, selection));
@@ -171,14 +188,16 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
   const tokens = user.tokens.filter(({ id }) => token === undefined || id === token);
   const activity = await attemptReading(() => readActivity(call, inventory));
   const groups = user.groups.length === 0 ? 'not in any group' : `in ${groupsText(user)}`;
-  const rights =
-    holders.length === 0
-      ? 'no permissions'
-      : blocked === undefined
-        ? strongest(holders)
-        : 'regains its permissions when reactivated';
+  const who = token ?? user.user;
+  const paths = unique(holders.filter(({ level }) => level === topLevel(holders)).map(({ path }) => path));
+  const rights = holders.length === 0 ? 'has no permissions' : `${strongest(holders)} on ${inSentence(paths, 'and', 3)}`;
   return {
-    headline: `${token ?? user.user}, ${groups}${blocked === undefined ? '' : `, ${blocked}: currently has no access`}; ${rights}`,
+    ...twoLines(
+      blocked === undefined
+        ? [`${who} ${rights}`]
+        : [`${who} currently has no access (${blocked})`, holders.length > 0 && 'It regains its permissions when reactivated'],
+      `The user is ${groups}`,
+    ),
     sections: {
       holders:
         holders.length === 0 ? undefined : holders.map((h) => ({ ...holderRow(h), guests: namesInPool(h.path, inventory) })),
@@ -215,7 +234,12 @@ async function listed(wanted: AccessList, args: { readonly on?: unknown; readonl
   const activity = showsActivity ? await attemptReading(async () => readActivity(call, await readInventory(call))) : undefined;
   const found = accessList(wanted, data, activity?.data);
   if (found !== undefined) return { ...found, gaps: mergeGaps(gaps, activity ?? NO_GAPS), notes: activityNotes(activity?.data) };
-  return { headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}`, sections: {}, gaps };
+  return {
+    headline: `This token can't read the ${wanted === 'acl' ? 'access control list' : wanted}.`,
+    said: gaps,
+    sections: {},
+    gaps,
+  };
 }
 
 const LEVELS = ['has admin rights', 'can make changes', 'can use', 'read-only', 'locked out'] as const;
@@ -224,16 +248,20 @@ const LEVEL_ORDER: readonly string[] = LEVELS;
 async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inventory) {
   const facts = factsOf(data, call.now());
   if (facts === undefined) {
-    return { headline: `Access can't be reviewed: this token can't read ${lacking(data)}`, sections: {}, gaps };
+    return { headline: `Access can't be reviewed: this token can't read ${lacking(data)}.`, said: gaps, sections: {}, gaps };
   }
   const { data: known, ...unread } = await knownObjects(call, inventory);
   const found = accessFindings(facts, known);
   const logins = passwordOnlyAdministrators(found).length === 0 ? complete([]) : await readOpenLogins(call, inventory);
   const findings = withOpenLogins(found, logins.data);
   const warnings = findings.filter((f) => f.severity === 'warning').length;
-  const unjudged = facts.users === undefined ? '; users, tokens and second factors could not be checked' : '';
+  const admins = facts.users === undefined ? [] : administrators(facts);
   return {
-    headline: `${counted(findings.length, 'access finding')}: ${counted(warnings, 'warning')}, ${findings.length - warnings} info${unjudged}`,
+    ...twoLines(
+      [worstSentence(findings, gaps), facts.users === undefined && 'Users, tokens and second factors could not be checked'],
+      findings.length > 0 && `${counted(warnings, 'warning')}, ${findings.length - warnings} info`,
+      admins.length > 0 && `${namesThat(admins, 'has', 'have')} admin rights`,
+    ),
     sections: {
       summary: {
         users: facts.users?.length,
@@ -241,7 +269,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
         groups: facts.groups?.length,
         custom_roles: facts.roles.filter((r) => !r.builtIn).length,
         permissions: facts.acl.length,
-        administrators: facts.users === undefined ? undefined : administrators(facts).map((who) => withFactor(facts, who)),
+        administrators: facts.users === undefined ? undefined : admins.map((who) => withFactor(facts, who)),
       },
       findings: {
         rows: findings.map(({ command = 'pveum acl list', change, ...row }) => ({
@@ -249,25 +277,30 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
           command,
           change: change && changeText(change),
         })),
-        key: (row: {
-          severity?: string | null | undefined;
-          code?: string | null | undefined;
-          subject?: string | null | undefined;
-        }) => [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''],
+        key: findingKey,
       },
     },
     gaps: mergeGaps(gaps, unread, logins),
     notes: reviewNotes(facts, known),
-    next: [
-      ...inventory.guests
-        .slice(0, 1)
-        .map(({ vmid }) => see('review_access', `on=${vmid} shows who can do what to that guest (works with any)`)),
-      ...(facts.users === undefined ? [] : [see('review_access', 'list=users shows names, comments and last activity')]),
-      ...(findings.some(({ change }) => change)
-        ? [see('review_access', 'fields=subject,what,change shows the fixes and their risks')]
-        : []),
-    ],
+    next: findings.some(({ change }) => change)
+      ? [see('review_access', 'fields=subject,what,change shows the fixes and their risks')]
+      : [],
   };
+}
+
+function findingKey(row: Partial<Record<'severity' | 'code' | 'subject', string | null | undefined>>): SortKey {
+  return [row.severity === 'warning' ? 0 : 1, TOP_PRIORITY.has(row.code ?? '') ? 0 : 1, row.code ?? '', row.subject ?? ''];
+}
+
+/** An administrator without a second factor is named even if that is only info, because people ask for just that. */
+function worstSentence(findings: readonly AccessFinding[], gaps: Gaps): string {
+  const [worst] = inOrder(findings, findingKey);
+  if (worst?.code === 'admin-without-second-factor') {
+    const names = findings.filter(({ code }) => code === worst.code).map(({ subject }) => subject);
+    return `${namesThat(names, 'is an administrator', 'are administrators')} without a second factor`;
+  }
+  if (worst?.severity === 'warning') return `${worst.subject} needs attention (${worst.what})`;
+  return hasNews(gaps) ? NONE_SEEN : 'No problems found with users, tokens or permissions';
 }
 
 const FACTORS = {
@@ -320,17 +353,30 @@ function requirePrivilege(privilege: string, facts: AccessFacts): void {
   if (!known.includes(privilege)) throw noSuch('privilege', privilege, known);
 }
 
-function holdersHeadline(path: string, holders: readonly Holder[], privilege: string | undefined): string {
+function holdersLines(path: string, holders: readonly Holder[], privilege: string | undefined, asked: UserSelection | undefined) {
   const able = holders.filter((h) => h.level !== 'locked out' && h.blocked === undefined);
   const users = able.filter((h) => h.kind === 'user').length;
-  const holderCounts = `${counted(users, 'user')} and ${counted(able.length - users, 'token')}`;
-  if (privilege !== undefined) return `${holderCounts} hold ${privilege} on ${path}`;
-  const changing = able.filter((h) => h.level === 'has admin rights' || h.level === 'can make changes').length;
   const closed = holders.filter((h) => h.level === 'locked out').length;
-  const locked = closed === 0 ? '' : `; ${closed} locked out by NoAccess`;
-  const blocked = holders.filter((h) => h.blocked !== undefined && h.level !== 'locked out').length;
-  const idle = blocked === 0 ? '' : `; ${blocked} more are disabled or expired`;
-  return `${holderCounts} have permissions on ${path}; ${changing} of them can make changes${idle}${locked}`;
+  const blocked = holders.length - able.length - closed;
+  return twoLines(
+    [`${whoCan(able, privilege, asked)} on ${path}`],
+    asked === undefined &&
+      `In all, ${counted(users, 'user')} and ${counted(able.length - users, 'token')} have ${privilege ?? 'permissions'} there`,
+    blocked > 0 && `${counted(blocked, 'account is', 'accounts are')} disabled or expired`,
+    closed > 0 && `${counted(closed, 'account is', 'accounts are')} locked out by NoAccess`,
+  );
+}
+
+function whoCan(able: readonly Holder[], privilege: string | undefined, asked: UserSelection | undefined): string {
+  if (asked !== undefined) {
+    const who = asked.token ?? asked.user.user;
+    if (able.length === 0) return `${who} has no ${privilege ?? 'access'}`;
+    return privilege === undefined ? `${who} ${strongest(able)}` : `${who} has ${privilege}`;
+  }
+  const named = (those: readonly Holder[]) => (those.length === 0 ? ['Nobody'] : those.map(({ principal }) => principal));
+  if (privilege !== undefined) return `${namesThat(named(able), 'has', 'have')} ${privilege}`;
+  const changing = able.filter((h) => h.level === 'has admin rights' || h.level === 'can make changes');
+  return `${inSentence(named(changing), 'and', 3)} can make changes`;
 }
 
 function holderRow(h: Holder) {

@@ -1,6 +1,7 @@
-import { formatTime, shortList } from '../../answer/units.ts';
+import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 /** Formats an expiry date as `never`, or as an absolute and a relative time; undefined if it isn't reported. */
 export function expiryText(expires: number | 'never' | undefined, nowMs: number): string | undefined {
@@ -43,27 +44,27 @@ export function pathsText(paths: readonly string[]): string {
   return shortList(paths, NAMED_PATHS);
 }
 
-/** A one-line summary of a token's access. */
-export function tokenHeadline(access: TokenAccess): string {
+/** Whether a token can change anything, and what it can't see. */
+export function tokenLines(access: TokenAccess) {
   const isCore = ({ reads }: AreaAccess) => reads.some(({ read }) => read.kind === 'core');
   const core = access.areas.filter(isCore);
-  const whole = core.filter((a) => a.lacks.length === 0).length;
+  const limited = core.filter((a) => a.lacks.length > 0).map((a) => a.area);
   const sees =
-    whole === core.length
-      ? `can see all ${core.length} areas that PVEAuditor covers`
-      : `has full read access to ${whole} of the ${core.length} areas that PVEAuditor covers`;
+    limited.length === 0
+      ? `It can see all ${core.length} areas that PVEAuditor covers`
+      : `It lacks full read access to ${limited.length} of ${core.length} areas: ${inSentence(limited, 'and', 3)}`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
-  const more = others.length === 0 ? '' : ` (${others.join(' and ')} need extra privileges)`;
-  const byLogs = access.areas.some(({ isByLogs }) => isByLogs) ? ', but backups only through task logs' : '';
-  return `${access.identity.id} ${sees}${more}${byLogs}; ${writeText(access)}`;
+  return twoLines(
+    [`${access.identity.id} ${writeText(access)}`, sees],
+    others.length > 0 && `It would need extra privileges for ${inSentence(others)}`,
+    access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',
+  );
 }
 
-/** Describes whether the token's privileges allow changes. */
 function writeText(access: TokenAccess): string {
-  const changing = access.excess.filter((e) => e.effect === 'write');
-  if (changing.length > 0) return `${changing.length} of its privileges ${changing.length === 1 ? 'allows' : 'allow'} changes`;
-  if (access.excess.length > 0) return "it can't write";
-  return access.holdsAny ? "it holds only audit privileges and can't write" : 'it has no privileges';
+  const changing = access.excess.filter((e) => e.effect === 'write').length;
+  if (changing > 0) return `is not read-only: ${changing} of its privileges ${changing === 1 ? 'allows' : 'allow'} changes`;
+  return access.holdsAny ? 'is read-only' : 'has no privileges';
 }
 
 /** What Sys.Syslog shows, and to whom, for someone who has granted it or is about to. */

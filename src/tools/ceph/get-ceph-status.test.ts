@@ -103,7 +103,7 @@ describe('get_ceph_status', () => {
     off();
     expect(isError).toBe(true);
     expect(text).toContain('Error (timeout)');
-    expect(nodes.text).toMatch(/^3 nodes, 2 online/);
+    expect(nodes.text).toMatch(/^2 of 3 nodes are online/);
     await slow.close();
   });
 

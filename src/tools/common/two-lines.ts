@@ -1,4 +1,5 @@
 import { sentences } from '../../answer/summary.ts';
+import { inSentence } from '../../answer/units.ts';
 
 const LINE_CHARS = 140;
 
@@ -16,4 +17,9 @@ export function twoLines(news: readonly Sentence[], ...counts: readonly Sentence
   const overflow = said.findIndex((_, at) => at > 0 && sentences(said.slice(0, at + 1)).length > LINE_CHARS);
   const end = overflow < 0 ? said.length : overflow;
   return { headline: sentences(said.slice(0, end)), subline: sentences([...said.slice(end), ...counts]) || undefined };
+}
+
+/** A few names with the verb that fits them: `pve1 needs`, `pve1 and pve2 need`. */
+export function namesThat(names: readonly string[], one: string, many: string): string {
+  return `${inSentence(names, 'and', 3)} ${names.length === 1 ? one : many}`;
 }

@@ -70,7 +70,7 @@ describe('explain_firewall_path', () => {
     const { text, isError } = await ask(args);
     expect(isError, text).toBe(false);
     expect(recordOf(text, 'verdict')).toMatchObject({ verdict, decided_by: expect.stringContaining(by) });
-    expect(text.split('\n')[0]).toContain(`: ${verdict}`);
+    expect(text.split('\n')[0]).toContain(verdict === 'unknown' ? "Can't tell" : ` ${verdict}`);
     expect(text.length).toBeLessThan(3_000);
   });
 
@@ -83,7 +83,7 @@ describe('explain_firewall_path', () => {
       ['1', 'match', 'yes'],
     ]);
     expect(text).toContain('Disconnected interfaces (link_down) were ignored: net1.');
-    expect(text).toContain("Not checked: whether the rules were loaded, a node's outbound rules");
+    expect(text).toContain("whether they were loaded is not checked.\nNote: It could still be stopped by a sending node's rules");
   });
 
   test("the verdict is unknown, with a reason, if the auditor can't read a configuration", async () => {

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { list, record, table, text } from '../../answer/spec.ts';
+import { inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { mergeGaps, type Reading } from '../../api/reading.ts';
 import type { LevelResult } from '../../models/firewall/chain.ts';
@@ -18,6 +19,7 @@ import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest, node } from '../common/params.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 const EVERYWHERE = '0.0.0.0/0';
 
@@ -81,9 +83,14 @@ export const explainFirewallPath = defineTool({
     const { verdict, by } = overall(path.traces);
     const from = sourceText(args.source, source, path);
     const traffic = connection.port === undefined ? proto : `${proto}/${connection.port}`;
+    const status = target.guest?.status ?? 'running';
     const [only] = path.traces;
     return {
-      headline: `${from} to ${titleOf(target)}, ${traffic}: ${verdict}`,
+      ...twoLines([
+        verdictSentence(`${traffic} from ${from} to ${titleOf(target)}`, verdict),
+        status !== 'running' && `The guest's status is ${status}, so this applies once it is running`,
+      ]),
+      asked: verdict === 'unknown' ? gaps : undefined,
       sections: {
         verdict: { verdict, decided_by: by, from, to: targetText(target, path.traces), traffic },
         interfaces: path.traces.length < 2 ? undefined : path.traces.map(nicRow),
@@ -99,6 +106,12 @@ export const explainFirewallPath = defineTool({
     };
   },
 });
+
+function verdictSentence(traffic: string, verdict: ReturnType<typeof overall>['verdict']): string {
+  if (verdict === 'unknown') return `Can't tell whether ${traffic} is allowed`;
+  if (verdict === 'depends on the interface') return `Whether ${traffic} is allowed depends on the interface`;
+  return `${traffic} is ${verdict}${verdict === 'not filtered' ? ', so the firewall lets it through' : ''}`;
+}
 
 /** A guest on its node, or the node itself. */
 interface Destination {
@@ -225,15 +238,20 @@ function stepsOf(levels: readonly LevelResult[]) {
 }
 
 function notesOf(question: Connection, { guest }: Destination, path: TracedPath): readonly string[] {
-  const ofNode = 'range' in question.source ? "a node's outbound rules if the source is that node, " : '';
-  const notes = [
-    `Not checked: whether the rules were loaded, ${ofNode}${guest === undefined ? '' : "a guest's MAC filter (on by default), "}firewalls inside guests, other routers, NAT, and whether anything is listening on the port. Replies to an accepted connection always pass.`,
+  const isFiltered = path.traces.some(({ result }) => result.verdict !== 'not filtered');
+  const others = [
+    ...('range' in question.source ? ["a sending node's rules"] : []),
+    ...(guest !== undefined && isFiltered ? ["the guest's MAC filter"] : []),
+    'other firewalls',
+    'NAT',
+    'a closed port',
   ];
+  const notes = isFiltered ? ['This goes by the saved rules; whether they were loaded is not checked.'] : [];
+  if (path.traces.some(({ result }) => result.verdict !== 'blocked'))
+    notes.push(`It could still be stopped by ${inSentence(others, 'or')}.`);
   if (question.proto === 'icmp') notes.push('For ICMP, only ping (echo request) is checked.');
   if (guest === undefined && question.nic === undefined)
     notes.push("A packet is taken to arrive on the interface that has the address; nic= checks another, such as a VPN's.");
-  if (guest !== undefined && guest.status !== 'running')
-    notes.push(`The guest's status is ${guest.status}; the verdict applies once it is running.`);
   if (path.unplugged.length > 0) notes.push(`Disconnected interfaces (link_down) were ignored: ${path.unplugged.join(', ')}.`);
   if (path.family === 4 && 'guest' in question.source)
     notes.push('Only IPv4 was checked. For IPv6, use an IPv6 address as the source.');

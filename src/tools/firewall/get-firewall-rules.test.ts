@@ -43,7 +43,7 @@ describe('get_firewall_rules', () => {
 
   test("says that the rules do not apply if the guest's firewall is off", async () => {
     const { text } = await h.call('get_firewall_rules', { vmid: 104, sections: ['rules'] });
-    expect(text).toMatch(/off, so its rules do not apply; [1-9]\d* rules/);
+    expect(text).toMatch(/off, so its rules do not apply\. It has [1-9]\d* rules/);
     expect(text).not.toContain('## aliases');
   });
 
@@ -64,12 +64,12 @@ describe('get_firewall_rules', () => {
 
   test('reads the firewalls of nodes and VNets', async () => {
     const node = (await h.call('get_firewall_rules', { node: 'pve1' })).text;
-    expect(node).toContain('Node pve1 firewall: on');
+    expect(node).toContain('The firewall of node pve1 is on.');
     expect(node, 'only the datacenter and guests have these').not.toMatch(/## (?:aliases|ipsets)/);
     const vnet = await h.call('get_firewall_rules', { scope: 'vnet', vnet: 'labnet' });
     expect(vnet.isError).toBe(false);
     expect(vnet.text).toContain('VNet labnet');
-    expect(vnet.text.split('\n')[0]).not.toMatch(/: on;/);
+    expect(vnet.text.split('\n')[0]).not.toMatch(/is on\./);
   });
 
   test.each([

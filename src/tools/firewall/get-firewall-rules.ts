@@ -35,10 +35,10 @@ import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { capitalise } from '../../util/words/capitalise.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { guest, node } from '../common/params.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 const SECTIONS = ['rules', 'options', 'groups', 'aliases', 'ipsets', 'macros'] as const;
 type Section = (typeof SECTIONS)[number];
@@ -129,8 +129,9 @@ export const getFirewallRules = defineTool({
     const ofDatacenter = deniedAsHidden(mergeGaps(datacenter, groups, macros), `${DATACENTER} firewall`);
     const gaps = mergeGaps(deniedAsHidden(own, `${label} firewall`), ofDatacenter);
     const state = stateOf(level, options, datacenter.data, config?.nics);
+    const firewall = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
     return {
-      headline: `${capitalise(label)} firewall: ${state.firewall}; ${ruleCount(rules)}`,
+      ...twoLines([`The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`, ruleCount(rules)]),
       sections: {
         state: { level: label, ...state },
         rules: wants('rules') ? rules?.map(ruleRow) : undefined,
@@ -163,11 +164,11 @@ function isInvalid({ enabled, errors }: FirewallRule): boolean {
 }
 
 function ruleCount(rules: readonly FirewallRule[] | undefined): string {
-  if (rules === undefined) return "rules can't be read";
+  if (rules === undefined) return "Its rules can't be read";
   const off = rules.filter(({ enabled }) => !enabled).length;
   const invalid = rules.filter(isInvalid).length;
   const ofInvalid = invalid === 0 ? '' : `, ${invalid} of them invalid and not applied`;
-  return `${counted(rules.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}${ofInvalid}`;
+  return `It has ${counted(rules.length, 'rule')}${off === 0 ? '' : ` (${off} off)`}${ofInvalid}`;
 }
 
 /** The API's error message for a VNet that is not in the running configuration. */
@@ -218,10 +219,7 @@ async function locate(args: FirewallQuery, call: Call): Promise<Located> {
     return {
       level: { scope, vnet: args.vnet },
       label: `VNet ${args.vnet}`,
-      notes: [
-        'VNet rules only apply on nodes that have the nftables firewall option enabled.',
-        ...unused(scope, args, ['node', 'vmid', 'name']),
-      ],
+      notes: unused(scope, args, ['node', 'vmid', 'name']),
     };
   }
   if (scope === 'node') {

@@ -1,15 +1,19 @@
 /** The answers of `list_guests list=disks` and `list=nics`. */
 
 import type { Answer } from '../../answer/answer.ts';
+import { inOrder } from '../../answer/page.ts';
 import type { Row } from '../../answer/sections.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import { list, type Paged, type SortKey, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, formatBytes } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, unreadGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, offlineGaps, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
+import { type FieldRules, resolveFields } from '../common/fields.ts';
+import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
 import { nicColumns, nicRow } from '../guests/config-rows.ts';
 import {
   CONFIGURED_SIZES_NOTE,
@@ -23,8 +27,9 @@ import {
   totalsOf,
   totalsTable,
 } from './disk-rows.ts';
-import { type FieldRules, resolveFields } from './fields.ts';
-import { addressesOf, NOT_SET, PENDING_NOTE, vlanOf } from './guest-cells.ts';
+import { addressesOf, NOT_SET, vlanOf } from './guest-cells.ts';
+import { GUEST_FIELDS } from './guest-table.ts';
+import { withOwnerCells } from './owner-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
 import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
 
@@ -45,6 +50,7 @@ const DISK_OPTIONS = 'aio discard iothread ssd replicate ro serial wwn acl quota
 
 const DISK_FIELDS: FieldRules = {
   table: diskTable,
+  owner: GUEST_FIELDS,
   aliases: {
     ...OWNER_ALIASES,
     key: 'disk bus slot device',
@@ -59,6 +65,7 @@ const DISK_FIELDS: FieldRules = {
 
 const NIC_FIELDS: FieldRules = {
   table: nicTable,
+  owner: GUEST_FIELDS,
   aliases: {
     ...OWNER_ALIASES,
     nic: 'key net iface',
@@ -114,20 +121,33 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   const others = disks.filter((row) => !row.holdsData).length;
   const besides = others === 0 ? '' : `, and ${counted(others, 'CD drive or bind mount', 'CD drives or bind mounts')}`;
   const bySize = (row: Row): SortKey => [-Number(row['size'] ?? 0), ...keyOf(row)];
+  const section = isLargestFirst ? { rows, key: bySize } : byGuest(rows, scan);
+  const owned = await withOwnerCells(call, inventory, section, fields.ofOwner, page);
+  const [top] = isLargestFirst
+    ? inOrder(
+        disks.filter(({ holdsData }) => holdsData),
+        bySize,
+      )
+    : [];
+  const largest =
+    top?.size !== undefined && `The largest disk is ${top.key} of ${labelInSentence(top)}, with ${formatBytes(top.size)}`;
+  const found = `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`;
   return {
     keepsFields: true,
     output: { disks: fields.table, storages: totalsTable },
-    headline: headlineOf(`${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`, scan, selection, page),
+    ...twoLines([largest, ...foundSentences(found, scan, selection, page)]),
+    asked: scan.gaps,
     sections: {
-      disks: isLargestFirst ? { rows, key: bySize } : byGuest(rows, scan),
+      disks: owned.section,
       storages: page.after === undefined ? totalsOf(disks, inventory) : undefined,
     },
     gaps: mergeGaps(
       gapsOf(scan, selection),
+      owned.gaps,
       unreadGaps(isWhole && scan.why !== undefined, `${scan.why}; node= or pool= selects fewer`),
       unreadGaps(isWhole && unread > 0, `the totals lack the disks of ${counted(unread, 'guest')}`),
     ),
-    notes: [CONFIGURED_SIZES_NOTE, PENDING_NOTE, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
+    notes: [CONFIGURED_SIZES_NOTE, ...owned.notes, ...(settings.length === 0 ? [] : [DEFAULT_OPTIONS_NOTE])],
   };
 }
 
@@ -161,13 +181,19 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   );
   const showsFlag = rows.some(({ firewall }) => firewall) && (fields.names.length === 0 || fields.names.includes('firewall'));
   const configured = { ...scan, data: new Map(facts.map(({ guest, config }) => [guest.vmid, config])) };
+  const owned = await withOwnerCells(call, inventory, byGuest(rows, scan), fields.ofOwner, page);
+  const unplugged = rows.filter(({ link }) => link === 'disconnected').map(({ nic, vmid }) => `${nic} of ${vmid}`);
   return {
     keepsFields: true,
     output: { nics: fields.table },
-    headline: headlineOf(counted(rows.length, 'network card'), configured, selection, page),
-    sections: { nics: byGuest(rows, scan) },
-    gaps: mergeGaps(gapsOf(scan, selection), asksGuests ? unreportedGaps(facts) : NO_GAPS),
-    notes: [...(asksGuests ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), PENDING_NOTE],
+    ...twoLines([
+      ...foundSentences(counted(rows.length, 'network card'), configured, selection, page),
+      unplugged.length > 0 && `${namesThat(unplugged, 'is', 'are')} disconnected`,
+    ]),
+    sections: { nics: owned.section },
+    asked: scan.gaps,
+    gaps: mergeGaps(gapsOf(scan, selection), owned.gaps, asksGuests ? unreportedGaps(facts) : NO_GAPS),
+    notes: [...(fields.names.length > 0 ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), ...owned.notes],
   };
 }
 
@@ -185,11 +211,17 @@ function byGuest(rows: readonly Row[], { reached, why }: ListScan<unknown>): Pag
 }
 
 /** @param found what the guests that were read have */
-function headlineOf(found: string, scan: ListScan<unknown>, { guests, coverage }: Selection, { after }: PageRequest): string {
+function foundSentences(
+  found: string,
+  scan: ListScan<unknown>,
+  { guests, coverage }: Selection,
+  { after }: PageRequest,
+): readonly Sentence[] {
   const read = readCount(scan);
   const all = counted(guests.length, `${visiblePrefix(coverage)}guest`);
-  if (after !== undefined) return `On this page: ${found}; ${read} of ${all} read`;
-  return read === 0 && guests.length > 0 ? `None of ${all} could be read` : `${found}; ${read} of ${all} read`;
+  if (after !== undefined) return [`This page has ${found}`, `Read ${read} of ${all}`];
+  if (read === 0 && guests.length > 0) return [`None of ${all} could be read`];
+  return [`Found ${found}`, read < guests.length && `Read ${read} of ${all}`];
 }
 
 function gapsOf({ gaps }: ListScan<unknown>, { guests, inventory, coverage }: Selection): Gaps {

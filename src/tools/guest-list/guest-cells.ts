@@ -26,8 +26,6 @@ const UNKNOWN = 'unknown';
 /** For a setting that this type of guest doesn't have. */
 const NOT_APPLICABLE = 'n/a';
 
-export const PENDING_NOTE = "Settings include changes that wait for a guest's next start.";
-
 /** What was read about a guest. A part is undefined if it wasn't needed, or couldn't be read. */
 export interface GuestFacts {
   readonly guest: Guest;
@@ -130,6 +128,12 @@ export const GUEST_ALIASES = {
   cpus: 'maxcpu cpu_count vcpu',
   mem: 'mem_usage memory_usage ram_usage',
   memory: 'ram maxmem',
+  mem_used: 'memory_used ram_used used_memory',
+  cpus_used: 'cpu_used cores_used',
+  disk_read: 'diskread',
+  disk_written: 'diskwrite disk_write',
+  net_in: 'netin network_in',
+  net_out: 'netout network_out',
   boot_disk: 'maxdisk',
   tags: 'tag',
   ha: 'hastate ha_state',

@@ -18,15 +18,17 @@ import {
   text,
 } from '../../answer/spec.ts';
 import { formatTime } from '../../answer/units.ts';
-import { withEarlierNames } from '../../answer/with-earlier-names.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
 import { SETTING_NAMES } from '../../models/placement/obstacles/known-settings.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { memoryShare, memoryUsed, showsHostMemory } from '../../pve/guests/guest-memory.ts';
+import { statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
-import type { FieldRules, Fields } from './fields.ts';
-import { GUEST_ALIASES, isSettingOf, PENDING_NOTE, readColumnOf, readColumns } from './guest-cells.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
+import { type FieldRules, type Fields, withEarlierColumns } from '../common/fields.ts';
+import { GUEST_ALIASES, isSettingOf, readColumns } from './guest-cells.ts';
 import { readColumnsPage } from './read-columns.ts';
 
 const inventoryColumns = {
@@ -49,15 +51,69 @@ const inventoryColumns = {
   mem_from_host: extra(bool('true if mem is what the VM takes on the host, cache included')),
 };
 
-export const guestTable = table({ ...inventoryColumns, ...readColumns });
+const counter = extra(bytes('total since the guest last started or migrated'));
+const counterColumns = { disk_read: counter, disk_written: counter, net_in: counter, net_out: counter };
 
-const declared = withEarlierNames('list_guests', { guests: guestTable })['guests'];
+const usageColumns = {
+  mem_used: extra(bytes('mem_from_host says whose figure it is')),
+  cpus_used: extra(number('how many CPUs it keeps busy')),
+  ...counterColumns,
+};
+
+export const guestTable = table(
+  { ...inventoryColumns, ...readColumns, ...usageColumns },
+  'cpus and memory are what a guest runs with; other settings include pending changes',
+);
 
 export const GUEST_FIELDS: FieldRules = {
-  table: declared?.form === 'table' ? declared : guestTable,
+  table: withEarlierColumns('list_guests', 'guests', guestTable),
   aliases: GUEST_ALIASES,
   settings: { names: SETTING_NAMES, has: (name) => isSettingOf('qemu', name) || isSettingOf('lxc', name) },
 };
+
+export function isCounter(name: string): boolean {
+  return Object.hasOwn(counterColumns, name);
+}
+
+export const COUNTERS_SINCE = 'Counters are totals for the whole guest since it last started or migrated';
+
+export function isInInventory(name: string): boolean {
+  return Object.hasOwn(inventoryColumns, name) || Object.hasOwn(usageColumns, name);
+}
+
+/** Nodes report uptimes only about every ten seconds, so start times are rounded to keep them stable between reads. */
+const STEADY_S = 60;
+
+export type InventoryRow = ReturnType<typeof inventoryRow>;
+
+export function inventoryRow(g: Guest, readAt: number) {
+  return {
+    vmid: g.vmid,
+    type: g.type,
+    name: g.name,
+    node: g.node,
+    status: statusOf(g),
+    cpu: g.cpu,
+    cpus: g.maxCpu,
+    mem: memoryShare(g),
+    memory: g.maxMem,
+    boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,
+    uptime: g.uptime,
+    started: g.uptime === undefined ? undefined : Math.round((readAt - g.uptime) / STEADY_S),
+    pool: g.pool,
+    tags: nonEmpty(g.tags),
+    ha: g.haState,
+    lock: g.lock,
+    template: g.template ? 'template' : undefined,
+    mem_from_host: showsHostMemory(g),
+    mem_used: memoryUsed(g),
+    cpus_used: g.cpu === undefined || g.maxCpu === undefined ? undefined : g.cpu * g.maxCpu,
+    disk_read: g.counters?.diskRead,
+    disk_written: g.counters?.diskWrite,
+    net_in: g.counters?.netIn,
+    net_out: g.counters?.netOut,
+  };
+}
 
 /** @param listed the guests in their order, each with its row from the inventory */
 export async function guestRows<R extends object>(
@@ -69,13 +125,13 @@ export async function guestRows<R extends object>(
 ): Promise<Omit<Answer, 'headline'>> {
   const { after } = page;
   const { table: guests, names } = fields;
-  const toRead = names.filter((name) => !Object.hasOwn(inventoryColumns, name) && !guests.columns[name]?.deprecated);
+  const toRead = names.filter((name) => !isInInventory(name) && !guests.columns[name]?.deprecated);
   const paged = (rows: readonly R[]) => ({ rows, key, ordered: true });
   if (toRead.length === 0)
     return { output: { guests }, sections: { guests: paged(listed.map(({ row }) => row)) }, gaps: NO_GAPS };
 
   const rest = listed.filter(({ row }) => after === undefined || compareSortKeys(key(row), after) > 0);
-  const { cells, gaps, why, isByLogs } = await readColumnsPage(
+  const { cells, gaps, asked, why, isByLogs } = await readColumnsPage(
     call,
     inventory,
     rest.map(({ guest }) => guest),
@@ -100,9 +156,9 @@ export async function guestRows<R extends object>(
     inText:
       times.length === 0 ? undefined : { guests: { ...section, rows: rows.map((row) => withAges(row, times, call.now())) } },
     gaps,
+    asked,
     notes: [
       ...(isByLogs ? [BY_LOGS_NOTE] : []),
-      ...(toRead.some((name) => readColumnOf(name).needs.includes('config')) ? [PENDING_NOTE] : []),
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
     ],
   };

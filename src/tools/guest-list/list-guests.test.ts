@@ -115,7 +115,7 @@ describe('list_guests', () => {
 
   test('without privileges, guests are reported as hidden, not absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_guests');
-    expect(text).toMatch(/^0 visible guests/);
+    expect(text).toMatch(/^Found 0 visible guests/);
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
@@ -131,7 +131,7 @@ describe('list_guests', () => {
       ['203', '/', '94%'],
       ['204', '/', '71%'],
     ]);
-    expect(text.split('\n')[0]).toContain('nearly full: / in 203 (94%)');
+    expect(text.split('\n')[0]).toContain('nearly full: / in 203 (pihole) at 94%');
     expect(text).toContain('only the root file system is measured');
     // The images of snap packages are always 100% full, so they are left out.
     expect(rows.find((r) => r['vmid'] === '100')).toMatchObject({ mount: '/', used: '61%' });

@@ -1,15 +1,15 @@
 import { z } from 'zod';
-import { inOrder } from '../../answer/page.ts';
 import { bytes, int, percent, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
-import { counted, formatPercent, shortList } from '../../answer/units.ts';
+import { counted, formatPercent, inSentence, shortList } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText } from '../../api/lenient.ts';
 import { brokenIn } from '../../api/outage.ts';
-import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { listedMemoryNotes, memoryShare, showsHostMemory } from '../../pve/guests/guest-memory.ts';
+import { hostMemoryNotes, listedMemoryNotes } from '../../pve/guests/guest-memory.ts';
 import { readGuestFileSystems } from '../../pve/guests/read-guest-file-systems.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { HALTED, runningText, statusOf } from '../../pve/inventory/guest-state.ts';
 import { discountSilentMembers } from '../../pve/inventory/out-of-cluster.ts';
 import { membershipOutages, stepToAbsentNode } from '../../pve/inventory/outage.ts';
@@ -27,20 +27,20 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { type Fields, resolveFields } from '../common/fields.ts';
+import { guestAndState } from '../common/guest-text.ts';
 import { guestType, node, query, storage } from '../common/params.ts';
+import { twoLines } from '../common/two-lines.ts';
 import { passthroughAnswer, passthroughTable } from '../guests/passthrough.ts';
 import { listDisks, listNics, nicTable } from './device-lists.ts';
 import { diskTable, totalsTable } from './disk-rows.ts';
-import { resolveFields } from './fields.ts';
-import { GUEST_FIELDS, guestRows, guestTable } from './guest-table.ts';
+import { keyOf, type Listed, leaderSentences, SORTS, type Sort, sorterOf } from './guest-order.ts';
+import { COUNTERS_SINCE, GUEST_FIELDS, guestRows, guestTable, inventoryRow, isCounter } from './guest-table.ts';
 
 /** Accepted values for the `status` filter. A guest can be `locked` in addition to having any other status. */
 const STATUSES = ['running', 'stopped', 'paused', 'suspended', 'prelaunch', 'unknown', 'template', 'locked'];
-
-const SORTS = ['vmid', 'name', 'cpu', 'mem', 'uptime'] as const;
 
 const fileSystemColumns = { vmid: int(), name: text(), node: text(), mount: text(), used: percent(), free: bytes() };
 
@@ -49,7 +49,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, their CPU and RAM usage, uptime, node, tags and, in fields=, IP, OS or any setting. sort=disk shows how full their file systems are.',
+    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, CPU and RAM usage, uptime, node, tags; in fields=, IP, OS or any setting. sort=disk shows how full file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -64,9 +64,7 @@ export const listGuests = defineTool({
     passthrough: z.boolean().describe('With host devices or folders').optional(),
     list: z
       .enum(['guests', 'disks', 'nics'])
-      .describe(
-        'A row per disk (size, backup, format, cache, shared; totals by storage; sort=disk: largest first) or network card',
-      )
+      .describe('A row per disk (size, backup, cache; totals by storage; sort=disk: largest first) or network card')
       .optional(),
     storage: storage.describe('Only disks on it').optional(),
   },
@@ -105,34 +103,52 @@ export const listGuests = defineTool({
       });
     if (args.sort === 'disk') return fullestFirst(call, wanted(), inventory, coverage);
     const sort = args.sort ?? 'vmid';
-    const listed = derive(derive(inventory, listedGuests), IN_ORDER[sort]);
-    const found = Object.keys(args).every((key) => key === 'sort') ? listed : listed.filter(filterOf(args));
-    const all = inventory.guests.length;
-    const matching = found.length === all ? '' : `${found.length} of `;
-    const fields = resolveFields(GUEST_FIELDS, page.fields);
-    const showsMemory = fields.names.length === 0 || fields.names.includes('mem');
-    const showsUsage = showsMemory || fields.names.includes('status');
-    const showsState = fields.names.length === 0 || fields.names.some((name) => name === 'lock' || name === 'status');
-    const shown = await guestRows(call, inventory, found, { key: KEYS[sort], fields }, page);
+    const sorted = derive(derive(inventory, listedGuests), sorterOf);
+    const isFiltered = Object.keys(args).some((key) => key !== 'sort');
+    const foundBy = (order: Sort) => (isFiltered ? sorted(order).filter(filterOf(args)) : sorted(order));
+    const found = foundBy(sort);
+    const guests = found.map(({ guest }) => guest);
+    const fields = withSortColumn(resolveFields(GUEST_FIELDS, page.fields), sort);
+    const shows = (...names: string[]) => fields.names.length === 0 || fields.names.some((name) => names.includes(name));
+    const shown = await guestRows(call, inventory, found, { key: (row) => keyOf(sort, row), fields }, page);
     const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
+    const all = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
+    const count = `Found ${isFiltered ? `${found.length} of ` : ''}${all}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`;
+    const leaders = leaderSentences(sort, foundBy);
+    const odd = leaders.length === 0 && shows('lock', 'status') ? derive(found, oddGuest) : undefined;
+    const single = guests.length === 1 ? guests[0] : odd;
+    const named = isFiltered && guests.length > 1 && `They are ${inSentence(guests.map(labelInSentence), 'and', MAX_NAMED)}`;
+    const since = [sort, ...fields.names].some(isCounter) && COUNTERS_SINCE;
     return {
       ...shown,
+      ...(leaders.length > 0
+        ? twoLines(leaders, since, count)
+        : twoLines([count, named, single && guestAndState(single)], since)),
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
-      headline: `${matching}${counted(all, `${visiblePrefix(coverage)}guest`)}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`,
       gaps,
       notes: [
         ...(shown.notes ?? []),
-        ...leftOutNotes(args, listed, inventory),
-        ...(showsUsage ? derive(found, memoryNotes) : []),
-        ...(showsMemory ? listedMemoryNotes(found.map(({ guest }) => guest)) : []),
+        ...leftOutNotes(args, sorted(sort), inventory),
+        ...(shows('mem', 'mem_used') ? hostMemoryNotes(guests) : []),
+        ...(shows('status', 'disk_read', 'disk_written') ? unconfirmedNotes(guests) : []),
+        ...(shows('mem') ? listedMemoryNotes(guests) : []),
       ],
       next:
         args.status === 'locked' && found.length > 0
           ? [see('check_health', 'check=G01 shows which locks are stale')]
-          : [...(showsState ? derive(found, stepToOddGuest) : []), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
+          : [...stepToOddGuest(odd), ...stepToAbsentNode(inventory, derive(found, nodesOf))],
     };
   },
 });
+
+const MAX_NAMED = 3;
+
+/** A ranking shows what it ranks, even if that column usually has to be asked for. */
+function withSortColumn(fields: Fields, sort: Sort): Fields {
+  const column = fields.table.columns[sort];
+  if (!column?.extra) return fields;
+  return { ...fields, table: { ...fields.table, columns: { ...fields.table.columns, [sort]: { kind: column.kind } } } };
+}
 
 interface TableChoice {
   readonly passthrough: boolean | undefined;
@@ -155,8 +171,12 @@ function requireOneTable({ passthrough, devices, storage, sort = 'vmid' }: Table
   if (devices !== 'guests') throw refusal(`list=${devices} can't be sorted by ${sort}.`, 'Omit sort=.');
 }
 
-function stepToOddGuest(listed: readonly { readonly row: Pick<Guest, 'vmid' | 'status' | 'lock'> }[]): readonly Words[] {
-  const { row: odd } = listed.find(({ row }) => HALTED.has(row.status)) ?? listed.find(({ row }) => row.lock !== undefined) ?? {};
+function oddGuest(listed: readonly Listed[]): Guest | undefined {
+  const guests = listed.map(({ guest }) => guest);
+  return guests.find(({ status }) => HALTED.has(status)) ?? guests.find(({ lock }) => lock !== undefined);
+}
+
+function stepToOddGuest(odd: Guest | undefined): readonly Words[] {
   return odd === undefined
     ? []
     : [see('get_guest', `vmid=${odd.vmid} shows why it is ${HALTED.has(odd.status) ? 'halted' : 'locked'}`)];
@@ -168,12 +188,18 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
   const seen = new Set(rows.map(({ vmid }) => vmid)).size;
   const running = counted(guests.filter((g) => g.status === 'running').length, `${visiblePrefix(coverage)}running guest`);
   const limit = thresholdOf(call.session.health.thresholds, 'guest-disk-warning');
-  const full = rows
-    .filter(({ used }) => used * 100 >= limit)
-    .sort((a, b) => b.used - a.used)
-    .map(({ vmid, mount, used }) => `${mount} in ${vmid} (${formatPercent(used)})`);
+  const full = rows.filter(({ used }) => used * 100 >= limit).length;
+  const fullest = rows
+    .toSorted((a, b) => b.used - a.used)
+    .map((row) => `${row.mount} in ${labelInSentence(row)} at ${formatPercent(row.used)}`);
+  const verdict =
+    full === 0
+      ? `No file system that was read is nearly full. The fullest is ${fullest[0]}`
+      : `${counted(full, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, full), 'and', MAX_NAMED)}`;
   return {
-    headline: `File system usage for ${seen} of ${running}${full.length === 0 ? '' : `; nearly full: ${shortList(full, 3)}`}`,
+    ...twoLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
+    asked: inside,
+    said: { ...NO_GAPS, why: inside.why },
     sections: {
       filesystems: {
         rows,
@@ -250,90 +276,39 @@ function statesText(found: readonly Listed[]): string {
   const unknown = guests.filter((g) => g.status === 'unknown' && !g.template);
   const nodes = [...new Set(unknown.map((g) => g.node))];
   const templates = guests.filter((g) => g.template).length;
+  const byState = groupBy(guests.map(statusOf), (status) => (HALTED.has(status) ? 'halted' : status));
   return [
-    runningText(guests),
+    ...(byState.has('running') || byState.has('unknown') ? [runningText(guests)] : []),
     ...(unknown.length === 0 || unknown.length === guests.length
       ? []
       : [`${unknown.length} unknown (on ${nodes.length > 3 ? `${nodes.length} nodes` : nodes.join(', ')})`]),
+    ...[...byState].flatMap(([state, { length }]) =>
+      ['running', 'unknown', 'template'].includes(state) ? [] : `${length} ${state}`,
+    ),
     ...(templates === 0 ? [] : [counted(templates, 'template')]),
   ].join(', ');
 }
 
-function memoryNotes(found: readonly Listed[]): readonly string[] {
-  const byHost = found.map(({ guest }) => guest).filter(showsHostMemory);
-  const groups = groupBy(byHost, ({ isGuessed }) =>
-    isGuessed
-      ? 'pvestatd has no figures from QEMU, so "running" is unconfirmed too, unless it boots without a virtual disk'
-      : 'no balloon driver reports from inside',
-  );
-  return [...groups].map(([why, guests]) => {
-    const vmids = guests.map(({ vmid }) => vmid);
-    return `For ${shortList(vmids, 8)}, mem is what the VM takes on the host, cache included: ${why}.`;
-  });
+function unconfirmedNotes(guests: readonly Guest[]): readonly string[] {
+  const vmids = guests.filter(({ isGuessed, status }) => isGuessed && status === 'running').map(({ vmid }) => vmid);
+  if (vmids.length === 0) return [];
+  return [
+    `QEMU gives no figures for ${shortList(vmids, 8)}, so "running" is unconfirmed, unless the VM boots without a virtual disk.`,
+  ];
 }
 
 function nodesOf(found: readonly Listed[]): ReadonlySet<string> {
   return new Set(found.map(({ guest }) => guest.node));
 }
 
-/**
- * Start times are rounded to the minute to keep them stable between reads, since nodes only report uptimes about every ten seconds.
- */
-const STEADY_S = 60;
-
-type Row = ReturnType<typeof toRow>;
-
-interface Listed {
-  readonly guest: Guest;
-  readonly row: Row;
-  /** The lower-case search text for this guest, with one field per line. */
-  readonly words: string;
-}
-
 /** Builds each guest's row and search text. This is slow with thousands of guests, so the result is cached per inventory. */
 function listedGuests({ guests, readAt }: Inventory): readonly Listed[] {
   return guests.map((guest) => ({
     guest,
-    row: toRow(guest, readAt),
+    row: inventoryRow(guest, readAt),
     words: [guest.name ?? '', guest.vmid, ...guest.tags].join('\n').toLowerCase(),
   }));
 }
-
-function toRow(g: Guest, readAt: number) {
-  return {
-    // Spread `g` last: in Node 20, adding properties after a spread is 20 times slower.
-    cpus: g.maxCpu,
-    memory: g.maxMem,
-    boot_disk: g.maxDisk === 0 ? undefined : g.maxDisk,
-    started: g.uptime === undefined ? undefined : Math.round((readAt - g.uptime) / STEADY_S),
-    ha: g.haState,
-    mem_from_host: showsHostMemory(g),
-    ...g,
-    mem: memoryShare(g),
-    tags: nonEmpty(g.tags),
-    status: statusOf(g),
-    template: g.template ? 'template' : undefined,
-  };
-}
-
-/** Sort keys: names ascending, CPU, memory and uptime descending, guests without a value last. The vmid breaks ties. */
-const KEYS = {
-  vmid: (row) => [row.vmid],
-  name: (row) => [row.name ?? '\uffff', row.vmid],
-  cpu: (row) => [-(row.cpu ?? -1), row.vmid],
-  mem: (row) => [-(row.mem ?? -1), row.vmid],
-  // Sort by start time, which unlike uptime doesn't change between page requests.
-  uptime: (row) => [row.started ?? Number.MAX_SAFE_INTEGER, row.vmid],
-} satisfies Record<(typeof SORTS)[number], (row: Row) => SortKey>;
-
-/** Each sort order has its own function, because the session uses the function as the cache key for the sorted list. */
-const IN_ORDER = {
-  vmid: (all) => inOrder(all, ({ row }) => KEYS.vmid(row)),
-  name: (all) => inOrder(all, ({ row }) => KEYS.name(row)),
-  cpu: (all) => inOrder(all, ({ row }) => KEYS.cpu(row)),
-  mem: (all) => inOrder(all, ({ row }) => KEYS.mem(row)),
-  uptime: (all) => inOrder(all, ({ row }) => KEYS.uptime(row)),
-} satisfies Record<(typeof SORTS)[number], (all: readonly Listed[]) => readonly Listed[]>;
 
 /** Proxmox VE ignores the case of tags. */
 function hasTag({ tags }: Guest, wanted: string): boolean {

@@ -27,6 +27,8 @@ export interface ColumnsPage {
   /** The cells of the first guests, in their order. */
   readonly cells: readonly Row[];
   readonly gaps: Gaps;
+  /** Those of `gaps` that leave a cell unknown. */
+  readonly asked: Gaps;
   /** True if a cell about backups rests on the tasks' logs. */
   readonly isByLogs: boolean;
   /** Set if the page ends early for another reason than `limit`. */
@@ -68,6 +70,7 @@ export async function readColumnsPage(
       unreadGaps(needs.includes('backups') && !mayJudge, 'backups were not read, because this caller lacks the backups tools'),
       unreportedGaps(needs.some((need) => isInsidePart(need) && need !== 'ping') ? facts : []),
     ),
+    asked: scan.gaps,
     isByLogs: facts.some((known) => known.backups !== undefined && restsOnLogs(known.backups)),
     why: facts.length === limit ? undefined : whyStopped(facts.length, guests.length, most),
   };

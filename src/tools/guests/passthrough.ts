@@ -1,13 +1,15 @@
 /** The answer of `list_guests passthrough=true`: what each guest uses of its node's devices and folders. */
 
 import { int, list, type RowOf, type SortKey, table, text } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 export const passthroughTable = table({
   vmid: int(),
@@ -33,9 +35,11 @@ export async function passthroughAnswer(
     const devices = all.filter((used) => !isFolder(used)).map(labelOf);
     return all.length === 0 ? [] : [{ vmid, name, node, devices, folders: all.filter(isFolder).map(labelOf) }];
   });
-  const read = `${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)} read`;
+  const read = `Read ${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)}`;
+  const named = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
   return {
-    headline: `${counted(rows.length, 'guest')} with passthrough or host folders; ${read}`,
+    ...twoLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${named}`, read]),
+    asked: scan.gaps,
     sections: {
       passthrough: {
         rows,

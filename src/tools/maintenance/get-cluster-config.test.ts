@@ -25,7 +25,7 @@ describe('get_cluster_config', () => {
     expect(tableOf(text, 'realms').map((r) => r['realm'])).toEqual(access.realms.map((r) => r.realm).sort());
     expect(tableOf(text, 'realm_syncs')[0]).toMatchObject({ id: 'staff-sync', realm: 'corp-ldap' });
     expect(tableOf(text, 'mappings')).toHaveLength(6);
-    expect(text).toContain('Hidden: ACME plugins: needs Sys.Modify on /');
+    expect(text).toContain('Not checked: ACME plugins');
     expect(text).not.toContain('## notes');
     // The count includes the requests that look up the token's privileges.
     expect(stats.requests).toBeLessThanOrEqual(25);
@@ -79,7 +79,7 @@ describe('get_cluster_config', () => {
   test('a standalone node has no corosync configuration, which is not a problem', async () => {
     const alone = await openHarness({ standalone: true });
     const { text } = await alone.call('get_cluster_config');
-    expect(text).toContain('Note: This is a standalone node');
+    expect(text).toContain('This is a standalone node');
     expect(text).not.toContain('Problem');
     expect(text).not.toContain('## corosync');
     await alone.close();

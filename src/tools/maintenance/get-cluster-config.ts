@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { bool, entries, int, list, prose, record, table, text, time } from '../../answer/spec.ts';
+import { counted, inSentence, shortList } from '../../answer/units.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import {
@@ -35,6 +36,7 @@ import { expressionText } from '../../pve/tasks/match-expression.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { twoLines } from '../common/two-lines.ts';
 
 const SECTIONS = [
   'options',
@@ -121,12 +123,42 @@ export const getClusterConfig = defineTool({
       models: read('cpu_models', () => ifSupported(() => readModels(call))),
     });
     const { options, corosync, notifications, metrics, realms, syncs, mappings, acme, models } = data;
+    const cluster = corosync === 'standalone' ? undefined : corosync;
+    const found = [
+      wanted.has('options') && options && counted(options.values.size, 'datacenter option'),
+      cluster && counted(cluster.record.links, 'corosync link'),
+      notifications &&
+        countedByName(
+          'notification target',
+          notifications.targets.map(({ name, enabled }) => (enabled ? name : `${name}: off`)),
+        ),
+      metrics &&
+        countedByName(
+          'metric server',
+          metrics.map(({ id, enabled }) => (enabled ? id : `${id}: off`)),
+        ),
+      realms &&
+        countedByName(
+          'realm',
+          realms.map(({ realm }) => realm),
+        ),
+      named.has('mappings') && mappings && counted(mappings.length, 'mapping entry', 'mapping entries'),
+      named.has('acme') && acme?.accounts && countedByName('ACME account', acme.accounts),
+      named.has('cpu_models') && models && counted(models.length, 'custom CPU model'),
+      named.has('notes') && options && (options.notes ? "the datacenter's notes" : 'no notes'),
+    ].flatMap((part) => part || []);
+    const lines = twoLines([
+      cluster?.hasDeadQDevice && 'The QDevice is not connected',
+      found.length > 0 && `Found ${inSentence(found)}`,
+      corosync === 'standalone' && 'This is a standalone node, so there is no corosync configuration',
+    ]);
     return {
-      headline: headline(wanted, gaps, corosync),
+      headline: lines.headline || 'These settings are not available.',
+      subline: lines.subline,
       sections: {
         options: options === undefined || !wanted.has('options') ? undefined : Object.fromEntries(options.values.entries()),
-        corosync: corosync === undefined || corosync === 'standalone' ? undefined : corosync.record,
-        members: corosync === undefined || corosync === 'standalone' ? undefined : corosync.members,
+        corosync: cluster?.record,
+        members: cluster?.members,
         targets: notifications?.targets.map((t) => ({
           ...t,
           target: t.name,
@@ -153,25 +185,23 @@ export const getClusterConfig = defineTool({
         notes: options === undefined || !wanted.has('notes') ? undefined : scrubFreeText(options.notes ?? '').text,
       },
       gaps,
-      notes: corosync === 'standalone' ? ['This is a standalone node, so there is no corosync configuration.'] : [],
+      asked: named.size > 0 ? gaps : undefined,
     };
   },
 });
 
 /** Without Sys.Audit on /, the API silently returns only the options that the web interface needs. */
 async function readOptions(call: Call) {
-  const [options, may] = await Promise.all([
-    attempt({}, () => readDatacenterOptions(call)),
-    attempt({}, () => call.rights.has('Sys.Audit', '/')),
-  ]);
-  const gaps = mergeGaps(options, may);
-  if (may.data !== false) return { data: options.data, ...gaps };
+  const { data, ...gaps } = await gather({
+    options: attempt({}, () => readDatacenterOptions(call)),
+    may: attempt({}, () => call.rights.has('Sys.Audit', '/')),
+  });
   const hidden: Gaps = {
     ...NO_GAPS,
     coverage: 'partial',
     hidden: [{ what: 'most datacenter options', privilege: 'Sys.Audit', path: '/' }],
   };
-  return { data: options.data, ...mergeGaps(gaps, hidden) };
+  return withGaps(data.options, gaps, data.may === false ? hidden : NO_GAPS);
 }
 
 interface Corosync {
@@ -278,11 +308,11 @@ async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
 }
 
 async function readModels(call: Call) {
-  const [models, coverage] = await Promise.all([
-    attempt({}, () => readCustomCpuModels(call)),
-    call.rights.canSeeAll({ privilege: 'Mapping.Audit', under: '/mapping/cpu', what: 'CPU models' }),
-  ]);
-  return { data: models.data, ...mergeGaps(models, coverage) };
+  const { data, ...gaps } = await gather({
+    models: attempt({}, () => readCustomCpuModels(call)),
+    coverage: call.rights.canSeeAll({ privilege: 'Mapping.Audit', under: '/mapping/cpu', what: 'CPU models' }),
+  });
+  return withGaps(data.models, gaps);
 }
 
 /** Ignores a failed read if the only cause is that this release doesn't have the feature. */
@@ -292,9 +322,6 @@ async function ifSupported<T>(read: () => Promise<Reading<T | undefined>>): Prom
   return unknown ? NOT_ASKED : reading;
 }
 
-function headline(wanted: ReadonlySet<Section>, gaps: Gaps, corosync: Corosync | 'standalone' | undefined): string {
-  const trouble = corosync !== 'standalone' && corosync?.hasDeadQDevice === true ? '; the QDevice is not connected' : '';
-  const missing =
-    gaps.hidden.length > 0 ? ' (only what this token can see)' : gaps.problems.length > 0 ? " (some parts couldn't be read)" : '';
-  return `Cluster configuration: ${SECTIONS.filter((s) => wanted.has(s)).join(', ')}${missing}${trouble}`;
+function countedByName(noun: string, names: readonly string[]): string {
+  return names.length === 0 ? `no ${noun}s` : `${counted(names.length, noun)} (${shortList(names, 3)})`;
 }

@@ -22,7 +22,9 @@ describe('list_certificates', () => {
     ]);
     const own = world.areas.maintenance.node('pve2').certificates.find((c) => c.filename === 'pveproxy-ssl.pem');
     expect(rows[0]).toMatchObject({ days_left: '9', fingerprint: own?.fingerprint, issuer: 'R11' });
-    expect(text.split('\n')[0]).toBe('4 certificates on 2 nodes; 1 expiring within 30 days (pveproxy-ssl.pem on pve2: 9 d)');
+    expect(text.split('\n')[0]).toBe(
+      'pveproxy-ssl.pem on pve2 expires in 9 d. Found 4 certificates on 2 nodes. pve3 is offline.',
+    );
     expect(text).not.toContain('BEGIN CERTIFICATE');
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(stats.requests).toBe(3);
@@ -31,7 +33,7 @@ describe('list_certificates', () => {
   test('an expired certificate is reported in the first line', async () => {
     const late = await openHarness({ demo: h.demo, clock: () => h.demo.now() + 12 * 86_400_000 });
     const { text } = await late.call('list_certificates');
-    expect(text.split('\n')[0]).toContain('1 EXPIRED (pveproxy-ssl.pem on pve2)');
+    expect(text.split('\n')[0]).toContain('pveproxy-ssl.pem on pve2 expired 3 d ago');
     expect(tableOf(text)[0]?.['days_left']).toMatch(/^-[34]$/);
     await late.close();
   });

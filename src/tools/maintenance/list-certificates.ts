@@ -1,4 +1,6 @@
+import { few } from '../../answer/news-first.ts';
 import { int, list, table, text, time } from '../../answer/spec.ts';
+import { counted, formatAge } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -8,6 +10,7 @@ import { type Certificate, readCertificates } from '../../pve/maintenance/read-c
 import { DAY } from '../../util/time/durations.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
+import { type Sentence, twoLines } from '../common/two-lines.ts';
 
 const USES: Readonly<Record<Certificate['use'], string>> = {
   web: 'API and web interface',
@@ -56,10 +59,12 @@ export const listCertificates = defineTool({
       names: c.san,
     }));
     return {
-      headline:
-        out.results.length === 0
-          ? `Certificates of ${nodesText(nodes)} could not be read`
-          : headline(rows, out.results.length, now, warnDays),
+      ...(out.results.length === 0
+        ? { headline: `The certificates of ${few(nodes, 'node')} could not be read.` }
+        : twoLines([
+            ...expirySentences(rows, now, warnDays),
+            `Found ${counted(rows.length, 'certificate')} on ${counted(out.results.length, 'node')}`,
+          ])),
       sections: {
         certificates: { rows, key: (row) => [row.expires ?? Number.MAX_SAFE_INTEGER, row.nodes?.join() ?? '', row.file ?? ''] },
       },
@@ -67,10 +72,6 @@ export const listCertificates = defineTool({
     };
   },
 });
-
-function nodesText(nodes: readonly string[]): string {
-  return nodes.length === 1 ? `node ${nodes[0]}` : `${nodes.length} nodes`;
-}
 
 /** Converts the remaining validity to whole days. The result is always negative for an expired certificate. */
 function daysLeft(seconds: number): number {
@@ -96,24 +97,18 @@ interface Row {
   readonly nodes: readonly string[];
   readonly file: string;
   readonly expires: number | undefined;
-  readonly days_left: number | undefined;
 }
 
-function headline(rows: readonly Row[], nodes: number, now: number, warnDays: number): string {
-  const expired = rows.filter((r) => r.days_left !== undefined && r.days_left < 0);
-  const soon = rows
-    .filter((r) => r.expires !== undefined && r.expires >= now && r.expires - now <= warnDays * DAY)
-    .sort((a, b) => (a.days_left ?? 0) - (b.days_left ?? 0));
-  const name = (r: Row): string => `${r.file} on ${r.nodes.join(', ')}`;
-  const parts = [`${rows.length} certificates on ${nodes} ${nodes === 1 ? 'node' : 'nodes'}`];
-  if (expired.length > 0) parts.push(`${expired.length} EXPIRED (${expired.slice(0, 3).map(name).join('; ')})`);
-  if (soon.length > 0)
-    parts.push(
-      `${soon.length} expiring within ${warnDays} days (${soon
-        .slice(0, 3)
-        .map((r) => `${name(r)}: ${r.days_left} d`)
-        .join('; ')})`,
-    );
-  else if (expired.length === 0 && rows.length > 0) parts.push(`none expiring within ${warnDays} days`);
-  return parts.join('; ');
+function expirySentences(rows: readonly Row[], now: number, warnDays: number): readonly Sentence[] {
+  const dated = rows
+    .flatMap(({ file, nodes, expires }) => (expires === undefined ? [] : { name: `${file} on ${few(nodes, 'node')}`, expires }))
+    .sort((a, b) => a.expires - b.expires);
+  const each = dated.map(
+    ({ name, expires }) => `${name} ${expires < now ? 'expired' : 'expires'} ${formatAge(expires, now * 1000)}`,
+  );
+  const due = dated.filter(({ expires }) => expires - now <= warnDays * DAY).length;
+  if (due > 0)
+    return [...each.slice(0, Math.min(due, 3)), due > 3 && `In all, ${due} have expired or will within ${warnDays} days`];
+  if (dated.length < rows.length) return [`The expiry of ${counted(rows.length - dated.length, 'certificate')} is unknown`];
+  return dated.length === 0 ? [] : [`No certificate expires within ${warnDays} days`, `${each[0]}, which is the soonest`];
 }

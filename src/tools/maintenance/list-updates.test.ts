@@ -16,11 +16,9 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
       ['pve-manager', 'pve2'],
       ['pve-qemu-kvm', 'pve2'],
     ]);
-    expect(text.split('\n')[0]).toMatch(
-      /^The full list of updates on 2 nodes is hidden from this token; 2 updates visible; 1 node needs/,
-    );
+    expect(text.split('\n')[0]).toMatch(/^pve\d needs a reboot .* At least 2 packages can be updated on pve2/);
     expect(text).toContain('Hidden: the list of updates: needs Sys.Modify on /nodes/pve1, /nodes/pve2');
-    expect(text).toContain('there may be more updates');
+    expect(text).toContain("This token can't see the full list");
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(tableOf(text, 'nodes')[0]).not.toHaveProperty('updates');
     expect(h.demo.requests.filter((r) => r.path.endsWith('/apt/update')).map((r) => r.status)).toEqual([403, 403]);
@@ -64,7 +62,9 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
 
   test('without privileges, updates are unknown, not "none"', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_updates');
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Updates and versions on 2 nodes could not be read"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(
+      `"Updates and versions on 2 nodes could not be read. pve3 is offline. This token can't see the list of updates or package versions."`,
+    );
     expect(text).not.toContain('## updates');
     expect(text).toContain('Hidden: package versions: needs Sys.Audit on /nodes/pve1, /nodes/pve2');
   });
@@ -74,7 +74,9 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
     const others = JSON.stringify({ data: [{ Package: 'lvm2', Version: '2.03', CurrentState: 'Installed' }] });
     odd.demo.faults.add({ kind: 'changed', match: /\/apt\/versions$/, change: () => ({ body: others }) });
     const { text } = await odd.call('list_updates');
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Updates and versions on 2 nodes could not be read"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(
+      `"Updates and versions on 2 nodes could not be read. pve3 is offline. This token can't see the list of updates."`,
+    );
     await odd.close();
   });
 
@@ -87,7 +89,7 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
     const stuck = await openHarness({ release: '9.2.11', cluster: { timeoutMs: 600 } });
     stuck.demo.faults.add({ kind: 'hang', match: '/nodes/pve2/' });
     const { text } = await stuck.call('list_updates');
-    expect(text.split('\n')[0]).toContain('; 0 updates visible; 1 node could not be read');
+    expect(text.split('\n')[0]).toContain("pve2 is not responding. Found no updates for Proxmox VE's own packages on 1 node");
     expect(tableOf(text, 'nodes').find((n) => n['node'] === 'pve1')?.['pve_manager']).toBe('9.2.11');
     expect(text).toMatch(/Problem: pve2 \(timeout\)/);
     await stuck.close();

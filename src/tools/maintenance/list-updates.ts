@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { few } from '../../answer/news-first.ts';
 import { bool, deprecated, int, list, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
@@ -17,8 +18,10 @@ import {
 } from '../../pve/maintenance/read-updates.ts';
 import { kernelPending, type NodeVersions, readNodeVersions } from '../../pve/nodes/read-node-versions.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
+import { namesThat, twoLines } from '../common/two-lines.ts';
 
 export const listUpdates = defineTool({
   name: 'list_updates',
@@ -76,15 +79,30 @@ export const listUpdates = defineTool({
     }));
     const rows = updateRows(perNode);
     const drift = findDrift(known);
-    const hiddenOn = updates.gaps.problems.filter(({ kind }) => kind === 'forbidden').length;
+    const lists = deniedAsHidden(updates.gaps, 'the list of updates');
     const read = new Set([...whole.keys(), ...known.map((k) => k.node)]).size;
     const stale = await readFailedRefreshes(call, inventory, rows.length === 0 ? [...whole.keys()] : []);
-    const doubt = stale.data.length === 0 ? '' : `; the last package list update failed on ${shortList(stale.data)}`;
+    const waiting = known.filter((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel)).map((k) => k.node);
+    const fixes = rows.filter(isDebianFix).length;
+    const warned = repositories?.results.filter((r) => r.data.remarks.length > 0).map((r) => r.item) ?? [];
     return {
-      headline:
-        read === 0
-          ? `Updates and versions on ${counted(nodes.length, 'node')} could not be read`
-          : headline(rows, read, nodes.length - read, drift.length, known, hiddenOn) + doubt,
+      ...twoLines(
+        [
+          waiting.length > 0 &&
+            `${namesThat(waiting, 'needs', 'need')} a reboot to load a newer kernel, unless the old one is pinned`,
+          read === 0
+            ? `Updates and versions on ${counted(nodes.length, 'node')} could not be read`
+            : updatesSentence(rows, read, whole.size === read),
+          read > 0 && lists.hidden.length > 0 && "This token can't see the full list",
+          stale.data.length > 0 && `The last package list update failed on ${shortList(stale.data)}`,
+          warned.length > 0 && `${namesThat(warned, 'has', 'have')} warnings about package sources`,
+        ],
+        fixes > 0 && `${counted(fixes, 'update is', 'updates are')} from Debian (security or important bug fixes)`,
+        drift.length > 0 && `${counted(drift.length, 'package differs', 'packages differ')} between nodes`,
+        read > 0 && rows.length === 0 && "This goes by each node's package lists, which may be out of date",
+      ),
+      asked: lists,
+      said: read === 0 ? undefined : { ...NO_GAPS, hidden: lists.hidden },
       sections: {
         nodes: read === 0 ? undefined : nodes.map((n) => nodeRow(n, known.find((k) => k.node === n)?.versions, whole.get(n))),
         updates:
@@ -105,21 +123,12 @@ export const listUpdates = defineTool({
         remarks: repositories?.results.flatMap((r) => r.data.remarks.map(({ remark }) => ({ node: r.item, remark }))),
       },
       gaps: mergeGaps(
-        deniedAsHidden(updates.gaps, 'the list of updates'),
+        lists,
         stale,
         deniedAsHidden(versions.gaps, 'package versions'),
         deniedAsHidden(repositories?.gaps ?? NO_GAPS, 'package sources'),
         args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
       ),
-      notes: [
-        ...(read > 0 ? ["Based on each node's package lists, which may be out of date."] : []),
-        ...(hiddenOn === 0 || known.length === 0
-          ? []
-          : [
-              "On nodes where this token can't list updates, only Proxmox VE's own packages are checked, so there may be more updates.",
-            ]),
-        ...kernelNotes(known),
-      ],
     };
   },
 });
@@ -169,31 +178,11 @@ function nodeRow(name: string, versions: NodeVersions | undefined, updates: read
   };
 }
 
-function headline(
-  rows: readonly Update[],
-  nodes: number,
-  unread: number,
-  drift: number,
-  known: readonly { readonly versions: NodeVersions }[],
-  hiddenOn: number,
-): string {
-  const fixes = rows.filter(isDebianFix).length;
-  const waiting = known.filter((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel) === true).length;
-  const share = fixes === rows.length ? 'all' : `${fixes} of them`;
-  const fromDebian = fixes === 0 ? '' : `, ${share} from Debian (security or important bug fixes)`;
-  const listed = `${counted(rows.length, 'package')} to update on ${counted(nodes, 'node')}${fromDebian}`;
-  // A node whose update list is hidden may have pending updates even if none are shown.
-  const hidden = `The full list of updates on ${counted(hiddenOn, 'node')} is hidden from this token; ${counted(rows.length, 'update')} visible`;
-  const parts = [hiddenOn === 0 ? listed : hidden];
-  if (unread > 0) parts.push(`${counted(unread, 'node')} could not be read`);
-  if (waiting > 0) parts.push(`${waiting} ${waiting === 1 ? 'node needs' : 'nodes need'} a reboot to load a newer kernel`);
-  if (drift > 0) parts.push(`${drift} packages differ between nodes`);
-  return parts.join('; ');
-}
-
-function kernelNotes(known: readonly { readonly versions: NodeVersions }[]): readonly string[] {
-  const waiting = known.some((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel) === true);
-  return waiting ? ['The newer kernel is loaded at the next reboot, unless the running one is pinned.'] : [];
+/** @param isWhole false if only Proxmox VE's own packages are known of some node */
+function updatesSentence(rows: readonly { readonly nodes: readonly string[] }[], read: number, isWhole: boolean): string {
+  if (rows.length === 0) return `Found no updates ${isWhole ? '' : "for Proxmox VE's own packages "}on ${counted(read, 'node')}`;
+  const behind = few(unique(rows.flatMap(({ nodes }) => nodes)).toSorted(), 'node');
+  return `${isWhole ? '' : 'At least '}${counted(rows.length, 'package')} can be updated on ${behind}`;
 }
 
 function repositoryRows(name: string, repositories: Repositories) {

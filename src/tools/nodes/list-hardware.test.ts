@@ -31,7 +31,7 @@ describe('list_hardware', () => {
         .filter((m) => m['kind'] === 'pci')
         .map((m) => m['present']),
     ).toEqual(['yes', 'yes', 'yes']);
-    expect(text).toContain('Hidden: USB devices: needs Sys.Modify on /');
+    expect(text).toMatch(/^Not checked: .*USB devices/m);
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(
       h.demo.requests
@@ -57,7 +57,9 @@ describe('list_hardware', () => {
       ['112', 'hostpci0', 'not found on pve1'],
     ]);
     expect(text).toContain('needs VM.Config.Options on /vms/200');
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"6 devices or host folders used by guests (1 guest not checked)"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(
+      `"101 (db-primary.demo.example) and 112 (opnsense) use 6 devices or host folders (1 guest not checked). This token can't see configurations of containers with environment variables (a Proxmox VE bug hides them)."`,
+    );
   });
 
   test('with many guests, reads configurations only on request and suggests that option', async () => {
@@ -82,23 +84,29 @@ describe('list_hardware', () => {
     expect(tableOf(text, 'machines').map((m) => m['type'])).toEqual(['i440fx', 'q35']);
   });
 
+  test('USB devices that were asked for by name come with their privilege', async () => {
+    expect((await h.call('list_hardware', { sections: ['usb'] })).text).toContain('Hidden: USB devices: needs Sys.Modify on /');
+  });
+
   test('query= filters by part of a name', async () => {
     const { text } = await h.call('list_hardware', { sections: ['pci'], query: 'NVIDIA' });
     expect(tableOf(text).map((r) => r['vendor'])).toEqual(Array.from({ length: 4 }, () => 'NVIDIA Corporation'));
-    expect(text.split('\n')[0]).toBe('4 PCI devices on 2 nodes');
+    expect(text.split('\n')[0]).toBe('Found 4 PCI devices matching "NVIDIA" on 2 nodes. pve3 is offline.');
   });
 
   test('unreadable mappings are not reported as absent', async () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/mapping' });
     const { text } = await h.call('list_hardware', { sections: ['mappings'] });
     off();
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"mappings could not be read"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Mappings could not be read. pve3 is offline. Couldn't read some data."`);
     expect(text).toMatch(/^Problem \(upstream\)/m);
   });
 
   test('without privileges, devices and mappings are reported as hidden', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_hardware');
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"PCI devices could not be read; 0 visible mapping entries"`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(
+      `"PCI devices could not be read. Found 0 visible mapping entries. pve3 is offline. This token can't see PCI devices, PCI mappings or other data."`,
+    );
     expect(text).not.toContain('## pci');
     expect(text).toContain('Hidden: PCI devices: needs Sys.Audit or Sys.Modify on /');
     expect(text).toContain('Hidden: PCI mappings: needs Mapping.Audit on /mapping/pci');
@@ -108,7 +116,7 @@ describe('list_hardware', () => {
     const old = await openHarness({ release: '7.4' });
     const { text } = await old.call('list_hardware', { node: 'pve1', sections: ['pci', 'mappings', 'mdev'] });
     expect(text).not.toContain('Problem');
-    expect(text).toContain('mediated device types need Proxmox VE 8.0 or later');
+    expect(text).toContain('Mediated device types need Proxmox VE 8.0 or later');
     await old.close();
   });
 });

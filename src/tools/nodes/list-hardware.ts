@@ -25,6 +25,7 @@ import {
   readUsbDevices,
   type UsbDevice,
 } from '../../pve/hardware/read-hardware.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import {
   type Guest,
   guestCoverage,
@@ -35,9 +36,11 @@ import {
 } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, query } from '../common/params.ts';
+import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
 import { deviceName } from './device-names.ts';
 
 const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
@@ -101,7 +104,8 @@ export const listHardware = defineTool({
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
     const many = claimants(inventory, args.node).length;
     const usual = many === 0 || many > FEW_GUESTS ? DEFAULT_SECTIONS : [...DEFAULT_SECTIONS, 'guests' as const];
-    const wanted = new Set<Section>(args.sections === undefined || args.sections.length === 0 ? usual : args.sections);
+    const named = args.sections ?? [];
+    const wanted = new Set<Section>(named.length === 0 ? usual : named);
     // These sections refer to PCI devices, so they need the list of devices, too.
     const needsPci = (['pci', 'mappings', 'mdev', 'guests'] as const).some((section) => wanted.has(section));
     const [pci, usb, mappings, guests, emulated] = await Promise.all([
@@ -126,18 +130,37 @@ export const listHardware = defineTool({
       args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
     );
     const held = guests && oncePerDevice(guests.data.claims.map((claim) => claimRow(claim, devices, usb?.data, mappings?.data)));
+    const matching = args.query === undefined ? '' : ` matching ${JSON.stringify(args.query)}`;
+    const visible = visiblePrefix(mappings ?? NO_GAPS);
+    const found = [
+      wanted.has('pci') &&
+        devices.size > 0 &&
+        `${counted(rows.length, 'PCI device')}${matching} on ${counted(devices.size, 'node')}`,
+      wanted.has('usb') && usb?.data && counted(usb.data.length, 'USB device'),
+      wanted.has('mappings') && mappings?.data && counted(entries.length, `${visible}mapping entry`, `${visible}mapping entries`),
+      mdev && devices.size > 0 && counted(mdev.data.length, 'mediated device type'),
+      emulated && `the CPU models and machine types of ${counted(emulated.results.length, 'node')}`,
+    ].flatMap((part) => part || []);
+    const mapped = wanted.has('mappings') ? mappingRows(entries, devices) : undefined;
+    const lost = (mapped ?? [])
+      .filter(({ present }) => present === 'no' || present === 'differs')
+      .map((m) => `${m.id} on ${m.node}`);
+    const lines = twoLines([
+      lost.length > 0 && `The mapped device is missing or different for ${inSentence(lost, 'and', 3)}`,
+      wanted.has('pci') && devices.size === 0 && 'PCI devices could not be read',
+      wanted.has('mappings') && mappings?.data === undefined && 'Mappings could not be read',
+      found.length > 0 && `Found ${inSentence(found)}`,
+      wanted.has('pci') && iommuSentence(devices),
+      guests && held && heldSentence(guests, held),
+      wanted.has('mdev') && !hasMdev && 'Mediated device types need Proxmox VE 8.0 or later',
+    ]);
     return {
-      headline: headline(
-        wanted,
-        rows.length,
-        devices.size,
-        mappingsText(mappings, entries.length),
-        guests && held && heldText(guests, held.length),
-      ),
+      headline: lines.headline || "The devices can't be listed.",
+      subline: lines.subline,
       sections: {
         pci: wanted.has('pci') && devices.size > 0 ? { rows, key: (row) => [row.node ?? '', row.address ?? ''] } : undefined,
         usb: wanted.has('usb') ? usb?.data : undefined,
-        mappings: wanted.has('mappings') ? mappingRows(entries, devices) : undefined,
+        mappings: mapped,
         mdev: mdev?.data,
         guest_devices: held,
         cpu_models: emulated?.results.map((r) => ({
@@ -150,10 +173,7 @@ export const listHardware = defineTool({
         ),
       },
       gaps,
-      notes: [
-        ...groupNotes(devices, wanted),
-        ...(wanted.has('mdev') && !hasMdev ? ['mdev: mediated device types need Proxmox VE 8.0 or later.'] : []),
-      ],
+      asked: named.length > 0 ? gaps : undefined,
       next:
         wanted.has('guests') || entries.length === 0
           ? []
@@ -294,32 +314,19 @@ async function readClaims(call: Call, inventory: Inventory, name: string | undef
   return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, unread) };
 }
 
-function headline(wanted: ReadonlySet<Section>, pci: number, nodes: number, mappings: string, held: string | undefined): string {
-  const parts: string[] = [];
-  if (wanted.has('pci'))
-    parts.push(nodes === 0 ? 'PCI devices could not be read' : `${counted(pci, 'PCI device')} on ${counted(nodes, 'node')}`);
-  if (wanted.has('mappings')) parts.push(mappings);
-  if (held !== undefined) parts.push(held);
-  return parts.length === 0 ? `Hardware details (sections: ${[...wanted].join(', ')})` : parts.join('; ');
-}
-
-function heldText(claims: Reading<Claims>, count: number): string {
+function heldSentence(claims: Reading<Claims>, held: readonly Pick<Guest, 'vmid' | 'name'>[]): string {
   const { unread } = claims.data;
   const rest = unread === 0 ? '' : ` (${counted(unread, 'guest')} not checked)`;
-  return `${counted(count, 'device or host folder', 'devices or host folders')} used by ${visiblePrefix(claims)}guests${rest}`;
+  if (held.length === 0) return `Found no ${visiblePrefix(claims)}guest that uses a device or host folder${rest}`;
+  const users = namesThat(unique(held.map(labelInSentence)), 'uses', 'use');
+  return `${users} ${counted(held.length, 'device or host folder', 'devices or host folders')}${rest}`;
 }
 
-function mappingsText(reading: Reading<unknown> | undefined, count: number): string {
-  if (reading?.data === undefined) return 'mappings could not be read';
-  return counted(count, `${visiblePrefix(reading)}mapping entry`, `${visiblePrefix(reading)}mapping entries`);
-}
-
-function groupNotes(devices: ReadonlyMap<string, readonly PciDevice[]>, wanted: ReadonlySet<Section>): readonly string[] {
-  if (!wanted.has('pci')) return [];
+function iommuSentence(devices: ReadonlyMap<string, readonly PciDevice[]>): Sentence {
   const without = [...devices]
     .filter(([, list]) => list.length > 0 && list.every((d) => d.iommuGroup === undefined))
     .map(([n]) => n);
-  return without.length === 0
-    ? []
-    : [`No IOMMU groups on ${inSentence(without, 'or')}: the IOMMU is off there, so no PCI device can be passed through.`];
+  return (
+    without.length > 0 && `The IOMMU is off on ${inSentence(without, 'and', 4)}, so no PCI device can be passed through there`
+  );
 }

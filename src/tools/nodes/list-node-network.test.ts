@@ -29,7 +29,7 @@ describe('list_node_network', () => {
     });
     expect(byName.get('bond0')).toMatchObject({ ports: 'enp5s0, enp6s0', bond: '802.3ad, layer3+4' });
     expect(byName.get('eno1.50')).toMatchObject({ vlan: '50 on eno1', mtu: '9000', active: 'no' });
-    expect(linesOf(text, 'Next')).toEqual([expect.stringMatching(/^get_sdn /)]);
+    expect(linesOf(text, 'Next')).toEqual([expect.stringContaining('changes=true'), expect.stringMatching(/^get_sdn /)]);
     const withJournal = await h.as('logs').call('list_node_network', { node: 'pve1' });
     expect(linesOf(withJournal.text, 'Next')[0]).toMatch(/^get_incident_timeline node=pve1 since=7d /);
     // The tool needs the inventory, the interfaces and the token's privileges.
@@ -43,10 +43,9 @@ describe('list_node_network', () => {
     expect(text).toContain('--password [redacted]');
   });
 
-  test('pending changes are counted, and shown only with changes=true', async () => {
+  test('pending changes are mentioned, and shown only with changes=true', async () => {
     const usual = await h.call('list_node_network', { node: 'pve1' });
-    expect(usual.text).toContain('The table shows the edited configuration (lines added: 2, removed: 1)');
-    expect(usual.text.split('\n')[0]).toContain('the table shows changes that are not applied yet');
+    expect(usual.text.split('\n')[1]).toContain('The table shows changes that pve1 applies only at the next reload');
     expect(usual.text).not.toContain('mtu 1500');
     const shown = await h.call('list_node_network', { node: 'pve1', changes: true });
     expect(shown.text).toContain('-\tmtu 1500');
@@ -54,8 +53,7 @@ describe('list_node_network', () => {
     const quiet = await h.call('list_node_network', { node: 'pve2', changes: true });
     expect([headlineOf(quiet.text), ...linesOf(quiet.text, 'Note')]).toMatchInlineSnapshot(`
       [
-        "6 interfaces on pve2: 1 OVSBridge, 1 OVSIntPort, 1 OVSPort, 1 bridge, 2 NICs; ovsmgmt (is down); no changes are pending",
-        "The API shows no carrier: a NIC with a pulled cable is still active.",
+        "No changes are pending on pve2. 1 interface has a fault: ovsmgmt on pve2 (is down).",
       ]
     `);
   });
@@ -72,7 +70,7 @@ describe('list_node_network', () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_node_network', { node: 'pve1' });
     expect(tableOf(text).some((r) => r['type'] === 'bridge')).toBe(false);
     expect(text).toContain('Hidden: bridges: needs SDN.Audit on /sdn/zones/localnetwork');
-    expect(text).toMatch(/^6 visible interfaces/);
+    expect(text).toMatch(/ 6 visible interfaces/);
   });
 
   test('on 7.4 every token can see bridges', async () => {

@@ -1,20 +1,22 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
+import { few } from '../../answer/news-first.ts';
 import { bool, extra, int, list, prose, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { sdnSteps, withJournal } from '../../pve/inventory/steps.ts';
 import { faultText, networkFaults, rivalGateways } from '../../pve/nodes/network-faults.ts';
-import { type NodeInterface, type NodeNetwork, type PendingNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { type NodeInterface, type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node } from '../common/params.ts';
+import { namesThat, twoLines } from '../common/two-lines.ts';
 
 const columns = {
   iface: text(),
@@ -35,8 +37,6 @@ const columns = {
   comment: text(),
   problem: text(),
 };
-
-const NO_CARRIER_NOTE = 'The API shows no carrier: a NIC with a pulled cable is still active.';
 
 export const listNodeNetwork = defineTool({
   name: 'list_node_network',
@@ -60,30 +60,17 @@ export const listNodeNetwork = defineTool({
     if (args.node === undefined) return listAllNodes(call, inventory, args.changes === true, page.fields);
     requireOnlineNode(inventory, args.node);
     const reading = await readNodeNetwork(call, args.node);
-    const { interfaces, pending } = reading.data;
-    const problems = problemsOf(reading.data);
-    const parts = [
-      `${counted(interfaces.length, `${visiblePrefix(reading)}interface`)} on ${args.node}${kinds(interfaces)}`,
-      problems.size === 0
-        ? undefined
-        : shortList(
-            [...problems].map(([name, problem]) => `${name} (${problem})`),
-            3,
-          ),
-      changesText(pending, args.changes === true),
-    ];
+    const { pending } = reading.data;
+    const rows = rowsOf({ ...reading.data, node: args.node });
+    const edited = pending === undefined ? [] : [args.node];
     return {
-      headline: parts.filter((part) => part !== undefined).join('; '),
+      ...firstLines(rows, { edited, showsChanges: args.changes === true, where: args.node }, reading),
       sections: {
-        interfaces: {
-          rows: interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: args.node })),
-          key: (row) => [row.iface ?? ''],
-        },
+        interfaces: { rows, key: (row) => [row.iface ?? ''] },
         changes: args.changes === true && pending !== undefined ? scrubFreeText(pending.diff).text : undefined,
       },
       gaps: reading,
-      notes: [NO_CARRIER_NOTE, ...(pending === undefined ? [] : [pendingNote(pending, args.changes === true)])],
-      next: [...toTimeline(args.node, problems.size > 0, args.changes === true), ...sdnSteps(inventory, args.node)],
+      next: [...nextSteps(rows, edited, args.changes === true), ...sdnSteps(inventory, args.node)],
     };
   },
 });
@@ -97,47 +84,65 @@ async function listAllNodes(
   const { results, gaps: unread } = await eachNode(call, onlineNodes(inventory), readNodeNetwork);
   const gaps = mergeGaps(unread, offlineGaps(inventory), ...results.map(({ data }) => data));
   const networks = results.map(({ item: node, data: { data } }) => ({ node, ...data }));
-  const rows = networks.flatMap((network) => {
-    const problems = problemsOf(network);
-    return network.interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: network.node }));
-  });
-  const faulty = rows.filter(({ problem }) => problem !== undefined);
+  const rows = networks.flatMap(rowsOf);
   const edited = networks.flatMap(({ node, pending }) => (pending === undefined ? [] : [{ node, diff: pending.diff }]));
-  const editedNodes = shortList(edited.map(({ node }) => node));
-  const parts = [
-    `${counted(rows.length, `${visiblePrefix(gaps)}interface`)} on ${networks.length} of ${counted(inventory.nodes.length, 'node')}`,
-    shortList(
-      faulty.map(({ iface, node, problem }) => `${iface} on ${node} (${problem})`),
-      3,
-    ),
-    edited.length === 0 ? '' : `for ${editedNodes}, the table shows changes that are not applied yet`,
-  ];
+  const editedNodes = edited.map(({ node }) => node);
+  const where = few(
+    networks.map(({ node }) => node),
+    'node',
+  );
   const diffs = edited.map(({ node, diff }) => `${node}:\n${scrubFreeText(diff).text}`);
   return {
     output: { interfaces: table({ node: text(), ...columns }), changes: prose() },
     leadingFields: fields.includes('node') ? [] : ['node'],
-    headline: networks.length === 0 ? "No node's network could be read" : parts.filter((part) => part !== '').join('; '),
+    ...(networks.length === 0
+      ? { headline: "No node's network could be read." }
+      : firstLines(rows, { edited: editedNodes, showsChanges, where }, gaps)),
     sections: {
       interfaces: { rows, key: (row) => [String(row['node']), String(row['iface'])] },
       changes: showsChanges && edited.length > 0 ? diffs.join('\n') : undefined,
     },
     gaps,
-    notes: [NO_CARRIER_NOTE, ...(edited.length === 0 || showsChanges ? [] : ['changes=true shows the diffs.'])],
-    next: faulty.slice(0, 1).flatMap(({ node }) => toTimeline(node, true, showsChanges)),
+    next: nextSteps(rows, editedNodes, showsChanges),
   };
 }
 
-function toTimeline(name: string, hasProblems: boolean, isAboutChanges: boolean): readonly Words[] {
-  if (isAboutChanges && !hasProblems) return [];
-  const shows = hasProblems
-    ? 'since=7d shows what it logged about its network'
-    : 'shows links that went down, and NICs that hung';
-  return [withJournal(name, see('get_incident_timeline', `node=${name} ${shows}.`))];
+type Rows = ReturnType<typeof rowsOf>;
+
+function rowsOf(network: NodeNetwork & { readonly node: string }) {
+  const problems = problemsOf(network);
+  return network.interfaces.map((i) => ({ ...toRow(i), problem: problems.get(i.name), node: network.node }));
 }
 
-function changesText(pending: PendingNetwork | undefined, isAsked: boolean): string | undefined {
-  if (pending !== undefined) return 'the table shows changes that are not applied yet';
-  return isAsked ? 'no changes are pending' : undefined;
+interface Scope {
+  /** The nodes with pending changes. */
+  readonly edited: readonly string[];
+  readonly showsChanges: boolean;
+  readonly where: string;
+}
+
+function firstLines(rows: Rows, { edited, showsChanges, where }: Scope, gaps: Gaps) {
+  const noun = `${visiblePrefix(gaps)}interface`;
+  const faults = rows.flatMap(({ iface, node, problem }) => (problem === undefined ? [] : `${iface} on ${node} (${problem})`));
+  const verdict =
+    faults.length === 0
+      ? `Found no fault in the ${noun}s of ${where}, but the API wouldn't show a pulled cable`
+      : `${counted(faults.length, 'interface has', 'interfaces have')} a fault: ${shortList(faults, 3)}`;
+  const changes =
+    edited.length > 0 &&
+    `The table shows changes that ${namesThat(edited, 'applies', 'apply')} only at the next reload or reboot`;
+  const news = showsChanges ? [changes || `No changes are pending on ${where}`, verdict] : [verdict, changes];
+  return twoLines(news, `${counted(rows.length, noun)}${kinds(rows)}`);
+}
+
+function nextSteps(rows: Rows, [edited]: readonly string[], showsChanges: boolean): readonly Words[] {
+  const faulty = rows.find(({ problem }) => problem !== undefined)?.node;
+  return [
+    ...(faulty === undefined
+      ? []
+      : [withJournal(faulty, see('get_incident_timeline', `node=${faulty} since=7d shows what it logged about its network.`))]),
+    ...(edited === undefined || showsChanges ? [] : [see('list_node_network', `node=${edited} changes=true shows the diff.`)]),
+  ];
 }
 
 /** What is wrong with each interface, by name. */
@@ -148,18 +153,14 @@ function problemsOf(network: NodeNetwork): ReadonlyMap<string, string> {
   ]);
 }
 
-/** Part of the headline, such as `: 2 bridges, 1 bond, 4 NICs`. */
-function kinds(interfaces: readonly NodeInterface[]): string {
+/** For example, `: 2 bridges, 1 bond, 4 NICs`. */
+function kinds(interfaces: Rows): string {
   const counts = new Map<string, number>();
   for (const { type } of interfaces) counts.set(type, (counts.get(type) ?? 0) + 1);
   const parts = [...counts]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([type, n]) => counted(n, type === 'eth' ? 'NIC' : type === 'vlan' ? 'VLAN' : type));
   return parts.length === 0 ? '' : `: ${parts.join(', ')}`;
-}
-
-function pendingNote(pending: PendingNetwork, shown: boolean): string {
-  return `The table shows the edited configuration (lines added: ${pending.added}, removed: ${pending.removed}); until the next reload or reboot, the node uses the old one.${shown ? '' : ' changes=true shows the diff.'}`;
 }
 
 function toRow(i: NodeInterface) {

@@ -11,7 +11,7 @@ describe('list_nodes', () => {
 
   test('lists all nodes with load and guest counts, including the offline one', async () => {
     const { text, stats } = await h.call('list_nodes');
-    expect(text).toMatch(/^3 nodes, 2 online/);
+    expect(text).toMatch(/^2 of 3 nodes are online/);
     const rows = tableOf(text);
     expect(rows.map((r) => [r['node'], r['status']])).toEqual([
       ['pve1', 'online'],
@@ -43,7 +43,7 @@ describe('list_nodes', () => {
   test('lists a standalone node and reports no problems', async () => {
     const alone = await openHarness({ standalone: true });
     const { text } = await alone.call('list_nodes');
-    expect(text).toMatch(/^1 nodes?, 1 online/);
+    expect(text).toMatch(/^The only node, pve1, is online/);
     expect(text).not.toContain('Problem');
     await alone.close();
   });

@@ -1,12 +1,39 @@
-import { bytes, duration, int, percent, table, text } from '../../answer/spec.ts';
-import { counted, shareOf } from '../../answer/units.ts';
+import { few } from '../../answer/news-first.ts';
+import { bytes, duration, extra, int, percent, type RowOf, table, text } from '../../answer/spec.ts';
+import { counted, formatPercent, shareOf, shortList } from '../../answer/units.ts';
+import { eachNode } from '../../api/fan-out.ts';
 import { brokenIn } from '../../api/outage.ts';
-import { mergeGaps } from '../../api/reading.ts';
+import { deniedAsHidden, mergeGaps } from '../../api/reading.ts';
 import { guestCounts } from '../../pve/inventory/guest-state.ts';
 import { discountStaleMembers } from '../../pve/inventory/out-of-cluster.ts';
 import { membershipOutages, stepToAbsentNode } from '../../pve/inventory/outage.ts';
-import { guestCoverage, nodeCoverage, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { guestCoverage, type Inventory, nodeCoverage, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { type FieldRules, resolveFields, withEarlierColumns } from '../common/fields.ts';
+import { type Sentence, twoLines } from '../common/two-lines.ts';
+
+const nodeTable = table({
+  node: text(),
+  status: text('online or offline, by cluster membership; unknown if the node that answers runs no corosync'),
+  cpu: percent('usage across all CPUs'),
+  cpus: int(),
+  mem: percent('memory usage'),
+  memory: bytes(),
+  root: percent('root file system usage'),
+  uptime: duration(),
+  guests: int('visible guests only'),
+  running: int(),
+  ha: text(),
+  version: extra(text('of Proxmox VE')),
+  kernel: extra(text('running')),
+});
+
+const NODE_FIELDS: FieldRules = {
+  table: withEarlierColumns('list_nodes', 'nodes', nodeTable),
+  aliases: { node: 'name', version: 'pveversion pve_version pve_manager release', kernel: 'kversion kernel_version' },
+};
 
 export const listNodes = defineTool({
   name: 'list_nodes',
@@ -17,27 +44,18 @@ export const listNodes = defineTool({
   searchHint: 'node nodes host hosts server servers hypervisor up down online offline load cpu memory ram',
   params: {},
   paged: true,
-  output: {
-    nodes: table({
-      node: text(),
-      status: text('online or offline, by cluster membership; unknown if the node that answers runs no corosync'),
-      cpu: percent('usage across all CPUs'),
-      cpus: int(),
-      mem: percent('memory usage'),
-      memory: bytes(),
-      root: percent('root file system usage'),
-      uptime: duration(),
-      guests: int('visible guests only'),
-      running: int(),
-      ha: text(),
-    }),
-  },
-  async run(_args, call) {
+  aboutFields: 'Columns; also version, kernel',
+  output: { nodes: nodeTable },
+  async run(_args, call, page) {
+    const fields = resolveFields(NODE_FIELDS, page.fields);
     const [guests, members] = await Promise.all([guestCoverage(call), discountStaleMembers(call), readInventory(call)]);
     const inventory = await readInventory(call);
     const gaps = await nodeCoverage(call, inventory);
     const counts = guestCounts(inventory, guests);
+    const software = (['version', 'kernel'] as const).filter((name) => fields.names.includes(name));
+    const statuses = await eachNode(call, software.length === 0 ? [] : onlineNodes(inventory), readNodeStatus);
     const rows = inventory.nodes.map((n) => {
+      const status = statuses.results.find(({ item }) => item === n.node)?.data;
       return {
         ...n,
         cpus: n.maxCpu,
@@ -46,16 +64,48 @@ export const listNodes = defineTool({
         root: shareOf(n.disk, n.maxDisk),
         ...counts.get(n.node),
         ha: n.haState,
+        version: status?.manager,
+        kernel: status?.kernel,
       };
     });
-    const online = inventory.nodes.filter((n) => n.status === 'online').length;
-    const unknown = inventory.nodes.filter((n) => n.status === 'unknown').length;
+    const all = mergeGaps(gaps, guests, members, deniedAsHidden(statuses.gaps, 'versions and kernels'));
     return {
-      broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
-      headline: `${counted(rows.length, 'node')}, ${online} online${unknown === 0 ? '' : `, ${unknown} unknown`}`,
+      ...(software.length === 0
+        ? twoLines([onlineSentence(inventory)], busiestSentence(rows, 'cpu'), busiestSentence(rows, 'mem'))
+        : twoLines([...software.map((name) => softwareSentence(rows, name)), onlineSentence(inventory)])),
+      broken: [...membershipOutages(inventory), ...brokenIn([...gaps.problems, ...statuses.gaps.problems])],
+      output: { nodes: fields.table },
+      keepsFields: software.length > 0,
       sections: { nodes: { rows, key: (row) => [row.node ?? ''] } },
-      gaps: mergeGaps(gaps, guests, members),
+      gaps: all,
       next: stepToAbsentNode(inventory),
     };
   },
 });
+
+type NodeRow = RowOf<typeof nodeTable.columns> & { readonly node: string };
+
+function onlineSentence({ nodes }: Inventory): string {
+  const named = (state: string) => nodes.filter(({ status }) => status === state).map(({ node }) => node);
+  const [online, unknown] = [named('online'), named('unknown')];
+  if (online.length === nodes.length && nodes.length === 1) return `The only node, ${online[0]}, is online`;
+  const count = `${online.length} of ${counted(nodes.length, 'node')} ${online.length === 1 ? 'is' : 'are'} online`;
+  return unknown.length === 0 ? count : `${count}, and the state of ${few(unknown, 'node')} is unknown`;
+}
+
+function busiestSentence(rows: readonly NodeRow[], column: 'cpu' | 'mem'): Sentence {
+  const [top] = rows.toSorted((a, b) => (b[column] ?? 0) - (a[column] ?? 0));
+  if (!top?.[column]) return undefined;
+  const where = rows.length === 1 ? '' : `highest on ${top.node}, at `;
+  return `${column === 'cpu' ? 'CPU' : 'Memory'} usage is ${where}${formatPercent(top[column] ?? 0)}`;
+}
+
+function softwareSentence(rows: readonly NodeRow[], column: 'version' | 'kernel'): Sentence {
+  const known = rows.filter((row) => row[column] !== undefined);
+  const each = [...groupBy(known, (row) => row[column])].map(([value, those]) => {
+    const names = those.map(({ node }) => node);
+    return `${value} on ${few(names, 'node')}`;
+  });
+  if (each.length > 1) return `The ${column}s differ: ${shortList(each, 3)}`;
+  return each.length === 1 && `The ${column} is ${each[0]}`;
+}

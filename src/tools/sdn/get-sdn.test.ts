@@ -48,7 +48,7 @@ describe('get_sdn', () => {
       { zone: 'campus', pending: 'changed', changes: 'mtu: unset -> 1496', nodes: 'pve1, pve2' },
       { zone: 'overlay', pending: 'new', nodes: 'all' },
     ]);
-    expect(text).toContain('pending changes to 6 objects');
+    expect(text).toContain('Changes to campus, overlay, office and 3 more are not applied yet');
   });
 
   test('shows the status of a zone on each node, errors first, and reports the offline node', () => {
@@ -94,7 +94,7 @@ describe('get_sdn', () => {
     expect(said).toContain("Addresses in an external IPAM (netbox, phpipam) can't be read");
     expect(text).not.toContain('## addresses');
     const seen = await callAs(h.demo, 'noacl', 'get_sdn', { sections: ['addresses'] });
-    expect(seen.text).toMatch(/^SDN: nothing visible to this token$/m);
+    expect(seen.text).toMatch(/^Nothing of SDN is visible/);
     expect(seen.text).toMatch(/^Hidden: addresses in the SDN IPAM/m);
   });
 
@@ -104,7 +104,7 @@ describe('get_sdn', () => {
     const beside = await h.call('get_sdn', { sections: ['zones', 'addresses'] });
     off();
     expect(alone.isError, alone.text).toBe(true);
-    expect(beside.text).toMatch(/^SDN: \d+ zones/);
+    expect(beside.text).toMatch(/Found \d+ zones/);
     expect(beside.text.split('\n')[0]).not.toContain('address');
     expect(beside.text).toMatch(/^Problem \(upstream\)/m);
   });
@@ -112,7 +112,7 @@ describe('get_sdn', () => {
   test('T5 hidden SDN is never reported as unused', async () => {
     const outcome = await callAs(h.demo, 'noacl', 'get_sdn');
     expect(outcome.text).toContain('Hidden: SDN objects: needs SDN.Audit on /sdn');
-    expect(outcome.text).toMatch(/^SDN: nothing visible to this token$/m);
+    expect(outcome.text).toMatch(/^Nothing of SDN is visible/);
     expect(outcome.text).toContain('## zones (0 visible)');
   });
 
@@ -162,7 +162,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       stubCall((path) => rights[path] ?? []),
       FIRST_PAGE,
     );
-    expect(answer.headline).toMatch(/^SDN is not in use: 0 zones, 0 VNets/);
+    expect(answer.headline).toMatch(/^SDN is not in use\.$/);
     expect(answer.gaps.coverage).toBe('complete');
   });
 
@@ -178,7 +178,7 @@ describe('SDN that is unused, not installed or not loaded', () => {
       FIRST_PAGE,
     );
     expect(answer.headline).toMatchInlineSnapshot(
-      `"SDN: 1 zone visible; latest configuration not loaded on a, b; errors in "wan" on b"`,
+      `"SDN has errors in "wan" on b. a and b haven't loaded the latest SDN configuration. Found 1 zone. This token has a limited view of SDN objects."`,
     );
   });
 
@@ -188,6 +188,6 @@ describe('SDN that is unused, not installed or not loaded', () => {
       stubCall((path) => (path.startsWith('/cluster/sdn') ? missing : (rights[path] ?? [])), '7.4-3'),
       FIRST_PAGE,
     );
-    expect(answer.headline).toMatchInlineSnapshot(`"SDN is not installed on the node this server is connected to"`);
+    expect(answer.headline).toMatchInlineSnapshot(`"SDN is not installed on the node this server is connected to."`);
   });
 });

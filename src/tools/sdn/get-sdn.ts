@@ -1,14 +1,15 @@
 import { z } from 'zod';
 import { bool, int, list, table, text } from '../../answer/spec.ts';
-import { counted, shortList } from '../../answer/units.ts';
+import { counted, inSentence, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
-import { attempt, errorOf, mergeGaps } from '../../api/reading.ts';
+import { attempt, errorOf, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { externalIpamNote, type IpamEntry, readIpam } from '../../pve/sdn/read-address-sources.ts';
 import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneNodes } from '../../pve/sdn/read-sdn.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
 
 /** There can be many addresses, so they are read only on request. */
 const SECTIONS = [...SDN_SECTIONS, 'addresses'] as const;
@@ -52,7 +53,11 @@ export const getSdn = defineTool({
     ]);
     const sdn = reading.data;
     if (!sdn.installed)
-      return { headline: 'SDN is not installed on the node this server is connected to', sections: {}, gaps: mergeGaps(reading) };
+      return {
+        headline: 'SDN is not installed on the node this server is connected to.',
+        sections: {},
+        gaps: mergeGaps(reading),
+      };
     const leases =
       ipam === undefined || (ipam.problems.length > 0 && ipam.data.entries.length === 0) ? undefined : ipam.data.entries;
     const parts = [sdn.zones, sdn.vnets, sdn.subnets, sdn.controllers, sdn.ipams, sdn.dns, sdn.fabrics, leases];
@@ -62,7 +67,8 @@ export const getSdn = defineTool({
     const allHidden =
       [reading, ipam].some((part) => (part?.hidden.length ?? 0) > 0) && parts.every((p) => (p?.length ?? 0) === 0);
     return {
-      headline: allHidden ? 'SDN: nothing visible to this token' : headline(sdn, complete, inventory?.data, leases?.length),
+      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : firstLines(sdn, complete, inventory?.data, leases?.length)),
+      asked: args.sections === undefined ? undefined : mergeGaps(reading, ipam ?? NO_GAPS),
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
         vnets:
@@ -186,10 +192,10 @@ function objectsOf(sdn: Sdn): readonly SdnObject[] {
   return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((f) => f.fabric)];
 }
 
-function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined): string {
+function firstLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
   const counts: string[] = [];
   const add = (count: number | undefined, one: string, many: string) => {
-    if (count !== undefined) counts.push(`${count} ${count === 1 ? one : many}`);
+    if (count) counts.push(counted(count, one, many));
   };
   add(sdn.zones?.length, 'zone', 'zones');
   add(sdn.vnets?.length, 'VNet', 'VNets');
@@ -200,28 +206,30 @@ function headline(sdn: Sdn, complete: boolean, inventory: Inventory | undefined,
   add(sdn.fabrics?.length, 'fabric', 'fabrics');
   add(addresses, 'address', 'addresses');
   const objects = objectsOf(sdn);
-  const pending = objects.filter((o) => o.pending !== 'applied').length;
+  const pending = objects.filter((o) => o.pending !== 'applied').map(({ id }) => id);
   if (complete && objects.length === 0 && sdn.zones !== undefined && sdn.vnets !== undefined)
-    return `SDN is not in use: ${counts.join(', ')}`;
-  const faults = sdn.zones === undefined ? '' : faultText(inventory);
-  const applied = objects.length === 0 || faults !== '' ? '' : '; no pending changes';
-  const state = pending === 0 ? applied : `; pending changes to ${counted(pending, 'object')}`;
-  return `SDN: ${counts.join(', ')}${complete ? '' : ' visible'}${state}${faults}`;
+    return { headline: 'SDN is not in use.' };
+  const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusOn(zone, inventory).length > 0);
+  const faults = sdn.zones === undefined || inventory === undefined ? [] : faultSentences(inventory).filter(Boolean);
+  return twoLines([
+    ...faults,
+    pending.length > 0 && `Changes to ${inSentence(pending, 'and', 3)} are not applied yet`,
+    hasStatus && faults.length === 0 && 'No zone reports an error',
+    `Found ${inSentence(counts) || 'nothing in these sections'}`,
+    objects.length > 0 && pending.length + faults.length === 0 && 'No changes are pending there',
+  ]);
 }
 
-/** Describes SDN problems on online nodes: outdated configuration, and unhealthy zones and fabrics. */
-function faultText(inventory: Inventory | undefined): string {
-  if (inventory === undefined) return '';
+/** Describes SDN problems on online nodes: unhealthy zones and fabrics, and outdated configuration. */
+function faultSentences(inventory: Inventory): readonly Sentence[] {
   const unhealthy = inventory.networks.filter((n) => !isHealthy(n.status) && isOnline(inventory.nodes, n.node));
   const waiting = [...new Set(unhealthy.filter((n) => n.status === OUTDATED).map((n) => n.node))].sort(byText);
   const faulty = unhealthy.filter((n) => n.status !== OUTDATED);
   const named = faulty.map((n) => `"${n.id}" on ${n.node}${n.status === 'error' ? '' : ` (${n.status})`}`);
   return [
-    waiting.length === 0
-      ? ''
-      : `; latest configuration not loaded on ${waiting.length > 4 ? `${waiting.length} nodes` : waiting.join(', ')}`,
-    faulty.length === 0 ? '' : `; errors in ${shortList(named)}`,
-  ].join('');
+    faulty.length > 0 && `SDN has errors in ${shortList(named)}`,
+    waiting.length > 0 && `${namesThat(waiting, "hasn't", "haven't")} loaded the latest SDN configuration`,
+  ];
 }
 
 function notesFor(sdn: Sdn, wanted: ReadonlySet<SdnSection>): string[] {

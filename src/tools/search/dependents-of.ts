@@ -1,3 +1,4 @@
+import type { Answer } from '../../answer/answer.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
@@ -19,9 +20,9 @@ import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/gue
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
-import type { Words } from '../../util/words/phrase.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';
 import type { PageRequest } from '../common/define-tool.ts';
+import { type Sentence, twoLines } from '../common/two-lines.ts';
 
 /** Sort order: running guests, other guests, then jobs, rules and so on. The order is stable, as cursor paging requires. */
 const RUNNING = 1;
@@ -29,12 +30,8 @@ const NOT_RUNNING = 2;
 const OBJECTS = 3;
 
 /** The objects that depend on a target, with the headline and notes for the answer. */
-export interface Dependents {
-  readonly headline: string;
+export interface Dependents extends Pick<Answer, 'headline' | 'subline' | 'gaps' | 'asked' | 'notes' | 'next'> {
   readonly rows: Paged<ReturnType<typeof toRow>>;
-  readonly gaps: Gaps;
-  readonly notes: readonly string[];
-  readonly next: readonly Words[];
 }
 
 async function withJudgedReplicas(call: Call, facts: Reading<ImpactFacts>): Promise<Reading<ImpactFacts>> {
@@ -83,15 +80,13 @@ export async function dependentsOf(call: Call, text: string, page: PageRequest):
   }
   for (const dependent of dependentObjects(facts.data)) rows.push({ key: [OBJECTS, dependent.kind, dependent.id], dependent });
   const all = mergeGaps(NO_GAPS, ...gaps);
+  const dependents = rows.map(({ dependent }) => dependent);
   return {
-    headline: `${headlineOf(
-      target,
-      rows.map((r) => r.dependent),
-      read.length,
-      all,
-      page.after !== undefined,
-      unfinished,
-    )}${fallout(facts.data)}`,
+    ...twoLines(
+      [...fallout(facts.data), headlineOf(target, dependents, all, page.after !== undefined, unfinished)],
+      `Checked ${counted(read.length, 'guest configuration')}`,
+    ),
+    asked: dependents.some(({ kind }) => kind === 'guest') ? undefined : all,
     rows: paged(rows, unfinished),
     gaps: all,
     notes: impactNotes(facts.data, read),
@@ -117,21 +112,22 @@ function toRow({ kind, id, name, node, status, why, effect }: Dependent) {
 }
 
 /** What falls with an online node, beyond its own guests. */
-function fallout({ loss }: ImpactFacts): string {
-  if (loss === undefined || loss.model.hosts.get(loss.node)?.status !== 'online') return '';
+function fallout({ loss }: ImpactFacts): readonly Sentence[] {
+  if (loss === undefined || loss.model.hosts.get(loss.node)?.status !== 'online') return [];
   const parts = [
-    ...(loss.quorum === 'lost' ? ['the cluster would LOSE QUORUM'] : []),
-    ...(loss.ceph?.isCertain === true ? ['CEPH WOULD STOP'] : []),
+    ...(loss.quorum === 'lost' ? ['the cluster would lose quorum'] : []),
+    ...(loss.ceph?.isCertain === true ? ['Ceph would stop'] : []),
   ];
-  const storages = loss.lostStorages.length === 0 ? '' : `; ${describeLostStorages(loss.lostStorages)}`;
-  return parts.length === 0 ? storages : `${storages}; without it ${parts.join(' and ')}`;
+  return [
+    parts.length > 0 && `Without ${loss.node}, ${parts.join(' and ')}`,
+    loss.lostStorages.length > 0 && `If ${loss.node} fails, ${describeLostStorages(loss.lostStorages)}`,
+  ];
 }
 
 /** Builds the headline. It says "nothing depends on it" only if every guest was checked. */
 function headlineOf(
   target: DependencyTarget,
   dependents: readonly Dependent[],
-  read: number,
   gaps: Gaps,
   continued: boolean,
   unfinished: Paged<object>['unfinished'],
@@ -139,21 +135,19 @@ function headlineOf(
   const guests = dependents.filter((d) => d.kind === 'guest');
   const running = runningText(guests.filter((d) => d.status !== 'template'));
   const others = dependents.length - guests.length;
-  const scope = `${counted(read, 'guest configuration')} checked`;
   const title = `${target.kind} ${target.id}`;
   const word = `${continued ? 'further ' : ''}${visiblePrefix(gaps)}`;
   if (dependents.length === 0) {
     const sure = gaps.coverage === 'complete' && !continued && unfinished === undefined;
-    return `${title}: ${sure ? 'nothing depends on it' : `no ${word}dependents found`} (${scope})`;
+    return sure ? `Nothing depends on ${title}` : `Found no ${word}dependents of ${title}`;
   }
   const objects = others === 0 || unfinished !== undefined ? '' : counted(others, 'other object');
   if (guests.length === 0) {
-    const noGuests = continued ? 'no further dependent guests found' : 'no dependent guests found';
-    const verb = others === 1 ? 'depends' : 'depend';
-    return `${title}: ${objects === '' ? noGuests : `${noGuests}; ${objects} ${verb} on it`} (${scope})`;
+    const noGuests = `Found no ${word}guest that depends on ${title}`;
+    return objects === '' ? noGuests : `${noGuests}, but ${objects} ${others === 1 ? 'does' : 'do'}`;
   }
   const found = `${counted(guests.length, `${word}guest`)} (${running})`;
   const subject = objects === '' ? found : `${found} and ${objects}`;
   const verb = guests.length === 1 && objects === '' ? 'depends' : 'depend';
-  return `${title}: ${subject} ${verb} on it (${scope})`;
+  return `${subject} ${verb} on ${title}`;
 }

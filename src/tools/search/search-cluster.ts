@@ -1,10 +1,13 @@
+import type { Answer } from '../../answer/answer.ts';
+import { inOrder } from '../../answer/page.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import { attemptReading, type Gaps, mergeGaps, NO_GAPS, visiblePrefix } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
+import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import {
   type Guest,
   guestCoverage,
@@ -20,6 +23,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import type { PageRequest } from '../common/define-tool.ts';
+import { namesThat, twoLines } from '../common/two-lines.ts';
 import {
   type AddressEntry,
   type AddressQuery,
@@ -84,12 +88,8 @@ function planOf(text: string, deep: boolean, seesSettings: boolean) {
 }
 
 /** The rows of a text search, with notes on how to interpret them. */
-export interface SearchResults {
-  readonly headline: string;
+export interface SearchResults extends Pick<Answer, 'headline' | 'subline' | 'gaps' | 'asked' | 'notes' | 'next'> {
   readonly rows: Paged<ReturnType<typeof toRow>>;
-  readonly gaps: Gaps;
-  readonly notes: readonly string[];
-  readonly next: readonly Words[];
 }
 
 /**
@@ -145,14 +145,16 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   const unfinished =
     resumePoint(1, scan?.stoppedAfter, 'time ran out before every guest configuration was read') ??
     resumePoint(2, asked?.stoppedAfter, 'time ran out before every running guest was queried');
+  const duplicates = duplicatesOf(matched);
+  const repeated = duplicates.map(({ value }) => value);
+  const noun = `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`;
   return {
-    headline: headlineOf(
-      plan,
-      `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`,
-      rows.length,
-      scan,
-      asked,
+    ...twoLines(
+      [foundSentence(text, noun, rows), repeated.length > 0 && `${namesThat(repeated, 'is', 'are')} used more than once`],
+      scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
+      asked && `Queried ${counted(asked.answers.filter((a) => a.asked).length, 'running guest')}`,
     ),
+    asked: rows.length === 0 ? mergeGaps(scan?.gaps ?? NO_GAPS, asked?.gaps ?? NO_GAPS) : undefined,
     rows: paged(rows, unfinished),
     gaps: mergeGaps(
       guests,
@@ -166,7 +168,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
       unknownAddressGaps(plan, scan, asked),
     ),
     notes: [
-      ...describeDuplicates(duplicatesOf(matched)),
+      ...describeDuplicates(duplicates),
       ...(nameless === undefined ? [] : [nameless]),
       ...externalIpamNotes(address, sources?.data),
       ...searchNotes({ ...plan, scan, asked, hasServers: defined?.data !== undefined }, rows.length),
@@ -309,12 +311,14 @@ function hostNameHits({ name }: Guest, hostName: string | undefined, { text, nam
   return lower !== undefined && (lower.includes(text) || names.includes(lower)) ? [`host name ${hostName}: agent`] : [];
 }
 
-function headlineOf(plan: Plan, word: string, count: number, scan: ConfigScan | undefined, asked: LiveScan | undefined): string {
-  const read = [
-    scan === undefined ? undefined : `${counted(scan.configs.length, 'guest configuration')} checked`,
-    asked === undefined ? undefined : `${counted(asked.answers.filter((a) => a.asked).length, 'running guest')} queried`,
-  ].filter((part) => part !== undefined);
-  return `${counted(count, word)} for ${JSON.stringify(plan.text)}${read.length === 0 ? '' : ` (${read.join(', ')})`}`;
+function foundSentence(text: string, noun: string, rows: readonly Found[]): string {
+  const count = `Found ${counted(rows.length, noun)} for ${JSON.stringify(text)}`;
+  const names = inOrder(rows, ({ stage, finding }) => keyOf(stage, finding)).map(({ finding: { kind, id, name, node } }) => {
+    if (kind !== 'guest') return `${kind} ${id}`;
+    const label = labelInSentence({ vmid: Number(id), name });
+    return rows.length === 1 && node !== undefined ? `${label} on ${node}` : label;
+  });
+  return names.length === 0 ? count : `${count}: ${inSentence(names, 'and', 3)}`;
 }
 
 /**

@@ -25,7 +25,7 @@ describe('search_inventory', () => {
   test('configurations are searched only with deep=true, and the answer states the cost', async () => {
     const before = configReads(h);
     const { text } = await h.call('search_inventory', { query: 'vm-108-disk-0' });
-    expect(text).toMatch(/^0 results/);
+    expect(text).toMatch(/^Found 0 results/);
     const readable = [...worldOf(h.demo).guests.values()].filter((g) => g.node !== 'pve3').length;
     expect(text).toContain(`deep=true (reads ${readable} guest configurations)`);
     expect(configReads(h)).toBe(before);
@@ -70,7 +70,7 @@ describe('search_inventory', () => {
   test("deep=true shows no secrets, and can't find any", async () => {
     for (const canary of h.demo.canaries.filter((c) => c.length >= 8).slice(0, 12)) {
       const { text } = await h.call('search_inventory', { query: canary.slice(0, 200), deep: true });
-      expect(text.split('\n')[0], canary).toMatch(/^0 results/);
+      expect(text.split('\n')[0], canary).toMatch(/^Found 0 results/);
     }
     const { text } = await h.call('search_inventory', { query: 'a', deep: true }, { maxChars: 40_000 });
     for (const canary of h.demo.canaries) expect(text).not.toContain(canary);
@@ -78,7 +78,7 @@ describe('search_inventory', () => {
 
   test('without privileges, guests are reported as hidden rather than absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'search_inventory', { query: 'web' });
-    expect(text).toMatch(/^0 visible results/);
+    expect(text).toMatch(/^Found 0 visible results/);
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 

@@ -53,10 +53,10 @@ export const searchInventoryTool = defineTool({
       });
     }
     if (args.depends_on !== undefined) {
-      const { headline, rows, gaps, notes, next } = await dependentsOf(call, args.depends_on, page);
-      return { headline, sections: { dependents: rows }, gaps, notes, next };
+      const { rows, ...answer } = await dependentsOf(call, args.depends_on, page);
+      return { ...answer, sections: { dependents: rows } };
     }
-    const { headline, rows, gaps, notes, next } = await searchCluster(call, args.query ?? '', args.deep === true, page);
-    return { headline, sections: { found: rows }, gaps, notes, next };
+    const { rows, ...answer } = await searchCluster(call, args.query ?? '', args.deep === true, page);
+    return { ...answer, sections: { found: rows } };
   },
 });

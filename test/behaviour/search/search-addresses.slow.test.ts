@@ -144,7 +144,7 @@ describe('search_inventory for addresses', () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     for (const query of ['192.0.2.10', 'vlan 20', 'BC:24:11:20:01:04']) {
       const { text, requests } = await ask(query, { deep: true }, blind);
-      expect(text).toMatch(/^0 visible results/);
+      expect(text).toMatch(/^Found 0 visible results/);
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
       expect(text).not.toContain('\nProblem');
       expect(requests.filter((r) => r.path.endsWith('/config'))).toEqual([]);
@@ -159,7 +159,7 @@ describe('search_inventory for addresses', () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('192.0.2.10', {}, scoped);
     expect(rows).toEqual(['guest 100: 192.0.2.10/24: cloud-init net0']);
-    expect(text).toMatch(/^1 visible result/);
+    expect(text).toMatch(/^Found 1 visible result/);
     for (const what of ['guests', 'addresses in the SDN IPAM', 'bridges', "the nodes' cluster addresses"])
       expect(text).toContain(`Hidden: ${what}: needs`);
     await scoped.close();

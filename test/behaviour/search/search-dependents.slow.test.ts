@@ -29,9 +29,9 @@ describe('search_inventory depends_on', () => {
     expect(states).toEqual([...states].sort((a, b) => Number(b === 'running') - Number(a === 'running')));
     expect(lostOf(rows, '101')).toMatchInlineSnapshot(`"would stop working: no boot disk"`);
     expect(lostOf(rows, '205')).toMatchInlineSnapshot(`"would fail to start"`);
-    expect(text).toMatch(/^storage tank: 6 guests \(3 running\) depend on it \(23 guest configurations checked\)/);
-    // Auditors can't read guest 200, so the answer reports the missing privilege.
-    expect(text).toContain('needs VM.Config.Options on /vms/200');
+    expect(text).toMatch(/^6 guests \(3 running\) depend on storage tank.*\nChecked 23 guest configurations/);
+    // Auditors can't read guest 200, and the answer says so.
+    expect(text).toMatch(/^Not checked: configurations .*\(200\)/m);
     // tank is on pve1 only, so no other node is queried.
     expect(requests.filter((r) => /^\/nodes\/pve[23]\//.test(r.path))).toEqual([]);
     expect(requests.length).toBeLessThanOrEqual([...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve1').length + 8);
@@ -62,7 +62,7 @@ describe('search_inventory depends_on', () => {
     expect(lostOf(rows, 'vg-fast')).toMatchInlineSnapshot(`"its contents would be unavailable"`);
     // pve3 is already offline, so without pve2 only one of three votes is left.
     expect(text).toContain('Without pve2 the cluster would have 1 of 3 votes (2 needed): it would lose quorum');
-    expect(text.split('\n')[0]).toMatch(/; without it the cluster would LOSE QUORUM$/);
+    expect(text.split('\n')[0]).toMatch(/^Without pve2, the cluster would lose quorum/);
     const mine = [...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve2').length;
     // Nine of them ask whether the other nodes' storages take writes.
     expect(requests.length).toBeLessThanOrEqual(mine + 41);
@@ -94,10 +94,10 @@ describe('search_inventory depends_on', () => {
 
   test('finds what depends on a VLAN, a VNet or a mapping', async () => {
     expect((await ask('vlan:20')).ids).toEqual(['guest 100', 'guest 102', 'guest 112', 'guest 116', 'vnet office']);
-    expect((await ask('vnet:office')).text).toMatch(/^vnet office: no dependents found/);
+    expect((await ask('vnet:office')).text).toMatch(/^Found no dependents of vnet office/);
     const lab = await ask('vnet:labnet');
     expect(lab.rows).toMatchObject([{ kind: 'guest', id: '204', why: 'net1', effect: 'would lose net1 but keep net0' }]);
-    expect(lab.text).toMatch(/^vnet labnet: 1 guest \(1 running\) depends on it/);
+    expect(lab.text).toMatch(/^1 guest \(1 running\) depends on vnet labnet/);
     // A guest on a VNet also depends on the VNet's VLAN and on the bridge of its zone.
     const voice = await ask('vlan:30');
     expect(voice.rows.find((r) => r['id'] === '203')).toMatchObject({
@@ -138,7 +138,7 @@ describe('search_inventory depends_on', () => {
     ]) {
       const { text, isError, rows } = await ask(target, blind);
       expect(isError, text).toBe(false);
-      expect(headlineOf(text)).toBe(`${target.replace(':', ' ')}: no visible dependents found (0 guest configurations checked)`);
+      expect(headlineOf(text)).toContain(`Found no visible dependents of ${target.replace(':', ' ')}.`);
       expect(linesOf(text, 'Note')).toEqual([]);
       expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
       expect(rows).toEqual([]);
@@ -150,7 +150,7 @@ describe('search_inventory depends_on', () => {
   test("a scoped token gets the guests in its scope, and no claims about storages it can't see", async () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('node:pve2', scoped);
-    expect(text).toMatch(/^node pve2: 3 visible guests \(3 running\) and 2 other objects depend on it/);
+    expect(text).toMatch(/^3 visible guests \(3 running\) and 2 other objects depend on node pve2/);
     expect(lostOf(rows, '221')).toMatch(/can't tell whether .*rootfs on ceph-rbd: storage hidden or not defined/);
     expect(text).toContain('Hidden: HA rules and states: needs Sys.Audit on /');
     await scoped.close();

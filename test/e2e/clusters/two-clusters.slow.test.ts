@@ -73,7 +73,7 @@ describe('the schema', () => {
   it('is unchanged with one cluster', async () => {
     const one = createRuntime(settingsForAll([demoClusterSettings(alpha, 'auditor', 'alpha')]));
     expect(JSON.stringify(listTools(one))).not.toContain('"cluster":{');
-    expect((await ask('list_nodes', {}, { name: 'test' }, one)).text).toMatch(/^3 nodes/);
+    expect((await ask('list_nodes', {}, { name: 'test' }, one)).text).toMatch(/^2 of 3 nodes/);
     await one.close();
   });
 });
@@ -130,7 +130,9 @@ describe('all clusters', () => {
   });
 
   it('is the default for cluster-wide queries', async () => {
-    expect((await ask('list_nodes')).text).toMatch(/^2 clusters: alpha: 3 nodes, 2 online \| beta: 3 nodes, 2 online/);
+    expect((await ask('list_nodes')).text).toMatch(
+      /^2 clusters: alpha: 2 of 3 nodes are online\. \| beta: 2 of 3 nodes are online/,
+    );
   });
 
   it('keeps the cluster column when columns are chosen', async () => {
@@ -207,7 +209,7 @@ describe('all clusters', () => {
     );
     const { text, isError } = await ask('list_guests', { cluster: 'all', limit: 100 }, { name: 'test' }, dead);
     expect(isError).toBe(false);
-    expect(text).toMatch(/^1 of 2 clusters answered: alpha: 40 guests/);
+    expect(text).toMatch(/^1 of 2 clusters answered: alpha: Found 40 guests/);
     expect(rows(text)).toHaveLength(40);
     expect(text).toMatch(/Problem: cluster beta \(unreachable\): None of the configured nodes/);
     await dead.close();

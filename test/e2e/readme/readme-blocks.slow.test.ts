@@ -163,7 +163,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     );
     const entry = file.mcpServers['proxmox'];
     expect(entry?.command).toMatch(/^\/.*node$/);
-    expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toContain('3 nodes, 2 online');
+    expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toContain('2 of 3 nodes are online');
     // Nothing else was written.
     expect(readdirSync(project)).toEqual(['.mcp.json', 'dist']);
     expect(readdirSync(join(home, '.config'))).toEqual(['mcp-proxmox.accepted.json', 'mcp-proxmox.env']);

@@ -1,0 +1,90 @@
+/** Finds the columns that `fields` means, before anything is read for them. */
+
+import { type Column, type Columns, extra, type TableSpec, text } from '../../answer/spec.ts';
+import { inSentence } from '../../answer/units.ts';
+import { withEarlierNames } from '../../answer/with-earlier-names.ts';
+import { ApiError } from '../../api/errors.ts';
+import { nearest } from '../../config/suggest.ts';
+import { see } from '../../util/words/phrase.ts';
+
+export interface FieldRules {
+  readonly table: TableSpec;
+  /** For each column, the other names that people try, separated by spaces. */
+  readonly aliases: Readonly<Record<string, string>>;
+  /** Settings that become a column under their Proxmox name. */
+  readonly settings?: { readonly names: readonly string[]; has(name: string): boolean };
+  /** For a table of devices: the columns of their guests. The device's own come first. */
+  readonly owner?: FieldRules;
+}
+
+export interface Fields {
+  /** The table, with a column for each alias and setting that was asked for. */
+  readonly table: TableSpec;
+  /** The columns and settings that were meant, by their own names. */
+  readonly names: readonly string[];
+  /** Those that were meant of the owner. A row has them under `ownerKey`. */
+  readonly ofOwner: readonly string[];
+}
+
+/** A guest and its device can have columns of the same name. */
+export function ownerKey(name: string): string {
+  return `owner.${name}`;
+}
+
+export function resolveFields(rules: FieldRules, fields: readonly string[] = []): Fields {
+  const columns: Record<string, Column> = { ...rules.table.columns };
+  const names: string[] = [];
+  const ofOwner: string[] = [];
+  // The answer about several clusters adds `cluster`.
+  for (const field of fields.filter((one) => one !== 'cluster')) {
+    const own = nameMeant(rules, field);
+    if (own !== undefined) {
+      names.push(own);
+      columns[field] ??= extra({ from: own, ...(columns[own] ?? text()) });
+      continue;
+    }
+    const name = rules.owner && nameMeant(rules.owner, field);
+    if (name === undefined) throw unknownField(rules, field);
+    const { kind, from = name }: Column = rules.owner?.table.columns[name] ?? text();
+    ofOwner.push(from);
+    columns[field] = extra({ kind, from: ownerKey(from) });
+  }
+  return { table: { ...rules.table, columns }, names, ofOwner };
+}
+
+/** A tool's table with the names that earlier releases had for its columns. */
+export function withEarlierColumns(tool: string, section: string, table: TableSpec): TableSpec {
+  const declared = withEarlierNames(tool, { [section]: table })[section];
+  return declared?.form === 'table' ? declared : table;
+}
+
+function nameMeant(rules: FieldRules, field: string): string | undefined {
+  const plain = field.trim().toLowerCase();
+  const joined = plain.replace(/[-\s]+/g, '_');
+  const spellings = [plain, joined, joined.replace(/_(?:bytes|pct|s)$/, ''), joined.replace(/s$/, ''), joined.replace(/es$/, '')];
+  return spellings.map((spelling) => lookUp(rules, spelling)).find((found) => found !== undefined);
+}
+
+function lookUp({ table, aliases, settings }: FieldRules, name: string): string | undefined {
+  if (Object.hasOwn(table.columns, name)) return name;
+  const aliased = Object.keys(aliases).find((column) => aliases[column]?.split(' ').includes(name));
+  return aliased ?? (settings?.has(name) ? name : undefined);
+}
+
+function unknownField({ table, aliases, settings, owner }: FieldRules, field: string): ApiError {
+  if (settings !== undefined && /^pending/i.test(field))
+    return new ApiError('bad-argument', 'fields: no column shows pending changes', {
+      hint: see('check_health', 'check=G11 lists the guests that have some.'),
+    });
+  const columns = currentNames(table.columns);
+  const known = [...columns, ...(settings?.names ?? []), ...Object.values(aliases).flatMap((names) => names.split(' '))];
+  const near = nearest(field, known);
+  const guess = near.length === 0 ? '' : `Did you mean ${inSentence(near, 'or')}? `;
+  return new ApiError('bad-argument', `fields: unknown field ${JSON.stringify(field.slice(0, 60))}`, {
+    hint: `${guess}Allowed: ${columns.join(', ')}${owner === undefined ? '' : ", the guest's columns"}${settings === undefined ? '' : ', and settings by their Proxmox names'}.`,
+  });
+}
+
+function currentNames(columns: Columns): readonly string[] {
+  return Object.entries(columns).flatMap(([name, { deprecated }]) => (deprecated ? [] : [name]));
+}

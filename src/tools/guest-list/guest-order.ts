@@ -1,0 +1,89 @@
+/** The orders of list_guests, and what each says about the guest that comes first. */
+
+import { inOrder } from '../../answer/page.ts';
+import type { SortKey } from '../../answer/spec.ts';
+import { formatBytes, formatDuration, formatNumber, formatPercent } from '../../answer/units.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { guestTitle } from '../common/guest-text.ts';
+import type { InventoryRow } from './guest-table.ts';
+
+export const SORTS = [
+  'vmid',
+  'name',
+  'cpu',
+  'mem',
+  'uptime',
+  'mem_used',
+  'cpus_used',
+  'disk_read',
+  'disk_written',
+  'net_in',
+  'net_out',
+] as const;
+export type Sort = (typeof SORTS)[number];
+type Figure = Exclude<Sort, 'vmid' | 'name'>;
+
+export interface Listed {
+  readonly guest: Guest;
+  readonly row: InventoryRow;
+  /** The lower-case search text for this guest, with one field per line. */
+  readonly words: string;
+}
+
+/** Names ascending, figures descending, guests without a value last. The vmid breaks ties. */
+export function keyOf(sort: Sort, row: InventoryRow): SortKey {
+  if (sort === 'vmid') return [row.vmid];
+  if (sort === 'name') return [row.name ?? '\uffff', row.vmid];
+  // The start time, unlike the uptime, doesn't change between pages.
+  if (sort === 'uptime') return [row.started ?? Number.MAX_SAFE_INTEGER, row.vmid];
+  return [-(row[sort] ?? -1), row.vmid];
+}
+
+/** Returns a function that sorts these guests, once for each order. */
+export function sorterOf(all: readonly Listed[]): (sort: Sort) => readonly Listed[] {
+  const known = new Map<Sort, readonly Listed[]>();
+  return (sort) => {
+    const sorted = known.get(sort) ?? inOrder(all, ({ row }) => keyOf(sort, row));
+    known.set(sort, sorted);
+    return sorted;
+  };
+}
+
+const LEADS: Readonly<Record<Figure, (value: number, row: InventoryRow) => string>> = {
+  cpu: (share) => `uses the largest share of its own CPUs: ${formatPercent(share)}`,
+  cpus_used: (cpus) => `keeps the most CPUs busy: ${formatNumber(cpus)}`,
+  mem: (share, row) =>
+    `uses the largest share of its own memory: ${formatPercent(share)} of ${formatBytes(row.memory ?? 0)}${whose(row)}`,
+  mem_used: (bytes, row) => `uses the most memory: ${formatBytes(bytes)}${whose(row)}`,
+  uptime: (seconds) => `has been running longest: ${formatDuration(seconds)}`,
+  disk_read: (bytes, row) => `has read the most from disk: ${total(bytes, row)}`,
+  disk_written: (bytes, row) => `has written the most to disk: ${total(bytes, row)}`,
+  net_in: (bytes, row) => `has received the most traffic: ${total(bytes, row)}`,
+  net_out: (bytes, row) => `has sent the most traffic: ${total(bytes, row)}`,
+};
+
+function whose(row: InventoryRow): string {
+  return row.mem_from_host ? " (the host's figure)" : '';
+}
+
+function total(bytes: number, { uptime }: InventoryRow): string {
+  return `${formatBytes(bytes)}${uptime === undefined ? '' : ` in ${formatDuration(uptime)}`}`;
+}
+
+/** Someone who ranks by a share often wants to know the amount. */
+const AMOUNTS: Partial<Record<Sort, Figure>> = { mem: 'mem_used', cpu: 'cpus_used' };
+
+/** Empty if the order is no ranking. */
+export function leaderSentences(sort: Sort, foundBy: (sort: Sort) => readonly Listed[]): readonly string[] {
+  if (sort === 'vmid' || sort === 'name') return [];
+  const [top] = foundBy(sort);
+  if (top === undefined) return [];
+  const value = top.row[sort];
+  if (!value) return [`These guests can't be ranked by ${sort}, because none reports any`];
+  const leader = `${guestTitle(top.guest)} ${LEADS[sort](value, top.row)}`;
+  const amount = AMOUNTS[sort];
+  if (amount === undefined) return [leader];
+  return foundBy(amount)[0] === top
+    ? [leader, 'It also uses the most in absolute terms']
+    : [leader, ...leaderSentences(amount, foundBy)];
+}

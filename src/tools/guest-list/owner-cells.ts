@@ -1,0 +1,68 @@
+/** Adds their guests' columns to rows of disks or network cards. Reads only for the guests of one page. */
+
+import { inOrder } from '../../answer/page.ts';
+import type { Row } from '../../answer/sections.ts';
+import { compareSortKeys } from '../../answer/sort-key.ts';
+import type { Paged } from '../../answer/spec.ts';
+import { type Gaps, NO_GAPS } from '../../api/reading.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { hostMemoryNotes } from '../../pve/guests/guest-memory.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { PageRequest } from '../../toolkit/define-tool.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { ownerKey } from '../common/fields.ts';
+import { COUNTERS_SINCE, inventoryRow, isCounter, isInInventory } from './guest-table.ts';
+import { readColumnsPage } from './read-columns.ts';
+import { withoutProgress } from './scan-guests.ts';
+
+interface Devices {
+  readonly section: Paged<Row>;
+  readonly gaps: Gaps;
+  readonly notes: readonly string[];
+}
+
+export async function withOwnerCells(
+  call: Call,
+  inventory: Inventory,
+  section: Paged<Row>,
+  names: readonly string[],
+  page: PageRequest,
+): Promise<Devices> {
+  if (names.length === 0) return { section, gaps: NO_GAPS, notes: [] };
+  const { key } = section;
+  const rest = inOrder(section.rows, key).filter((row) => page.after === undefined || compareSortKeys(key(row), page.after) > 0);
+  const byVmid = new Map(inventory.guests.map((guest) => [guest.vmid, guest]));
+  const guests = unique(rest.flatMap((row) => byVmid.get(vmidOf(row)) ?? []));
+  const toRead = names.filter((name) => !isInInventory(name));
+  const { cells, gaps, why, isByLogs } = await readColumnsPage(withoutProgress(call), inventory, guests, toRead, page);
+  const reached = guests.slice(0, cells.length);
+  const owners = new Map(
+    reached.map((guest, index) => {
+      const row: Row = { ...inventoryRow(guest, inventory.readAt), ...cells[index] };
+      return [guest.vmid, Object.fromEntries(names.map((name) => [ownerKey(name), row[name]]))];
+    }),
+  );
+  const end = rest.findIndex((row) => !owners.has(vmidOf(row)));
+  const rows = (end < 0 ? rest : rest.slice(0, end)).map((row) => ({ ...row, ...owners.get(vmidOf(row)) }));
+  const last = rows.at(-1);
+  const stopped = why === undefined || last === undefined ? undefined : { after: key(last), why };
+  return {
+    section: {
+      rows,
+      key,
+      beyond: { before: section.rows.length - rest.length, behind: rest.length - rows.length },
+      unfinished: end < 0 ? section.unfinished : stopped,
+    },
+    gaps,
+    notes: [
+      ...(isByLogs ? [BY_LOGS_NOTE] : []),
+      ...(names.some(isCounter) ? [`${COUNTERS_SINCE}.`] : []),
+      ...(names.includes('mem') || names.includes('mem_used') ? hostMemoryNotes(reached) : []),
+    ],
+  };
+}
+
+function vmidOf(row: Row): number {
+  return Number(row['vmid']);
+}
