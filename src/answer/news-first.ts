@@ -7,6 +7,7 @@ import { capitalise } from '../util/words/capitalise.ts';
 import type { Words } from '../util/words/phrase.ts';
 import type { Answer } from './answer.ts';
 import { coverageReason } from './gap-groups.ts';
+import { isPaged } from './sections.ts';
 import { compareNatural } from './sort-key.ts';
 import type { OutputSpec } from './spec.ts';
 import { sentences } from './summary.ts';
@@ -18,12 +19,20 @@ const MAX_NAMED = 2;
 const MAX_REASON = 100;
 const OUT_OF_TIME = 'Time ran out before everything was read';
 
-/** Outages come before the headline, and their advice first in the next steps. Other news follows the headline. */
-export function newsFirst<O extends OutputSpec>(answer: Answer<O>): Answer<O> {
+/**
+ * Outages come before the headline, and their advice first in the next steps. Other news follows the headline.
+ *
+ * @param isLate true if the call has no time left
+ */
+export function newsFirst<O extends OutputSpec>(answer: Answer<O>, isLate = false): Answer<O> {
   const unsaid = without(weighGaps(answer).news, answer.said ?? NO_GAPS);
   const outages = answer.broken ?? brokenIn(unsaid.problems);
   const advice = outageSteps(answer.broken ?? brokenIn(answer.gaps.problems));
-  const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...newsSentences(unsaid, outages)];
+  const news = new Set(newsSentences(unsaid, outages));
+  // What the next page will read is no gap.
+  const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
+  if (isLate && isUnfinished && answer.said === undefined) news.add(OUT_OF_TIME);
+  const parts = [...outageSentences(outages), answer.headline, ...lagSentences(outages), ...news];
   return {
     ...answer,
     headline: parts.length === 1 ? answer.headline : sentences(parts),

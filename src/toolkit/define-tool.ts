@@ -6,6 +6,7 @@ import type { CallContext } from '../api/call.ts';
 import type { Product } from '../api/product.ts';
 import { deniedAsHidden } from '../api/reading.ts';
 import type { ToolChoice, ToolsetName } from '../config/toolsets.ts';
+import { LIMIT_MS } from '../util/time/limits.ts';
 import { stepFor, switchedOffNote } from '../util/words/phrase.ts';
 import { badArguments } from './bad-arguments.ts';
 import { coerceArguments } from './coerce.ts';
@@ -116,7 +117,8 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       fields,
       async run(context, position) {
         const answer = await definition.run(typed, context, { ...position, limit, fields });
-        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) });
+        const isLate = context.remaining() < LIMIT_MS.batch;
+        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, isLate);
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
         return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
       },

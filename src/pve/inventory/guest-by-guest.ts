@@ -7,6 +7,7 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 
@@ -23,9 +24,6 @@ export interface GuestScan<G, T> {
   /** Set if unread guests remain: only guests up to and including this vmid were read. */
   readonly stoppedAfter: number | undefined;
 }
-
-/** Minimum time that must remain to start reading another batch of guests. */
-const MIN_CHUNK_MS = 750;
 
 /** Returns the guests still to be read in this stage of the scan, or undefined if the cursor is already past this stage. */
 export function remainingGuests<G extends Guest>(
@@ -80,7 +78,7 @@ export async function readByGuest<G extends Guest, T>(
   let stoppedAfter = wanted.length < guests.length ? wanted.at(-1)?.vmid : undefined;
   for (let from = 0; from < wanted.length; from += chunk) {
     const before = wanted[from - 1];
-    if (before !== undefined && call.remaining() < MIN_CHUNK_MS) {
+    if (before !== undefined && call.remaining() < LIMIT_MS.batch) {
       stoppedAfter = before.vmid;
       break;
     }

@@ -17,6 +17,8 @@ export const LIMIT_MS = {
   reserve: 1_500,
   /** Timers for one deadline fire this far apart. A read whose requests have run out of time can still return what it has. */
   slack: 50,
+  /** Must remain to start reading another batch of guests. */
+  batch: 750,
 
   // Parts of an answer
   /** A part that the answer can do without. Two such waits fit in a call. */
