@@ -67,6 +67,14 @@ function run(words: string[], flags = {}, context = {}) {
 const DECLINING = { confirm: async () => false };
 const remove = (words: string[], flags = {}) => run(words, { remove: true, ...flags });
 
+test('unreadable data is accepted only by name, since no report may have warned of it yet', async () => {
+  checks = [tasks('a'), finds('N20', 'nodes', 'warning', { on: onNode('pve1'), fault: 'disks', evidence: 'e' })];
+  await run([], { allWarnings: true });
+  expect(await open()).toEqual(['N20 pve1:disks']);
+  await run(['N20']);
+  expect(await open()).toEqual([]);
+});
+
 describe('by name', () => {
   test.each([
     ['100', ['B13 100:scsi2']],

@@ -6,6 +6,7 @@ import type { Acceptance } from '../../config/settings.ts';
 import { acceptCommand, entryText } from '../../findings/accept-text.ts';
 import { type Found, type Judged, shortId } from '../../findings/check.ts';
 import type { Finding } from '../../findings/finding.ts';
+import { UNREAD_CHECK } from '../../findings/lasting-gaps.ts';
 import { rankOf } from '../../findings/severity.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -54,7 +55,8 @@ export async function acceptAllWarnings(context: AcceptContext, request: Request
   const stored = await readStored(context);
   const verdict = await context.readVerdict();
   const { around } = verdict;
-  const warnings = verdict.findings.filter(({ severity }) => severity === 'warning');
+  // What can't be read at this moment may never have been a warning.
+  const warnings = verdict.findings.filter(({ severity, check }) => severity === 'warning' && check.id !== UNREAD_CHECK);
   if (warnings.length === 0) {
     context.show(['There are no warnings to accept.']);
     return EXIT.ok;
