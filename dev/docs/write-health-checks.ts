@@ -6,6 +6,7 @@ import { entryOf, FACT_NAMES, type FactName } from '../../src/health/all-facts.t
 import type { Check } from '../../src/health/engine/define-check.ts';
 import { withSources } from '../../src/health/engine/define-fact.ts';
 import { isPerGuestFact } from '../../src/health/engine/read-facts.ts';
+import { unreadCheck } from '../../src/health/run/unread-check.ts';
 import { groupBy } from '../../src/util/collections/group-by.ts';
 
 const NOTE = '<!-- Generated: `npm run docs` writes this page from the checks themselves; a test fails if it is out of date. -->';
@@ -16,9 +17,13 @@ export function healthChecksPage(checks: readonly Check[]): string {
     NOTE,
     '# Health checks',
     '',
-    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. The tables show the highest severity that a check can report.`,
+    `What \`check_health\` looks for: ${checks.length} checks in ${AREAS.length} areas. A report adds ${unreadCheck.id}. The tables show the highest severity that a check can report.`,
     '[Checking your cluster](health.md) explains how to read the answer, accept findings and change thresholds.',
     '',
+  ];
+  const rows = [
+    ...checks.map((check) => ({ ...check, needs: readWith(check) })),
+    { ...unreadCheck, needs: '`report --previous`' },
   ];
   for (const area of AREAS) {
     lines.push(
@@ -27,9 +32,9 @@ export function healthChecksPage(checks: readonly Check[]): string {
       '| id | severity | finding | why it matters | thresholds | needs |',
       '| --- | --- | --- | --- | --- | --- |',
     );
-    for (const c of checks.filter((check) => check.area === area)) {
+    for (const c of rows.filter((check) => check.area === area)) {
       const limits = c.thresholds.map((name) => `\`${name}\``).join(', ');
-      lines.push(`| ${c.id} | ${c.severity} | ${c.what} | ${c.why} | ${limits} | ${readWith(c)} |`);
+      lines.push(`| ${c.id} | ${c.severity} | ${c.what} | ${c.why} | ${limits} | ${c.needs} |`);
     }
     lines.push('');
   }
