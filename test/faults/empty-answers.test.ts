@@ -26,10 +26,10 @@ const ask = async (tool: string, args: object): Promise<string> => (await h.call
 const headline = async (tool: string, args: object) => (await ask(tool, args)).split('\n')[0];
 
 test.each([
-  ['OK', {}, /^0 failed tasks$/],
-  ['unexpected status', {}, /^0 failed tasks, but 1 /],
-  ['job errors', { vmid: 100 }, /^0 failed tasks of its own, but 1 /],
-  ['job errors', { vmid: 100, type: 'start' }, /^0 failed tasks$/],
+  ['OK', {}, /^Found no failed tasks\.$/],
+  ['unexpected status', {}, /^Found no failed tasks, but 1 /],
+  ['job errors', { vmid: 100 }, /^Found no failed tasks of its own, but 1 /],
+  ['job errors', { vmid: 100, type: 'start' }, /^Found no failed tasks\.$/],
 ])('a backup job that ended with "%s", and the filters %j', async (status, filters, wanted) => {
   const upid = `UPID:pve1:00000001:00000001:${(now - 99).toString(16).toUpperCase()}:vzdump::root@pam:`;
   serve(/\/tasks(?:\?|$)/, () => [{ upid, node: 'pve1', type: 'vzdump', starttime: now - 99, endtime: now - 9, status }]);
@@ -70,7 +70,7 @@ test.each([
   h.session.clearCache();
   h.demo.faults.add({ kind: 'html', match });
   const partial = await headline(tool, args);
-  expect([whole, partial].map((line) => line?.includes("couldn't be"))).toEqual([false, true]);
+  expect([whole, partial].map((line) => /couldn't (?:be|read)/i.test(line ?? ''))).toEqual([false, true]);
 });
 
 test.each([
@@ -111,7 +111,7 @@ test.each([
 test("no snapshots counts the guests that weren't read", async () => {
   serve(/qemu\/\d+\/snapshot/, () => []);
   serve(/lxc\/\d+\/snapshot/, () => 'odd');
-  expect(await headline('list_snapshots', {})).toMatch(/no snapshots; .* 7 guests/);
+  expect(await headline('list_snapshots', {})).toMatch(/^No snapshots found .* Those of 7 guests/);
 });
 
 test('a cluster log that has dropped the start of the period is partial', async () => {

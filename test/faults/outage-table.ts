@@ -95,7 +95,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve2', 'pve1'],
     atOnce: true,
     culprit: SILENT,
-    lines: [[...STATUS_1, /^web-01 \(VM 100\) on pve1: running;/]],
+    lines: [[...STATUS_1, /^web-01 \(VM 100\) on pve1 is running\./]],
   },
   {
     outage: 'node-refuses',
@@ -117,7 +117,7 @@ export const TABLE: readonly Row[] = [
     culprit: /pve1 is not responding/,
     lines: [
       [...GUESTS, ALL_GUESTS],
-      [...STATUS, /^ci-node \(VM 124\) on pve2: running/],
+      [...STATUS, /^ci-node \(VM 124\) on pve2 is running/],
     ],
   },
   {
@@ -127,7 +127,7 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...OVERVIEW, /^pvedaemon on pve1 is not responding; /, /pve2 (?:is not|does not|can't|refuses)/],
       [...HISTORY, /pvedaemon on pve1 is not responding/, /pve2 (?:is not|does not|can't|refuses)/],
-      [...STATUS, /^ci-node \(VM 124\) on pve2: running/],
+      [...STATUS, /^ci-node \(VM 124\) on pve2 is running/],
     ],
   },
   {
@@ -153,8 +153,8 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...NODES, /^pve2 reports no status or usage data\. 3 nodes, 2 online/],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],
-      [...STATUS, /on pve2: running/],
-      [...GUEST, /^ci-node \(VM 124\) on pve2: running/],
+      [...STATUS, /on pve2 is running/],
+      [...GUEST, /^ci-node \(VM 124\) on pve2 is running/],
       ['check_health', { check: ['Q02'] }, /pve3/, /pve2\b.*its vote may be missing/],
     ],
   },
@@ -197,7 +197,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
       [...REPLICATION, /^No quorum/, /pve1 did not respond/],
-      ['list_recent_tasks', {}, /^\d+ tasks \(from the nodes that responded\)/],
+      ['list_recent_tasks', {}, /^Found \d+ tasks on the nodes that responded/],
     ],
   },
   {
@@ -226,14 +226,14 @@ export const TABLE: readonly Row[] = [
     lines: [
       [...ACCESS, /sees nothing|sees none|0 of/, /can see all/],
       [...GUESTS, /^0 visible guests.*Hidden: guests: needs VM\.Audit/s],
-      ['list_storage', {}, /^0 visible storages/],
+      ['list_storage', {}, /^No visible storage was found/],
     ],
   },
   {
     outage: 'privileges-added',
     entries: ['pve1'],
     lines: [
-      ['list_storage', {}, /^17 storages:/],
+      ['list_storage', {}, /^Storages .* are inactive/],
       ['get_node_log', { node: 'pve2' }, /^Journal for pve2/],
     ],
   },
@@ -248,7 +248,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     atOnce: true,
     culprit: /ci-node \(VM 124\) on pve1/,
-    lines: [[...STATUS, /^ci-node \(VM 124\) on pve1: running/, /not found|does not exist/]],
+    lines: [[...STATUS, /^ci-node \(VM 124\) on pve1 is running/, /not found|does not exist/]],
   },
   { outage: 'certificate-renewed', entries: ['pve1', 'pve2'], lines: [[...GUESTS, ALL_GUESTS]] },
 ];

@@ -160,8 +160,10 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   it('every answer reports the same number of guests and storages', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('16 guests (8 running) and 2 templates');
     expect(answer(role, 'list_guests')).toMatch(/^18 guests: 8 running/);
-    expect(answer(role, 'list_storage')).toMatch(/^7 storages: 1 inactive, 1 disabled, 2 unknown/);
-    expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/^6 of 7 storages: /);
+    expect(answer(role, 'list_storage')).toMatch(
+      /^Storage .* is inactive\..*\n.* are in an unknown state\. Storage .* is disabled/,
+    );
+    expect(answer(role, 'list_storage', { node: 'pve1' })).toMatch(/^Storage .* is inactive\./);
   });
 
   it('a task that failed and then succeeded is not reported as failed', () => {
@@ -354,13 +356,8 @@ describe('as saver, who can see two guests and a storage', () => {
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
     ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: backup sizes and verification.*: needs .*VM\.Backup/m],
-    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /Hidden: backup size, verification/],
-    [
-      'get_guest',
-      { vmid: 305 },
-      /It can't start/,
-      /^Hidden: whether the guest's disks exist: needs VM\.Config\.Disk on \/vms\/305/m,
-    ],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /^Not checked: .*backup size/m],
+    ['get_guest', { vmid: 305 }, /It can't start/, /^Not checked: .*whether the guest's disks exist/m],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);
     expect(answer('admin', tool, args)).not.toMatch(hidden);
