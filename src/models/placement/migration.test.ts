@@ -289,9 +289,13 @@ test.each<[SmallGuest, string, SmallCluster?]>([
     "it can't migrate (blocked by host devices, local ISO)",
   ],
   [snapped({ scsi1: 'tank:b' }), 'it can migrate offline to n2, n3'],
-  [vm({ cpu: 'host' }), 'can migrate offline to n2; live migration to n2 is risky', { nodes: { n1: {}, n2: { cpu: 'other' } } }],
+  [
+    vm({ cpu: 'host' }),
+    'it can migrate offline to n2; live migration to n2 is risky',
+    { nodes: { n1: {}, n2: { cpu: 'other' } } },
+  ],
   [vm({ net0: 'virtio=A,bridge=vmbr9' }), "it can't migrate: no other node can run it"],
-  [{}, "can't migrate: there is no other node", { nodes: { n1: {} } }],
+  [{}, "it can't migrate: there is no other node", { nodes: { n1: {} } }],
   [vm({ args: '-x' }), "can't tell whether it can migrate (args)"],
 ])('headline %#', (guest, expected, cluster = {}) => {
   expect(describeMigration(judge(guest, cluster))).toBe(expected);

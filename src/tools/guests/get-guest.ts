@@ -56,7 +56,9 @@ export const getGuest = defineTool({
     }
     const shown = guestSections(call, review, migration, more);
     const missedBy = review.logged.flatMap(({ task, error }) => (error === undefined ? [task] : []));
-    const hidden = deniedAsHidden(details).hidden.filter(({ privilege }) => privilege === 'VM.Config.Options');
+    const hidden = deniedAsHidden(mergeGaps(details, moving)).hidden.filter(
+      ({ privilege, path }) => privilege === 'VM.Config.Options' && path === `/vms/${target.vmid}`,
+    );
     const ofSettings = { ...NO_GAPS, hidden };
     return {
       ...lines,
