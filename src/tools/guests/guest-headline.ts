@@ -63,13 +63,14 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const backups = trouble === undefined ? backupsText(review) : undefined;
   const state = guest.status === 'running' ? undefined : change;
   const line = firstLine(opening(review), [trouble ?? [], only(state), only(verdict), only(backups)]);
+  const cause = writeStopClauses(review).includes(line.said ?? '') ? hindrance(review) : undefined;
   const told = examination?.findings.filter((found) => isToldByState(found, review) || clausesOf(found, review)[0] === line.said);
   const second = unique([
     guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
     settingChangeText(review),
     verdict,
     trouble === undefined || review.lastChange?.event !== 'started' ? change : undefined,
-    ...(examination === undefined ? [] : otherProblems(examination, told ?? [])),
+    ...(examination === undefined ? [] : otherProblems(examination, [cause, ...(told ?? [])])),
     figures.find(({ isSlight }) => trouble === undefined || isSlight !== true)?.text,
     backups,
   ]).filter((clause) => clause !== line.said);
@@ -139,9 +140,13 @@ function startClauses(review: GuestReview): Clauses {
 }
 
 /** A guest whose writes wait or fail is still listed as running, and that matters more than its past. */
-function writeStopClauses({ guest, examination }: GuestReview): Clauses {
+function writeStopClauses(review: GuestReview): Clauses {
+  const { guest, examination } = review;
   const stopped = examination?.dependencies.find(({ writeStop }) => writeStop !== undefined && writeStop.extent !== 'maybe');
-  return stopped === undefined || !isActive(guest) ? [] : [`its storage, ${stopped.name}, is ${stopped.figures}`];
+  if (stopped === undefined || !isActive(guest)) return [];
+  const state = `its storage, ${stopped.name}, is ${stopped.figures}`;
+  const cause = clausesOf(hindrance(review), review);
+  return cause.length === 0 ? [state] : cause.map((clause) => `${state}. ${clause}`);
 }
 
 /** The last time that it went down unasked. A migration since then doesn't make the last day's fencing old news, but a stop does. */
