@@ -131,6 +131,8 @@ export interface UnreadData {
 
 export interface UnreadSince {
   readonly key: string;
+  /** Set if the data is a part of that node's. */
+  readonly node?: string | undefined;
   /** In seconds since the epoch. */
   readonly since: number;
 }
@@ -212,6 +214,8 @@ export interface HealthRun {
   /** Nor are these, which can end a finding without a repair. */
   readonly resets?: readonly CounterReset[] | undefined;
   readonly stoppedGuests?: readonly number[] | undefined;
+  /** The disks that have a SMART status, by `device`. A report also saves those that once had one. */
+  readonly withSmart?: readonly string[] | undefined;
   /** Only `unreadSince` is saved of it. */
   readonly unread?: readonly UnreadData[] | undefined;
   readonly unreadSince?: readonly UnreadSince[] | undefined;

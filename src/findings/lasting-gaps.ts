@@ -1,11 +1,12 @@
 /** Only a report knows how long something has been unreadable. So it decides which of today's gaps are findings. */
 
 import { inSentence, isoTime } from '../answer/units.ts';
+import { unique } from '../util/collections/unique.ts';
 import { DAY } from '../util/time/durations.ts';
 import { hasPassed } from '../util/time/has-passed.ts';
 import { hadPrivilege, visibilityOf } from './compare-visibility.ts';
 import { CLUSTER } from './finding.ts';
-import type { CarriedFinding, CurrentFinding, HealthRun, UnreadData, UnreadSince } from './health-run.ts';
+import type { CarriedFinding, CurrentFinding, HealthRun, UnreadData } from './health-run.ts';
 
 export const UNREAD_CHECK = 'PVE-N20';
 
@@ -14,19 +15,18 @@ export const WHOLE_NODE = 'node';
 
 const MAX_NAMED = 3;
 
-interface LastingGaps {
+interface LastingGaps extends Pick<HealthRun, 'unreadSince' | 'withSmart'> {
   readonly findings: readonly CurrentFinding[];
   /** What a sign of life must name. */
   readonly stillUnread: readonly CurrentFinding[];
-  readonly unreadSince: readonly UnreadSince[];
 }
 
-export function lastingGaps(before: HealthRun | undefined, { unread = [], asOf }: HealthRun): LastingGaps {
+export function lastingGaps(before: HealthRun | undefined, { unread = [], withSmart = [], asOf }: HealthRun): LastingGaps {
   const known = new Map(before?.unreadSince?.map(({ key, since }) => [key, since]));
   const unexplained = unread.filter(({ cover }) => cover !== 'explained');
   const timed = unexplained.flatMap((gap) => {
     const key = keyOf(gap.finding);
-    if (!known.has(key) && wasNeverGranted(gap, before)) return [];
+    if (!known.has(key) && wasNeverReadable(gap, before)) return [];
     // A clock that was set back mustn't put off the alarm.
     return { ...gap, key, since: Math.min(known.get(key) ?? asOf, asOf) };
   });
@@ -37,10 +37,21 @@ export function lastingGaps(before: HealthRun | undefined, { unread = [], asOf }
     .filter(({ cover }) => cover === 'none')
     .map(({ finding, since }) => ({ ...finding, headline, figures: `${finding.figures}, since ${isoTime(since)}` }));
   const accepted = unexplained.map(({ finding }) => finding).filter(({ accepted }) => accepted === true);
+  // A node that is away has answered nothing, so the time runs on for its data.
+  const away = unread.filter(({ finding }) => finding.fault === WHOLE_NODE).map(({ finding }) => finding.on);
+  const runningOn = before?.unreadSince?.filter(
+    ({ node = '', key }) => away.includes(node) && timed.every((gap) => gap.key !== key),
+  );
+  const today = timed.map(({ key, since, finding: { fault, node } }) => ({
+    key,
+    since,
+    node: fault === WHOLE_NODE ? undefined : node,
+  }));
   return {
     findings: [...open, ...accepted],
     stillUnread,
-    unreadSince: timed.map(({ key, since }) => ({ key, since })),
+    unreadSince: [...today, ...(runningOn ?? [])],
+    withSmart: unique([...withSmart, ...(before?.withSmart ?? [])]),
   };
 }
 
@@ -49,12 +60,13 @@ export function unreadText(findings: readonly CurrentFinding[]): string {
   return inSentence(names, 'and', MAX_NAMED);
 }
 
-function keyOf({ on, fault }: CurrentFinding): string {
-  return `${on}:${fault}`;
+function keyOf({ on, device, fault }: CurrentFinding): string {
+  return `${device ?? on}:${fault}`;
 }
 
-/** A token that was limited from the start isn't meant to read the rest. */
-function wasNeverGranted({ refusals }: UnreadData, before: HealthRun | undefined): boolean {
+/** A token that was limited from the start isn't meant to read the rest, and many USB disks never report SMART. */
+function wasNeverReadable({ finding: { device }, refusals }: UnreadData, before: HealthRun | undefined): boolean {
+  if (device !== undefined) return before?.withSmart?.includes(device) !== true;
   if (refusals.length === 0) return false;
   if (before === undefined) return true;
   const then = visibilityOf(before);
@@ -69,7 +81,7 @@ export function isStillUnread(old: CarriedFinding, { unread = [], unreadSince = 
   return unread.some(({ finding, refusals }) => {
     const { on, fault } = finding;
     if (fault === WHOLE_NODE) return on === old.node;
-    if (fault === old.fault) return on === old.on || on === CLUSTER.name || old.on === CLUSTER.name;
+    if (fault === old.fault) return [old.on, old.node, CLUSTER.name].includes(on) || old.on === CLUSTER.name;
     // A privilege that was taken away since may hide it.
     return refusals.length > 0 && newer.includes(keyOf(finding));
   });

@@ -49,9 +49,9 @@ export function newsOf(found: NamedRun, newsOptions: NewsOptions, context: Compa
   const { previous, failedSince, remindAfter, others = [] } = newsOptions;
   const isOther = previous !== undefined && isOtherCluster(previous, found, others);
   const before = isOther ? undefined : previous;
-  const { findings: unread, stillUnread, unreadSince } = lastingGaps(before, found);
+  const { findings: unread, stillUnread, unreadSince, withSmart } = lastingGaps(before, found);
   const findings = [...found.findings, ...unread, ...(before === undefined ? [] : statesThatLast(before, found))];
-  const run = { ...found, findings, unreadSince, unlisted: unlistedToKeep(found, before) };
+  const run = { ...found, findings, unreadSince, withSmart, unlisted: unlistedToKeep(found, before) };
   const newestBackupOf = newestBackupsIn(run.logged);
   const comparison = before && compareFindings(before, run, context);
   const unannounced = comparison?.unannounced ?? new Map<CurrentFinding, number>();

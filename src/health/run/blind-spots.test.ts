@@ -2,15 +2,18 @@ import { expect, test } from 'vitest';
 import { DAY, factsOf, NOW } from '../../../test/support/health-facts.ts';
 import { checkContext } from '../../findings/check.ts';
 import { onNode, onStorage } from '../../findings/finding.ts';
-import { lastingGaps } from '../../findings/lasting-gaps.ts';
+import type { HealthRun } from '../../findings/health-run.ts';
+import { isStillUnread, lastingGaps } from '../../findings/lasting-gaps.ts';
 import { entryOf } from '../all-facts.ts';
 import { blindSpotsOf } from './blind-spots.ts';
+import { inSightOf } from './in-sight.ts';
 import { checkOf } from './select-checks.ts';
 import { unreadDataOf } from './unread-check.ts';
 
 const DISKS = { check: checkOf('D01'), what: entryOf('disks').what, kind: 'timeout', nodes: ['n1'] };
 const BACKUPS = { check: checkOf('B09'), what: entryOf('backups').what, kind: 'timeout', places: [{ storage: 'nas' }] };
 const DATASTORE = { ...BACKUPS, places: [{ server: 'pbs', datastore: 'main/office' }] };
+const LATE = { isLate: true, kind: undefined, nodes: undefined, places: undefined };
 
 const found = (id: string, on: object, severity = 'warning') => [{ check: checkOf(id), finding: { on }, severity }];
 const byLogs = (hasVerdict: boolean) => ({ logged: { places: [{ storage: 'nas' }], guests: [{ isByLogs: true, hasVerdict }] } });
@@ -31,7 +34,18 @@ test.each([
   ['a datastore', DATASTORE, {}, 'none'],
   ['a datastore in maintenance', DATASTORE, { findings: found('PBS-D02', { server: 'pbs', object: 'main' }) }, 'explained'],
   ['a standing gap', { ...DISKS, needs: { privilege: 'Sys.Syslog', path: '/' } }, {}, undefined],
-  ['expired history', { ...DISKS, kind: 'not-found' }, {}, undefined],
+  ['expired history', { ...DISKS, what: 'node histories', kind: 'not-found' }, {}, undefined],
+  ["a backup's expired log", { ...BACKUPS, places: [{ node: 'n1' }], kind: 'not-found' }, {}, undefined],
+  ['a list of disks that is "not found"', { ...DISKS, kind: 'not-found' }, {}, 'none'],
+  ['a namespace that is not found', { ...BACKUPS, kind: 'not-found' }, {}, 'none'],
+  ['late backups, which are read first tomorrow', { ...BACKUPS, ...LATE }, {}, 'explained'],
+  ['late pools, which are late again tomorrow', { ...DISKS, ...LATE, what: entryOf('zfsPools').what }, {}, 'none'],
+  [
+    'the jobs of a server that is off',
+    { ...DATASTORE, what: 'jobs' },
+    { findings: found('PBS-H05', { server: 'pbs' }) },
+    'explained',
+  ],
   ['a silent agent', { ...DISKS, what: entryOf('fileSystems').what }, {}, undefined],
 ])('what covers %s', (_, gap, rest, cover) => {
   expect(spotsOf(gap, rest)[0]?.cover).toBe(cover);
@@ -42,4 +56,53 @@ test('a gap becomes a finding after a day', () => {
   const first = lastingGaps(undefined, { unread, asOf: NOW });
   const after = (age: number) => lastingGaps(first, { unread, asOf: NOW + age }).findings;
   expect([first.findings, after(DAY / 2), after(DAY)]).toMatchObject([[], [], [{ on: 'n1', fault: 'disks' }]]);
+});
+
+/** Each morning's findings, as `object:fault`. */
+function mornings(...days: object[]): string[] {
+  let before: HealthRun | undefined;
+  return days.map(({ gaps = [], disks }, day) => {
+    const facts = factsOf(disks ? { disks: new Map([['n1', disks]]) } : {});
+    const by = checkContext(NOW * 1000, {});
+    const spots = blindSpotsOf({ unchecked: gaps, findings: [], accepted: [] }, facts);
+    const unread = spots.flatMap((spot) => unreadDataOf(spot, { by, acceptances: [] }));
+    before = lastingGaps(before, { unread, withSmart: inSightOf(facts, []).withSmart, asOf: NOW + day * DAY });
+    return before.findings.map(({ on, fault }) => `${on}:${fault}`).join();
+  });
+}
+
+test("a morning on which the node is off or silent doesn't restart the day", () => {
+  const [blind, off, silent] = [{}, { isDown: true }, { kind: 'node-unreachable' }].map((how) => ({
+    gaps: [{ ...DISKS, ...how }],
+  }));
+  expect(mornings(blind, off, blind)).toEqual(['', '', 'n1:disks']);
+  expect(mornings(blind, silent, blind)).toEqual(['', '', 'n1:disks']);
+  expect(mornings(silent, off, silent)).toEqual(['', '', '']);
+});
+
+test("a silent node doesn't account for an error in the cluster's own data", () => {
+  const silent = { ...DISKS, kind: 'node-unreachable' };
+  const beside = (kind: string) => ({ gaps: [silent, { check: checkOf('B01'), what: 'backup jobs', kind }] });
+  expect(mornings(beside('upstream'), beside('upstream'))[1]).toBe('n1:node,cluster:other-backups');
+  expect(mornings(beside('node-unreachable'), beside('node-unreachable'))[1]).toBe('n1:node');
+});
+
+test('a disk without a SMART status counts only if it once had one', () => {
+  const disk = (more = {}) => ({ disks: [{ path: '/dev/sda', serial: 'A', use: 'ZFS', ...more }] });
+  const passed = disk({ health: 'PASSED' });
+  const lastOf = (later: object) => mornings(passed, {}, disk(later), disk(later)).at(-1);
+  expect(mornings(passed, disk(), disk({ path: '/dev/sdb' }), passed)).toEqual(['', '', 'n1 /dev/sdb:disks', '']);
+  expect(lastOf({})).toBe('n1 /dev/sda:disks');
+  expect([{ serial: 'B' }, { serial: undefined }, { use: undefined }, { smartSkipped: true }].map(lastOf)).toEqual([
+    '',
+    '',
+    '',
+    '',
+  ]);
+});
+
+test("a disk's SMART status isn't back while the disks can't be listed", () => {
+  const old = { on: 'n1 /dev/sda', node: 'n1', device: 'n1 A', fault: 'disks' };
+  const beside = (finding: object) => isStillUnread(old, { unread: [{ finding: { fault: 'disks', ...finding }, refusals: [] }] });
+  expect([{ on: 'n1' }, { on: 'n2' }].map(beside)).toEqual([true, false]);
 });

@@ -1,9 +1,10 @@
 /** Sorts what the checks couldn't read by its place and its kind, and finds out what accounts for it. */
 
+import type { ErrorKind } from '../../api/errors.ts';
 import type { Where } from '../../api/reading.ts';
 import { isStanding } from '../../api/standing.ts';
 import type { Found } from '../../findings/check.ts';
-import { CLUSTER, type FindingTarget, onNode, onStorage } from '../../findings/finding.ts';
+import { CLUSTER, type FindingTarget, onDisk, onNode, onStorage } from '../../findings/finding.ts';
 import type { LoggedBackups, UnreadData } from '../../findings/health-run.ts';
 import type { Judgement } from '../../findings/judge.ts';
 import { WHOLE_NODE } from '../../findings/lasting-gaps.ts';
@@ -22,10 +23,11 @@ export interface BlindSpot {
   readonly fault: string;
   /** For example `disks on pve1`. */
   readonly title: string;
-  readonly gaps: readonly [PlacedGap, ...PlacedGap[]];
+  /** Empty if the requests were answered, but without the data. */
+  readonly gaps: readonly PlacedGap[];
   readonly cover: UnreadData['cover'];
   /** Set if a lost request holds it back. */
-  readonly clearingStep: string | undefined;
+  readonly clearingStep?: string | undefined;
 }
 
 interface Verdict extends Pick<Judgement<unknown>, 'findings' | 'accepted'> {
@@ -43,6 +45,8 @@ const VITAL: Readonly<Record<string, readonly FactName[]>> = {
 /** The checks whose alarm says itself that something can't be read. */
 const SAME_ALARM: ReadonlySet<string> = new Set(['PVE-N19', 'PBS-H05']);
 
+const SILENCE: ReadonlySet<unknown> = new Set<ErrorKind>(['node-unreachable', 'unreachable', 'timeout']);
+
 export function blindSpotsOf(verdict: Verdict, facts: HealthFacts): readonly BlindSpot[] {
   const isVital = (gap: Unchecked): number => Number(vitalKindOf(gap) !== undefined);
   const gaps = verdict.unchecked.filter(isUnread).sort((a, b) => isVital(b) - isVital(a));
@@ -51,18 +55,30 @@ export function blindSpotsOf(verdict: Verdict, facts: HealthFacts): readonly Bli
   );
   // Data of the whole cluster is gathered from its nodes, so a silent one accounts for gaps that name no place.
   const hasSilentNode = spots.some(({ gap, fault }) => fault === WHOLE_NODE && gap.isDown !== true);
-  return [...groupBy(spots, ({ on, fault }) => `${on.name}:${fault}`).values()].map((same): BlindSpot => {
-    const [{ gap, ...identity }, ...others] = same;
+  const failed = [...groupBy(spots, ({ on, fault }) => `${on.name}:${fault}`).values()].map((same): BlindSpot => {
+    const [{ gap, ...identity }] = same;
     const byCause = [...groupBy(same, ({ gap: { kind, where } }) => [kind, where.node, where.storage].join()).values()];
-    const isOfSilentNode = hasSilentNode && identity.on === CLUSTER && gap.needs === undefined;
+    const isOfSilentNode = hasSilentNode && identity.on === CLUSTER && SILENCE.has(gap.kind);
     const covers = isOfSilentNode ? [] : byCause.map(([first]) => coverOf(first.gap, first.fault, verdict));
     return {
       ...identity,
-      gaps: [gap, ...others.map((other) => other.gap)],
+      gaps: same.map((spot) => spot.gap),
       cover: (['none', 'alarm'] as const).find((cover) => covers.includes(cover)) ?? 'explained',
       clearingStep: clearingStepFor(gap, facts),
     };
   });
+  return [...failed, ...disksWithoutSmart(facts)];
+}
+
+/** Only its serial number can show that a disk once had a status. */
+function disksWithoutSmart({ disks }: HealthFacts): readonly BlindSpot[] {
+  return [...(disks.data ?? [])].flatMap(([node, list]) =>
+    list
+      .filter(({ health, use, smartSkipped }) => health === undefined && use !== undefined && !smartSkipped)
+      .map((disk) => onDisk(node, disk))
+      .filter(({ device }) => device !== undefined)
+      .map((on): BlindSpot => ({ on, fault: 'disks', title: `the SMART status of ${on.name}`, gaps: [], cover: 'none' })),
+  );
 }
 
 function vitalKindOf({ what }: Unchecked): string | undefined {
@@ -74,16 +90,22 @@ function isOf(name: FactName, what: string | undefined): boolean {
 }
 
 function isUnread(gap: Unchecked): boolean {
-  const { skipped, kind, isDown, isLate, nodes, what, needs = gap.needsOnServer } = gap;
+  const { skipped, kind, isDown, what, needs = gap.needsOnServer } = gap;
   // It hides no alarm.
   if (gap.check.severity === 'info') return false;
   if (skipped !== undefined) return skipped === 'off';
   if (needs !== undefined) return !isStanding({ needs });
-  // Those are other guests on each day.
-  if (isLate === true && nodes === undefined) return false;
   // Whether an agent answers is up to its guest.
   if (isOf('agents', what) || isOf('fileSystems', what)) return false;
+  if (kind === 'not-found') return !canExpire(gap);
   return hasFailed(gap) || kind === 'forbidden' || isDown === true;
+}
+
+/** Logs and histories do. A node always has its lists of disks and pools, and a storage its list of backups. */
+function canExpire(gap: Unchecked): boolean {
+  const kind = vitalKindOf(gap);
+  if (kind === 'backups') return gap.places?.some(({ storage }) => storage !== undefined) !== true;
+  return kind === undefined;
 }
 
 function placed(gap: Unchecked): readonly PlacedGap[] {
@@ -115,11 +137,13 @@ function identityOf(gap: PlacedGap, area: string, { storages }: HealthFacts): Pi
 function coverOf(gap: PlacedGap, fault: string, { findings, accepted, logged }: Verdict): BlindSpot['cover'] {
   if (gap.skipped === 'off' || gap.isDown === true) return 'explained';
   if (gap.needs !== undefined) return 'none';
+  // The next report begins with these.
+  if (gap.isLate === true && gap.nodes === undefined && (fault === 'backups' || fault === 'disks')) return 'explained';
   if (fault === 'backups' && isJudgedByLogs(gap.where, logged)) return 'explained';
   if (accepted.some((found) => explains(found, gap))) return 'explained';
   const causes = findings.filter((found) => explains(found, gap));
   if (causes.length === 0) return 'none';
-  return causes.every(({ check }) => SAME_ALARM.has(check.id)) ? 'alarm' : 'explained';
+  return vitalKindOf(gap) !== undefined && causes.every(({ check }) => SAME_ALARM.has(check.id)) ? 'alarm' : 'explained';
 }
 
 function isJudgedByLogs({ storage }: Where, logged: LoggedBackups | undefined): boolean {

@@ -1,5 +1,6 @@
 /** What a health check saw besides its findings. The report needs it to tell what was fixed from what has vanished. */
 
+import { onDisk } from '../../findings/finding.ts';
 import type { BackupCount, RunResults } from '../../findings/health-run.ts';
 import type { ServerPlace } from '../../models/backup-server/copy-routes.ts';
 import { hasFinished } from '../../models/backup-server/group-verdict.ts';
@@ -14,7 +15,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { findingName, placeName } from '../backup-server/check.ts';
 
-export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting' | 'stoppedGuests'>;
+export type InSight = Pick<RunResults, 'backups' | 'counted' | 'uncounted' | 'notReporting' | 'stoppedGuests' | 'withSmart'>;
 
 export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight {
   const reports = facts.serverSnapshots.data ?? [];
@@ -22,6 +23,9 @@ export function inSightOf(facts: HealthFacts, guests: readonly Guest[]): InSight
     counted: [...reports.flatMap(listedPlaces).map(placeName), ...countedStorages(facts)],
     uncounted: reports.flatMap(uncountedOn),
     backups: [...reports.flatMap((report) => countsOn(report, guests)), ...countsOnStorages(facts, guests)],
+    withSmart: [...(facts.disks.data ?? [])].flatMap(([node, disks]) =>
+      disks.filter(({ health }) => health !== undefined).flatMap((disk) => onDisk(node, disk).device ?? []),
+    ),
     stoppedGuests: guests.filter(({ status }) => status === 'stopped').map(({ vmid }) => vmid),
     notReporting: facts.nodes.data?.filter((node) => !isReachable(node) || !node.reports).map(({ node }) => node),
   };

@@ -50,6 +50,8 @@ function findingOn(spot: BlindSpot): Finding {
 
 /** The mail has these words, so they don't quote the server's error. */
 function adviceOn({ on, fault, gaps: [gap], clearingStep }: BlindSpot): { readonly cause: string; readonly step: string } {
+  if (gap === undefined)
+    return { cause: 'the disk no longer reports it', step: 'run smartctl -a on the disk, and check its cable and controller' };
   const needs = gap.needs ?? gap.needsOnServer;
   if (needs !== undefined)
     return { cause: 'the token is refused', step: `grant ${requirementText(needs)} to the token and its user` };
@@ -59,7 +61,10 @@ function adviceOn({ on, fault, gaps: [gap], clearingStep }: BlindSpot): { readon
   if (clearingStep !== undefined)
     return { cause: 'held back after an unanswered request', step: `once nothing hangs on the node, ${clearingStep}` };
   if (gap.kind === 'timeout' || gap.isLate === true)
-    return { cause: 'no answer in time', step: 'find the disk, storage or service that is slow, and make it respond' };
+    return {
+      cause: 'no answer in time',
+      step: 'find the disk, storage or service that is slow, or give a large cluster more time with --deep',
+    };
   const step = `fix the error that ${clusterCommand('call check_health')} shows`;
   if (on.server === undefined) return { cause: 'the request fails', step };
   const unblock = unblockCommand('backup-server');
