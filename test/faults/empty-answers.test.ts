@@ -87,7 +87,7 @@ test.each([
     admin,
   );
   const { text } = await admin.call('list_updates', { node: 'pve1' });
-  expect(/^0 packages.*failed on pve1/.test(text)).toBe(isDoubted);
+  expect(/^Found no updates.*failed on pve1/.test(text)).toBe(isDoubted);
 });
 
 test("a quiet timeline doesn't vouch for an empty history", async () => {

@@ -63,7 +63,7 @@ export const KINDS: readonly Question[] = [
 const SILENT = /pve2 is not responding/;
 const OFFLINE = /pve2 and pve3 are offline, so the state of their 10 guests is unknown/;
 const NO_QUORUM = /^No quorum, so nothing can be changed or started;/;
-const ALL_GUESTS = /^35 guests: 17 running, 3 unknown \(on pve3\)/;
+const ALL_GUESTS = /^Found 35 guests: 17 running, 3 unknown \(on pve3\)/;
 
 export const TABLE: readonly Row[] = [
   {
@@ -151,7 +151,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: /pve2 reports no (?:status or usage )?data/,
     lines: [
-      [...NODES, /^pve2 reports no status or usage data\. 3 nodes, 2 online/],
+      [...NODES, /^pve2 reports no status or usage data\. 2 of 3 nodes are online/],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],
       [...STATUS, /on pve2 is running/],
       [...GUEST, /^ci-node \(VM 124\) on pve2 is running/],
@@ -172,7 +172,7 @@ export const TABLE: readonly Row[] = [
     outage: 'pmxcfs-stopped',
     entries: ['pve2', 'pve1'],
     culprit: /pve2.*offline/i,
-    lines: [[...GUESTS, /^35 guests/, /refused the token/]],
+    lines: [[...GUESTS, /^Found 35 guests/, /refused the token/]],
   },
   {
     outage: 'pmxcfs-restarted',
@@ -182,7 +182,7 @@ export const TABLE: readonly Row[] = [
     culprit:
       /pve2 reports no status or usage data|pvestatd on \S+ has stopped reporting|pve3 \(node-unreachable\): The node is offline/,
     lines: [
-      [...NODES, /\. 3 nodes, 2 online/],
+      [...NODES, /\. 2 of 3 nodes are online/],
       [...GUESTS, /35 guests: state unknown/],
       [...OVERVIEW, /32 guests \(17 running\) and 3 templates/, /\b0 running/],
       ['get_ha_status', {}, /\d managed resources/, /guest is unknown/],
@@ -225,7 +225,7 @@ export const TABLE: readonly Row[] = [
     culprit: /Hidden: |can't see it|Needs: /,
     lines: [
       [...ACCESS, /sees nothing|sees none|0 of/, /can see all/],
-      [...GUESTS, /^0 visible guests.*Hidden: guests: needs VM\.Audit/s],
+      [...GUESTS, /^Found 0 visible guests.*Hidden: guests: needs VM\.Audit/s],
       ['list_storage', {}, /^No visible storage was found/],
     ],
   },

@@ -159,7 +159,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('every answer reports the same number of guests and storages', () => {
     expect(answer(role, 'get_cluster_overview')).toContain('16 guests (8 running) and 2 templates');
-    expect(answer(role, 'list_guests')).toMatch(/^18 guests: 8 running/);
+    expect(answer(role, 'list_guests')).toMatch(/^Found 18 guests: 8 running/);
     expect(answer(role, 'list_storage')).toMatch(
       /^Storage .* is inactive\..*\n.* are in an unknown state\. Storage .* is disabled/,
     );
@@ -199,7 +199,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it("a pool doesn't count a guest on the offline node as stopped", () => {
-    expect(answer(role, 'list_pools', { pool: 'infra' })).toMatch(/^Pool infra: 2 guests \(0 running, 1 unknown\)/);
+    expect(answer(role, 'list_pools', { pool: 'infra' })).toMatch(/^Pool infra has 2 guests \(0 running, 1 unknown\)/);
     expect(answer(role, 'list_pools')).toMatch(/^infra\t.*\t2\t(?:\d*\t)?0\t1\t/m);
   });
 
@@ -325,10 +325,10 @@ it("if access to a guest's configuration is denied, its checks are skipped rathe
 });
 
 it("answers to a token that sees two guests don't claim to cover all guests", () => {
-  expect(answer('saver', 'list_guests')).toMatch(/^2 visible guests/);
+  expect(answer('saver', 'list_guests')).toMatch(/^Found 2 visible guests/);
   expect([headlineOf(answer('saver', 'list_pools')), ...linesOf(answer('saver', 'list_pools'), 'Note')]).toMatchInlineSnapshot(`
     [
-      "0 visible pools; 2 visible guests not in any visible pool",
+      "Found 0 visible pools. 2 visible guests are not in any visible pool. This token has a limited view of pools and guests.",
     ]
   `);
   expect(linesOf(answer('saver', 'check_backup_coverage'), 'Note')).toMatchInlineSnapshot(`

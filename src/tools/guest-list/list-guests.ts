@@ -64,13 +64,13 @@ export const listGuests = defineTool({
     passthrough: z.boolean().describe('With host devices or folders').optional(),
     list: z
       .enum(['guests', 'disks', 'nics'])
-      .describe('A row per disk (size, backup, cache; totals by storage; sort=disk: largest first) or network card')
+      .describe('A row per disk (totals by storage; sort=disk: largest first) or network card')
       .optional(),
     storage: storage.describe('Only disks on it').optional(),
   },
   paged: true,
   aboutFields:
-    'Columns; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
+    'Columns; also ip, mac, bridge, vlan, os, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
   output: {
     guests: guestTable,
     filesystems: table(

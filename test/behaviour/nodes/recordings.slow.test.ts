@@ -58,7 +58,7 @@ describe('node and cluster tools against responses recorded from a real API', ()
     const rows = tableOf(text, 'interfaces');
     expect(rows.find((r) => r['iface'] === 'vmbr0')?.['addresses']).toBe('10.0.0.11/24, 2001:db8::11/64');
     expect(rows.find((r) => r['iface'] === 'eno1.50')).toMatchObject({ vlan: '50 on eno1', mtu: '1500' });
-    expect(text).toContain('lines added: 1, removed: 1');
+    expect(text).toContain('changes that pve1 applies only at the next reload');
     const blind = await ask('noacl', 'list_node_network', { node: 'pve1' });
     expect(blind.text).toContain('Hidden: bridges');
   });

@@ -47,7 +47,7 @@ test('a certificate with 29.8 days left expires within 30 days', async () => {
   const notafter = Math.round(h.demo.world.now / 1000 + 29.8 * 86_400);
   change(/\/certificates\/info$/, (rows) => rows.map((row) => ({ ...row, notafter })));
   expect(await findings('C01')).toContain('PVE-C01');
-  expect(await ask('list_certificates')).toMatch(/; \d+ expiring within 30 days/);
+  expect(await ask('list_certificates')).toMatch(/^\S+\.pem on .* expires in /);
 });
 
 test('HA needs no master if all its resources are ignored', async () => {
@@ -66,8 +66,8 @@ test.each([
   const health = { ignore: [], thresholds: { 'certificate-warning': days } };
   const own = await openHarness({ demo: h.demo, settings: { health } });
   expect((await own.call('check_health', { check: ['C01'] })).text.includes('PVE-C01')).toBe(soon);
-  expect((await own.call('list_certificates')).text).toContain(
-    soon ? `expiring within ${days} days` : `none expiring within ${days} days`,
+  expect((await own.call('list_certificates')).text).toMatch(
+    soon ? /^\S+\.pem on .* expires in / : `No certificate expires within ${days} days`,
   );
   await own.close();
 });
@@ -92,7 +92,7 @@ test.each([
 ])('a rule that accepts %j opens SSH to everyone: %s', async (ports, open) => {
   change(/\/100\/firewall\/rules$/, () => [{ pos: 0, enable: 1, type: 'in', action: 'ACCEPT', ...ports }]);
   const path = await ask('explain_firewall_path', { vmid: 100, source: '198.18.0.1', port: 22 });
-  expect(path).toContain(`tcp/22: ${open ? 'allowed' : 'blocked'}`);
+  expect(path).toContain(`on pve1 is ${open ? 'allowed' : 'blocked'}`);
   expect((await ask('check_health', { vmid: 100, check: ['F12'] })).includes('PVE-F12')).toBe(open);
 });
 
@@ -114,5 +114,5 @@ test.each([
   ['search_inventory', { query: 'old-smb' }],
   ['review_access', { on: 'old-smb' }],
 ])('%s %j knows that a disabled storage exists', async (tool, args) => {
-  expect(await ask(tool, args)).toMatch(/old-smb.*disabled|permissions on \/storage\/old-smb/);
+  expect(await ask(tool, args)).toMatch(/old-smb.*disabled|can make changes on \/storage\/old-smb/);
 });

@@ -131,7 +131,7 @@ describe('all clusters', () => {
 
   it('is the default for cluster-wide queries', async () => {
     expect((await ask('list_nodes')).text).toMatch(
-      /^2 clusters: alpha: 2 of 3 nodes are online\. \| beta: 2 of 3 nodes are online/,
+      /^2 clusters: alpha: 2 of 3 nodes are online\. pve3 is offline\. \| beta: 2 of 3 nodes are online/,
     );
   });
 
