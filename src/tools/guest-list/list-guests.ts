@@ -49,7 +49,7 @@ export const listGuests = defineTool({
   title: 'VMs and containers',
   toolset: 'guests',
   description:
-    'List of all virtual machines (VMs) and containers (LXC): running, stopped or locked, CPU and RAM usage, uptime, node, tags; in fields=, IP, OS or any setting. sort=disk shows how full file systems are.',
+    'List all virtual machines (VMs) and containers (LXC): running, stopped or locked, CPU and RAM usage, uptime, node, tags; in fields=, IP, OS or any setting. sort=disk shows how full file systems are.',
   searchHint:
     'vm vms virtual machine machines lxc ct container containers qemu kvm running stopped off locked ram tag tags inventory file system disk full inside passthrough',
   params: {
@@ -64,13 +64,13 @@ export const listGuests = defineTool({
     passthrough: z.boolean().describe('With host devices or folders').optional(),
     list: z
       .enum(['guests', 'disks', 'nics'])
-      .describe('A row per disk (totals by storage; sort=disk: largest first) or network card')
+      .describe('Row per disk (size, backup; sort=disk: largest first) or network card')
       .optional(),
     storage: storage.describe('Only disks on it').optional(),
   },
   paged: true,
   aboutFields:
-    'Columns; also ip, mac, bridge, vlan, os, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
+    'Columns; also ip, mac, bridge, vlan, os, hostname, agent, cpu_type, storage, disk_size, iso, clone_of, last_backup, snapshots, firewall, created, stopped_since, notes and any Proxmox setting (onboot, bios, ...)',
   output: {
     guests: guestTable,
     filesystems: table(
