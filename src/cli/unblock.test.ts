@@ -21,6 +21,11 @@ test('the command that an error names unblocks a running server, and says what i
   expect(await server.ask('disks/lvm')).toBe('read');
 });
 
+test('it says how to give a node new workers, in case a request still hangs', async () => {
+  const { run } = await blocked();
+  expect(run('pve1').lines.at(-1)).toContain('systemctl reload pvedaemon');
+});
+
 test.each([
   [undefined, 0],
   ['pve2', 2],

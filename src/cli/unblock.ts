@@ -14,7 +14,7 @@ import { ownStateFolder } from './open-settings.ts';
 import { UnusableFile } from './replace-file.ts';
 
 const RISK =
-  "Risk: if a request still hangs, the next ones can take the server's last worker. Nobody can then log in on that node, and a backup server's backups stop.";
+  "Risk: if a request still hangs, the next ones can take the server's last worker. Nobody can then log in on that node, and a backup server's backups stop. If in doubt about a node, run systemctl reload pvedaemon there before the next call, which starts new workers.";
 
 export function runUnblock(name: string | undefined): ExitCode {
   const { code, lines } = unblock(ownStateFolder(), name, systemClock);
