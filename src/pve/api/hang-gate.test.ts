@@ -278,7 +278,7 @@ test("an answer about a node isn't lost to a list of pools that hangs", async ()
   expect(lab.clock.now() - started).toBeLessThan(10_000);
 });
 
-test('a request that only waited for a worker costs one slot, until pvedaemon answers again', async () => {
+test('a request that only waited for a worker costs one slot, until its retry', async () => {
   const lab = await openWorkers();
   lab.hang(/disks|hosts|services/);
   const call = createCall(lab.start({ isUnhurried: true }).session, { budgetMs: 300_000 });
@@ -287,7 +287,7 @@ test('a request that only waited for a worker costs one slot, until pvedaemon an
   expect([lab.files().length, lab.count(/disks/)]).toEqual([1, 1]);
   lab.recover();
   lab.skip(600);
-  expect([await lab.start().ask('disks/lvm'), lab.files()]).toEqual(['read', []]);
+  expect([await lab.start().ask('disks/list'), lab.files()]).toEqual(['read', []]);
 });
 
 test.each([

@@ -28,7 +28,8 @@ const FRESH_MS = 2_000;
 
 /** The error for a request that wasn't sent, because it would probably hang. */
 export class WouldHang extends ApiError {
-  readonly sign: 'pvestatd' | 'storage' | 'lost request';
+  /** `last slot`: nothing speaks against the request, but this node can't afford to lose it. */
+  readonly sign: 'pvestatd' | 'storage' | 'lost request' | 'last slot';
 
   constructor(sign: WouldHang['sign'], why: Words) {
     const hint = phrase`Repeating the call won't help for now.${onlyWith('check_health', ' check_health shows what is wrong.')}`;
@@ -52,11 +53,11 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
   }
 
   /** What hangs with a request must be seen when it is lost. The next call may come after the recovery. */
-  async function noteWhatHangs(request: GateRequest, node: string): Promise<void> {
+  async function noteWhatHangs(node: string): Promise<void> {
     await reviewLost(await startReview(readAlone, node, 0));
-    const own = lostOn(ledger, node).findLast((one) => isSameRequest(one, request));
-    if (own?.state !== 'failed' || own.detail[HAD_OUTAGE] !== undefined) return;
-    // If other clients hold all workers, the request has only waited for one.
+    const [own, second] = lostOn(ledger, node);
+    if (own?.status !== 'too slow' || second !== undefined) return;
+    // If other clients hold all workers, the listing has only waited for one. That earns a retry, but never the last worker.
     if ((await pingDaemon(readAlone, node)) !== undefined) ledger.amend(own, { [HAD_OUTAGE]: true });
   }
 
@@ -76,7 +77,7 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
         [HAD_OUTAGE]: isOutageRuledOut ? false : undefined,
       },
       afterLoss() {
-        const noted = Promise.allSettled([noteWhatHangs(request, node)]);
+        const noted = Promise.allSettled([noteWhatHangs(node)]);
         noting.set(node, noted);
         return noted;
       },
@@ -89,7 +90,9 @@ export function createHangGate({ ledger, now, readAlone }: GateContext): Gate['c
     if (resourcesOf(request).includes('ceph')) return removeEnded(review).then(() => undefined);
     const due = await reviewLost(await excusingStoppedStatd(request, review));
     if (due === undefined || now() - (retriedAt.get(due.name) ?? 0) <= SIGN_MS) return undefined;
-    return due.status !== 'timed out' || (await hasSameCause(request, review, due)) ? due : undefined;
+    // A listing that is too slow every day would always take the slot that the retry needs.
+    if (due.status !== 'timed out' || isLargeListing(request, review)) return due;
+    return (await hasSameCause(request, review, due)) ? due : undefined;
   }
 
   /** @param afterOthers undefined once the request has waited for them */
@@ -169,13 +172,11 @@ async function throwIfHeldBack(request: GateRequest, review: Review, lost: reado
   if (first.status !== 'too slow' || !isLargeListing(request, review)) return;
   // Two listings that are too slow, and never expire, would keep the node's disks unread for good.
   const expires = await Promise.all([first.request, request].map((one) => isPbsListing(review.read, one)));
-  if (!expires.includes(true)) throw lostError(review, lost);
+  if (!expires.includes(true)) throw lostError(review, lost, 'last slot');
 }
 
 /** Whether it can take too long although the storage is healthy. */
 function isLargeListing({ path, params, query }: GateRequest, { signs }: Review): boolean {
-  // It is on the node's own system disk.
-  if (params?.['storage'] === 'local') return false;
   if (path.endsWith('/prunebackups') || query?.['content'] === 'backup') return true;
   return signs.storages.some(({ storage, isShared }) => isShared && storage === params?.['storage']);
 }
@@ -236,7 +237,11 @@ async function throwIfSignOfHang(
 }
 
 /** It names no storage or guest, because another token may have sent the request. */
-export function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, lost: readonly HeldRequest[]): WouldHang {
+export function lostError(
+  { ledger, node }: Pick<Review, 'ledger' | 'node'>,
+  lost: readonly HeldRequest[],
+  sign: WouldHang['sign'] = 'lost request',
+): WouldHang {
   const what = [...new Set(lost.map(({ detail }) => textOf(detail['what'])))].join(' and ');
   const since = isoTime(Math.min(...lost.map(({ sentAt }) => sentAt)) / 1000) ?? '';
   const name = variable('node', node);
@@ -245,5 +250,5 @@ export function lostError({ ledger, node }: Pick<Review, 'ledger' | 'node'>, los
   const why = lost.every(({ status }) => status === 'interrupted')
     ? phrase`a request to ${name} for ${what} was interrupted at ${since}, and more could block logins`
     : phrase`${name} hasn't answered a request for ${what} since ${since}, and more could block logins`;
-  return new WouldHang('lost request', phrase`${why}. ${step}`);
+  return new WouldHang(sign, phrase`${why}. ${step}`);
 }

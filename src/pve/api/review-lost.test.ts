@@ -108,9 +108,9 @@ test.each([
   expect([await lab.start().ask(CONTENT, NAS)]).toMatchObject([outcome]);
 });
 
-test("a second list of backups that may never expire doesn't get the last slot", async () => {
+test.each(['backup-dir', 'local'])("a second list of backups, on %s, doesn't get the last slot", async (storage) => {
   const lab = await slowOnce(CONTENT, NAS);
-  expect(await lab.start().ask(CONTENT, { storage: 'backup-dir' }, { content: 'backup' })).toMatchObject(HELD_BACK);
+  expect(await lab.start().ask(CONTENT, { storage }, { content: 'backup' })).toMatchObject({ sign: 'last slot' });
 });
 
 test("a recovery of pvestatd doesn't free the slot of a request that may wait for smartctl", async () => {
@@ -154,4 +154,52 @@ test('after two interruptions, only bounded requests are sent, one at a time', a
   const statuses = [lab.start(), lab.start()].map(({ send }) => send('qemu/{vmid}/status/current', { vmid: 100 }));
   expect([await lab.run(Promise.all(statuses)), lab.peak]).toEqual([['read', 'read'], 1]);
   expect(await lab.start().ask('disks/lvm')).toMatchObject(HELD_BACK);
+});
+
+test("a listing that is too slow every day doesn't take the slot that a retry needs", async () => {
+  const lab = await slowOnce();
+  lab.skip(86_400);
+  lab.hang(/prunebackups/, 40_000);
+  const { send } = lab.start();
+  const listing = send('storage/{storage}/prunebackups', { storage: 'pbs-main' });
+  const [disks] = await lab.run(Promise.all([send('disks/list'), listing, lab.pass(60)]));
+  expect([disks, statusesIn(lab)]).toEqual(['read', ['too slow']]);
+});
+
+test.each([
+  ['disks/lvm', {}],
+  [CONTENT, { storage: 'local' }],
+])("a last worker that is busy when %s is lost doesn't pass for an outage that has ended", async (path, params) => {
+  const lab = await openWorkers();
+  lab.hang(/disks|content/);
+  await lab.lose('disks/smart');
+  lab.network = (job) => (job.path.endsWith('/hosts') && lab.held() === 2 ? 'silent' : 'up');
+  await lab.lose(path, params);
+  lab.network = () => 'up';
+  lab.skip(60);
+  await lab.lose(path, params);
+  expect(lab.peak).toBe(2);
+});
+
+test('a listing that only waited for a worker is retried once pvedaemon answers', async () => {
+  const lab = await openWorkers();
+  lab.hang(/content|hosts/);
+  await lab.lose(CONTENT, NAS);
+  lab.recover();
+  expect([await lab.start().ask(CONTENT, NAS), lab.files()]).toEqual(['read', []]);
+});
+
+test.each([
+  ['another server', 'other', 1],
+  ['the same server', 'nas', 0],
+])('after a lost listing, a share on %s (%s) is listed through another node %i times', async (_, server, times) => {
+  const lab = await slowOnce(CONTENT, NAS);
+  const second = { storage: 'pbs-main', type: 'nfs', server, content: 'backup' };
+  lab.change = ({ path }, data) => {
+    if (path === '/storage') return [{ ...NAS, type: 'nfs', server: 'nas' }, second];
+    if (path !== '/cluster/resources') return data;
+    return data.map((row) => (row.storage === second.storage ? { ...row, plugintype: 'nfs' } : row));
+  };
+  await lab.run(lab.start().call('list_storage_content', { storage: second.storage, node: 'pve1', content: 'backup' }));
+  expect([lab.count(/pve1.*content/), lab.count(/pve2.*content/)]).toEqual([1, times]);
 });

@@ -53,7 +53,7 @@ export async function askStorage<T>(
   function isFaultOfNode(thrown: unknown): boolean {
     const { broken, isUnsent } = toApiError(thrown);
     if (broken !== undefined) return true;
-    if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign === 'pvestatd';
+    if (thrown instanceof WouldHang && thrown.sign !== 'lost request') return thrown.sign !== 'storage';
     return isUnsent && !isSuspect();
   }
 

@@ -12,8 +12,7 @@ import { reportOf } from '../../support/reports.ts';
 
 const WORKERS = 3;
 const DAY_S = 86_400;
-/** Of all storages but the one on the system disk. */
-const LISTING = /(?<!\/local)\/(?:content|prunebackups)$/;
+const LISTING = /\/(?:content|prunebackups)$/;
 /** The demo's second disk says FAILED. */
 const FAILING = '/dev/sdb';
 
@@ -48,7 +47,9 @@ export function blockingReads() {
         .then(() => get('disks/smart', { disk: '/dev/sda' }))
         .then(() => get('disks/smart', { disk: FAILING })),
       ...['disks/zfs', 'disks/lvm', 'services', 'storage'].map((path) => get(path)),
-      ...['nas-backup', 'smb-archive', 'pbs-main'].map((storage) => readDryRun(call, { node: 'pve1', storage, vmid: 100 })),
+      ...['nas-backup', 'smb-archive', 'local', 'pbs-main'].map((storage) =>
+        readDryRun(call, { node: 'pve1', storage, vmid: 100 }),
+      ),
     ]);
     await retryLost(call, 'pve1');
     const [disks, pools] = outcomes.map(({ status }) => status === 'fulfilled');
