@@ -31,6 +31,10 @@ export function cursorLine(rest: string, cursor: string): string {
   return `${LABELS.next}: ${rest} with cursor="${cursor}"`;
 }
 
+export function withoutCursor(text: string): string {
+  return text.replace(/\nNext: .* with cursor=".*"$/, '');
+}
+
 /** Whether the line is one of those that follow the sections. */
 export function isLabelledLine(line: string): boolean {
   return Object.values(LABELS).some((label) => line.startsWith(`${label}:`)) || line.startsWith(`${LABELS.problem} (`);

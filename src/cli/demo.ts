@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CallToolResult, Client } from '@modelcontextprotocol/client';
+import { withoutCursor } from '../answer/text-lines.ts';
 import { VERSION } from '../server/version.ts';
 import { ownCommand } from '../util/words/own-command.ts';
 import { QUESTIONS } from './demo-questions.ts';
@@ -99,7 +100,7 @@ async function walk(client: Client, flags: DemoFlags): Promise<number> {
     const isError = result.isError === true;
     // What is missing from an answer is the point of a simulated outage.
     const isWhole = flags.full === true || flags.fault !== undefined || isError;
-    for (const line of answerForTerminal(textOf(result), width, isWhole ? undefined : shown))
+    for (const line of answerForTerminal(withoutCursor(textOf(result)), width, isWhole ? undefined : shown))
       print((INDENT + (isError ? paint.bad(line) : paintLine(line, paint))).trimEnd());
     if (isError) failed += 1;
   }

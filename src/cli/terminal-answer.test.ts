@@ -34,6 +34,11 @@ describe('answerForTerminal', () => {
     expect(list(100)).toEqual(['vmid  name', '100   web', '  node:  pve1', '100   db', '  node:  pve2']);
   });
 
+  it('keeps a list a table although one guest has many tags', () => {
+    const rows = ['a', 'b', 'c', 'd', words].map((tags, at) => `10${at}\t${'n'.repeat(30)}\t${tags}`);
+    expect(answerForTerminal(['vmid\tname\ttags', ...rows].join('\n'), 40)).toContain('vmid  tags');
+  });
+
   it.each([
     ['id\tcommand\nG01\t', 'ssh hv02 pvenode task list --vmid 552 --source all'],
     ['id\tchange\nG01\tIt stops. Run: ', '`ssh hv02 qm set 552 --delete freeze --skiplock 1`'],

@@ -24,6 +24,7 @@ export interface Excerpt {
 /** @param shown undefined keeps everything */
 export function answerForTerminal(text: string, width: number, shown?: Excerpt): readonly string[] {
   const all = linesOf(text);
+  const firstRemark = all.find(isLabelledLine);
   const lines: string[] = [];
   let table: string[][] = [];
   for (const line of [...(shown === undefined ? all : excerpt(all, shown.sections)), '']) {
@@ -34,7 +35,7 @@ export function answerForTerminal(text: string, width: number, shown?: Excerpt):
     const isKept = (column: number): boolean => shown?.columns.includes(table[0]?.[column] ?? '') ?? true;
     const rows = table.map((row) => row.filter((_, column) => isKept(column)));
     lines.push(...tableLines(rows, width));
-    if (sectionTitled(line) !== undefined) lines.push('');
+    if (sectionTitled(line) !== undefined || line === firstRemark) lines.push('');
     lines.push(...wrapWords(glueCommands(line), width));
     table = [];
   }
@@ -75,7 +76,7 @@ function excerpt(lines: readonly string[], shown: readonly string[]): readonly s
   });
 }
 
-/** The columns that don't fit follow as another table, if they are short and the first column names each row. Otherwise they go under their row. */
+/** Columns that don't fit go under their row, or into a second table if they are short and the first column names each row. */
 function tableLines(table: Table, width: number): readonly string[] {
   const fits = (lines: readonly string[]): boolean => lines.every((line) => line.length <= width);
   const whole = hangingColumns(table, width).flat();
@@ -85,7 +86,8 @@ function tableLines(table: Table, width: number): readonly string[] {
   let count = header.length;
   while (count > 1 && !fits(firstColumns(count))) count -= 1;
   const rest = table.map((row) => row.toSpliced(1, count - 1));
-  const isShort = rest.flat().every((cell) => cell.length <= SHORT_CELL);
+  const longRows = rest.filter((row) => row.some((cell) => cell.length > SHORT_CELL));
+  const isShort = longRows.length < table.length / 4;
   const hasKey = new Set(firstColumns(1)).size === table.length;
   if (count > 1 && isShort && hasKey) return [...firstColumns(count), '', ...tableLines(rest, width)];
   return firstColumns(count).flatMap((line, at) => {

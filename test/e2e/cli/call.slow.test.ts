@@ -141,12 +141,12 @@ describe('call', () => {
     expect(refused.stderr).not.toContain('0badc0de');
   });
 
-  it('reports the progress of a long call on standard error', async () => {
+  it('prints no progress of a long call without a terminal', async () => {
     demo.faults.add({ kind: 'slow', delayMs: 700, match: /\/config$/ });
     const { code, stdout, stderr } = await call('search_inventory', '--query', 'web', '--deep');
     expect(code).toBe(0);
-    expect(stderr).toMatch(/^(?:mcp-proxmox call: \d+ of \d+ [\w ]+\n)+$/);
-    for (const line of stderr.trimEnd().split('\n')) expect(stdout).not.toContain(line);
+    expect(stderr).toBe('');
+    expect(stdout).not.toMatch(/^\d+ of \d+ read/m);
   });
 
   it("--help shows a tool's parameters and needs no settings", async () => {

@@ -27,7 +27,7 @@ describe('mcp-proxmox demo', () => {
   it("shows what couldn't be seen with --full", async () => {
     const { code, stdout } = await runCli(['demo', '--full'], IN_CLONE);
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^ {2}Hidden: /m);
+    expect(stdout).toMatch(/^ {2}Not checked: /m);
     expect(widest(stdout)).toBeLessThanOrEqual(100);
   });
 });
