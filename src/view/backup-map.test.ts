@@ -18,3 +18,8 @@ test.each([
 ])('a guest with a fresh backup that is %s is drawn as %s', (state, kind) => {
   expect(backupKind({ today: 'fresh', state })).toBe(kind);
 });
+
+test("the heading leaves the guests without a backup to the map, but says what it can't tell", () => {
+  const guests = { vmid: [100, 101, 102, 103], today: ['fresh', 'none', 'old', 'unseen'] };
+  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh backup. Can't tell for 103.");
+});

@@ -47,7 +47,7 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}.`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
-  return freshnessText(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
+  return freshnessText(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest', { hasMap: true });
 }
 
 /** @param all the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */

@@ -4,7 +4,7 @@ import { type Answer, type Row, record, rows, text, texts, time } from './answer
 import { backupHeading, backupKind, backupMap, KINDS } from './backup-map.ts';
 import { orphansPart } from './backups-view.ts';
 import { count, plainWords } from './format.ts';
-import { headerOf } from './header.ts';
+import { answerHeader, headerOf } from './header.ts';
 import { filtersOf, guestLink, links, notesOf, part, type ViewContext } from './parts.ts';
 import { andMore } from './table.ts';
 import { type Child, h } from './tree.ts';
@@ -17,7 +17,6 @@ const FEW = 8;
 export function backupsCard(place: ViewContext, answer: Answer): Child {
   const asked = record(answer['asked']);
   const guests = rows(answer, 'guests');
-  const summary = text(answer, 'summary') ?? '';
   // With these arguments the rows are a selection, and counting the fresh ones among them would mislead.
   const isSelection = guests.length < 2 || asked['state'] !== undefined || asked['cursor'] !== undefined;
   const list = (those: readonly Row[]): Child => [
@@ -29,7 +28,9 @@ export function backupsCard(place: ViewContext, answer: Answer): Child {
     return those.length > 0 && part(place, count(those.length, 'guest'), words, list(those));
   });
   return [
-    headerOf(place, { Answer: { answer } }, isSelection ? summary : backupHeading(answer), filtersOf(asked)),
+    isSelection
+      ? answerHeader(place, answer, filtersOf(asked))
+      : headerOf(place, { Answer: { answer } }, backupHeading(answer), filtersOf(asked)),
     // The answer has no findings, so the card can't tell a fault from a choice.
     !isSelection && h('div.mp', backupMap(place, guests, alarmsOf(undefined))),
     guests.length <= FEW ? list(guests) : byKind,

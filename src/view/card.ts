@@ -1,8 +1,8 @@
 /** The card in a chat. It draws the one answer that the model got, so the two agree, and links to the views that show more. */
-import { type Answer, type Failure, record, rows, text } from './answers.ts';
+import { type Answer, type Failure, record, rows } from './answers.ts';
 import { backupsCard } from './backups-card.ts';
 import { guestCard, guestsCard } from './guest-card.ts';
-import { headerOf } from './header.ts';
+import { answerHeader } from './header.ts';
 import { healthCard, overviewCard } from './health-card.ts';
 import { incidentsCard } from './incidents-view.ts';
 import { drawMetrics } from './metrics-view.ts';
@@ -51,7 +51,7 @@ export function drawCard(place: ViewContext, result: Result | undefined, isAskin
 function tablesCard(place: ViewContext, answer: Answer): Child {
   const paged = ['findings', 'guests'];
   return [
-    headerOf(place, { Answer: { answer } }, text(answer, 'summary') ?? '', filtersOf(record(answer['asked']))),
+    answerHeader(place, answer, filtersOf(record(answer['asked']))),
     plainRows(paged.flatMap((name) => rows(answer, name))),
     plainParts(place, answer, paged),
     notesOf(answer),

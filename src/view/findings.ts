@@ -110,11 +110,11 @@ function card({ id, severity, what, own, others }: Problem, leads: boolean, line
     RELATIONS.map((how) =>
       related(
         how,
-        checks.filter((same) => relationOf(same) === how),
+        checks.filter((same) => relationOf(same) === how && text(same[0], 'what') !== what),
         own,
       ),
     ),
-    leads && lead(own[0] ?? {}),
+    leads && lead(own),
     h(
       'details',
       h('summary', { 'aria-label': `${id}: what to do` }, id),
@@ -163,9 +163,10 @@ function objectLine(place: ViewContext, finding: Row, of: number | undefined): E
   return h('p', finding['on'] !== String(of) && h('span', label), ' ', h('small', text(finding, 'evidence')));
 }
 
-function lead(finding: Row): Element {
+function lead([finding = {}, ...others]: readonly Row[]): Element {
   const [why, command] = [text(finding, 'why'), text(finding, 'command')];
-  return h('div.ld', why !== undefined && h('p', `${capital(why)}.`), command !== undefined && copyable(command));
+  const scope = others.some((other) => text(other, 'why') !== why) ? `for ${labelOf(finding)}: ` : '';
+  return h('div.ld', why !== undefined && h('p', `${capital(scope + why)}.`), command !== undefined && copyable(command));
 }
 
 function acceptedList(health: Answer): Child {

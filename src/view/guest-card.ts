@@ -2,8 +2,8 @@
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, type Row, record, rows, text } from './answers.ts';
 import { latelyPart } from './events.ts';
-import { bytes, DRAWN_SECTIONS, factsOf, guestParts, guestTitle } from './guest-view.ts';
-import { headerOf } from './header.ts';
+import { bytes, DRAWN_SECTIONS, factsOf, guestParts } from './guest-view.ts';
+import { answerHeader } from './header.ts';
 import { bar, filtersOf, link, links, notesOf, part, route, type ViewContext } from './parts.ts';
 import { pairs, plainParts } from './plain-parts.ts';
 import { percent, table, used } from './table.ts';
@@ -18,13 +18,7 @@ export function guestCard(place: ViewContext, answer: Answer): Child {
   // The header has the rest.
   const { name, status, uptime_s, pool, tags, ...details } = record(answer['guest']);
   return [
-    headerOf(
-      place,
-      { Answer: { answer } },
-      guestTitle(answer),
-      [sectionsOf(answer), factsOf(answer)],
-      h('p', text(answer, 'summary')),
-    ),
+    answerHeader(place, answer, [sectionsOf(answer), factsOf(answer)]),
     latelyPart(place, answer),
     guestParts(place, answer, alarmsOf(undefined)),
     Object.keys(details).length > 0 && part(place, 'Details', usageOf(details), pairs(details)),
@@ -60,7 +54,7 @@ function fileSystems(place: ViewContext, all: readonly Row[]): Child {
 /** Lists several guests, each with its own headline. */
 export function guestsCard(place: ViewContext, answer: Answer): Child {
   return [
-    headerOf(place, { Answer: { answer } }, text(answer, 'summary') ?? '', sectionsOf(answer)),
+    answerHeader(place, answer, sectionsOf(answer)),
     rows(answer, 'guests').map((row) => {
       const vmid = number(row, 'vmid');
       return h('p.ro', h('b', link(place, route('guest', vmid), vmid)), ' ', text(row, 'guest'));

@@ -71,7 +71,7 @@ const STATES: Readonly<Record<string, string>> = {
   prelaunch: "hasn't booted yet",
 };
 
-export function guestTitle(answer: Answer): string {
+function guestTitle(answer: Answer): string {
   const subject = record(answer['subject']);
   const status = text(subject, 'status') ?? 'unknown';
   const name = text(subject, 'name') ?? `Guest ${text(subject, 'id')}`;

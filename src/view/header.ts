@@ -1,7 +1,7 @@
 import { shortList } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { copyable, riskyCommands } from './advice.ts';
-import { answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
+import { type Answer, answerOf, answersIn, type Replies, type Row, rows, text } from './answers.ts';
 import { readAt, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 import { type Cause, causesIn, summaryOf } from './unseen.ts';
@@ -17,6 +17,13 @@ export function headerOf(
   after: Child = undefined,
 ): Element {
   return h('header', readAt(place, replies, before), h('h1', title), after, unseenLines(replies));
+}
+
+/** A card's header, with the answer's first line as its title. */
+export function answerHeader(place: ViewContext, answer: Answer, before: Child): Element {
+  const summary = text(answer, 'summary') ?? '';
+  const title = text(answer, 'headline') ?? summary;
+  return headerOf(place, { Answer: { answer } }, title, before, title !== summary && h('p', summary.slice(title.length)));
 }
 
 /** For the header of a view that takes only its colours from the health check, and so doesn't list what each check lacked. */

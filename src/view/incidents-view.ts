@@ -131,6 +131,7 @@ function lastTime(incident: Row): number {
 function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]): Element {
   const [title, node, labels] = [titleOf(incident), text(incident, 'node'), texts(incident, 'guest_labels')];
   const guests = texts(incident, 'guests').map((vmid, at) => ({ vmid, label: labels[at] ?? vmid }));
+  const reason = sentenceOf(incident, 'reason');
   const times = number(incident, 'times') ?? 1;
   const words = title.split(/[\s():,]+/);
   const unnamed = guests.filter(({ vmid }) => !words.includes(vmid)).map(({ label }) => label);
@@ -151,7 +152,7 @@ function incidentRow(place: ViewContext, incident: Row, events: readonly Row[]):
       markOf(incident),
       h('span.m', shortTime(lastTime(incident))),
       h('span', h('b', title), ' ', h('small', [...where, times > 1 && `${times} times`].filter(Boolean).join(' · '))),
-      h('span', sentenceOf(incident, 'reason')),
+      h('span', capital(reason) !== title && reason),
     ),
     eventList(events.length > 0 ? events : [incident]),
     links(place, ...ofGuests, ...ofNode),

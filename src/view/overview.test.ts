@@ -53,3 +53,24 @@ test('room elsewhere does not hide that guests without HA would stop', () => {
     '12 guests would stop; enough memory elsewhere',
   );
 });
+
+test.each(['guest', 'guests', 'tables'])("the title of a card of %s is the answer's first line, said once", (card) => {
+  const answer = { subject: { name: 'db', status: 'running' }, headline: 'db is running.', summary: 'db is running. Two disks.' };
+  const drawn = drawCard(LIVE_PAGE, { card, answer }, false);
+  expect(titleOf(drawn)).toBe('db is running.');
+  expect(toText(drawn).match(/is running|Two disks/g)).toEqual(['is running', 'Two disks']);
+});
+
+test("a timeline's limits are named once, and listed when opened", () => {
+  const Incidents = { period: {}, by_design: true, coverage_why: 'the journal of a is short; the journal of b is short' };
+  const [header] = visible(drawnAt('incidents', { Incidents }), 'header');
+  expect(visible(header, 'summary').map(toText)).toEqual(['Not checked: parts of this period']);
+  expect(toText(header)).toContain(Incidents.coverage_why);
+});
+
+test("the first card names the object of its explanation, if that doesn't hold for the others", () => {
+  const finding = (on: string, why: string) => ({ trouble: 't', check: 'PVE-E01', on, why });
+  const troubles = columns({ trouble: 't', id: 'PVE-E01', severity: 'critical' });
+  const details = columns(finding('pool a', 'the data is intact'), finding('pool b', 'data is lost'));
+  expect(toText(drawnAt('', { Health: { troubles, details } }))).toContain('For pool a: the data is intact.');
+});

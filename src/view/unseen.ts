@@ -117,7 +117,9 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   const ofOthers = answers.flatMap((answer) => {
     const why = text(answer, 'coverage_why');
     if (why === undefined || rows(answer, 'unseen').length > 0) return [];
-    return { names: [], why, isByDesign: answer['by_design'] === true };
+    const isByDesign = answer['by_design'] === true;
+    // A timeline has a clause for each node, and its lanes show the same.
+    return { names: isByDesign && 'period' in answer ? ['parts of this period'] : [], why, isByDesign };
   });
   return [...groupBy([...ofChecks, ...ofOthers], ({ why }) => why).values()].map(([first]) => first);
 }

@@ -19,7 +19,7 @@ export function guestsHave(guests: readonly Pick<JudgedGuest, 'vmid'>[], what: s
 }
 
 /** @param noun such as `visible guest` */
-export function freshnessText(guests: readonly JudgedGuest[], noun: string): string {
+export function freshnessText(guests: readonly JudgedGuest[], noun: string, { hasMap = false } = {}): string {
   const those = (wanted: string): readonly JudgedGuest[] => guests.filter(({ today = 'unseen' }) => today === wanted);
   const [fresh, unseen] = [those('fresh'), those('unseen')];
   const all = counted(guests.length, noun);
@@ -35,8 +35,8 @@ export function freshnessText(guests: readonly JudgedGuest[], noun: string): str
   ];
   return sentences([
     parts.filter(Boolean).join(', '),
-    guestsHave(those('none'), 'none'),
-    guestsHave(those('old'), 'only an old one'),
+    !hasMap && guestsHave(those('none'), 'none'),
+    !hasMap && guestsHave(those('old'), 'only an old one'),
     unseen.length > 0 && `Can't tell for ${vmidsText(unseen)}`,
   ]);
 }

@@ -14,7 +14,7 @@ import { capitalise } from '../../util/words/capitalise.ts';
 const CAUSE_CHARS = 150;
 
 const BOOT_NAMES = { clean: 'reboot', abrupt: 'went down without a shutdown', unknown: 'boot' };
-const BOOT_VERBS = { clean: 'rebooted', abrupt: BOOT_NAMES.abrupt, unknown: 'booted' };
+const BOOT_VERBS = { clean: 'rebooted', abrupt: BOOT_NAMES.abrupt, unknown: 'started' };
 export const OUTAGE_VERBS = { down: 'went down', hung: 'stopped responding' };
 /** For events that have neither lines nor a name of their own. */
 const SOURCE_NAMES: Partial<Record<EventSource, string>> = {
