@@ -149,3 +149,11 @@ test("an effect gets its own advice only if its cause's doesn't cover it", () =>
   );
   expect(mails.map((mail) => mail.includes('take the last step'))).toEqual([true, true, true, false]);
 });
+
+test("error counters that a reboot has reset are said to be so, and aren't resolved", () => {
+  const errors = { ...TASK, check: 'PVE-D10', on: 'pve1 tank', fault: 'sda', fadesWith: 'reboot' };
+  const resets = [{ on: errors.on, at: today.asOf - 1, faults: ['sda'] }];
+  const mail = mailAfter({ findings: [errors], asOf: today.asOf - 2 }, { findings: [TASK], resets });
+  expect(mail).toContain('a reboot has reset the error counters');
+  expect(mail).not.toMatch(/resolved/i);
+});
