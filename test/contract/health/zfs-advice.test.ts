@@ -3,6 +3,7 @@ import { sataDisk, vdev, zfsPool } from 'fake-proxmox/world/disk-shapes.ts';
 import { describe, expect, test } from 'vitest';
 import { healthChecks } from '../../../src/health/all-checks.ts';
 import { hostChecks } from '../../../src/health/backup-server/host.ts';
+import { hasLostSource } from '../../../src/health/ha/replication-states.ts';
 import { explanationOf } from '../../../src/pve/tasks/explanations.ts';
 import { changesAfter } from '../../support/changes-after.ts';
 import { findingsOf } from '../../support/findings-of.ts';
@@ -152,6 +153,7 @@ test.each([
   const nodes = [node('n1', source), node('n2', target)];
   const found = findingsOf('R04', { replication: { jobs: [replication('100-0')], clockOffset: 0 }, nodes });
   expect(found.some(({ remark }) => /stays off.*man pvesr/.test(remark))).toBe(isOffered);
+  expect(hasLostSource(replication('100-0').job, nodes)).toBe(isOffered);
 });
 
 test("a full file system on the source isn't blamed on the target's pool", () => {
