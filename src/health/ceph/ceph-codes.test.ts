@@ -97,3 +97,9 @@ test.each([
 ])('the sentence that is mailed for %s names the command that ends it', (code, details, command) => {
   expect(found(code, details)?.remark).toContain(command);
 });
+
+test('a first line names the pool that has reached its quota', async () => {
+  const checks = { POOL_FULL: ['1 pool(s) full', "pool 'vm' is full (running out of quota)"] };
+  const { answer } = await askCeph({ checks }, 'check_health', { check: 'E01' });
+  expect(answer['summary']).toMatch(/^Ceph pool vm has reached its quota/);
+});

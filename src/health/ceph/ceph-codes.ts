@@ -242,7 +242,9 @@ export function adviceOn(map: CephMap, check: CephCheck, lines = check.details):
   if (advice === DAMAGED) return damageAdvice(map, lines.length > 0 ? lines : damagedGroups(map));
   if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
   const isReached = lines.some((line) => line.includes("' is full"));
-  return isReached ? { ...QUOTA, happened: 'A Ceph pool has reached its quota' } : QUOTA;
+  return isReached
+    ? { ...QUOTA, happened: 'A Ceph pool has reached its quota', headline: '<label> has reached its quota' }
+    : QUOTA;
 }
 
 /** The details that name them, which the count of scrub errors lacks. */
