@@ -325,3 +325,14 @@ describe('after a report with a failing disk', () => {
     expect(reportOf({ ...data, checked }).saved?.findings).toMatchObject([{ device: 'pve1 X' }]);
   });
 });
+
+test('the page remembers which disks had a SMART status, and what was unread on a node that is now off', () => {
+  const unreadSince = [{ key: 'pve3:disks', node: 'pve3', since: first.saved.asOf }];
+  const unread = [{ finding: { on: 'pve3', fault: 'node' }, cover: 'explained', refusals: [] }];
+  const { saved } = reportOf(
+    { ...data, checked: { ...data.checked, unread } },
+    { ...first.saved, withSmart: ['pve3 A'], unreadSince },
+  );
+  expect(saved.withSmart).toEqual(expect.arrayContaining(['pve3 A', expect.stringMatching(/^pve1 /)]));
+  expect(saved.unreadSince).toContainEqual(unreadSince[0]);
+});

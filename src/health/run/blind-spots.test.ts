@@ -106,3 +106,11 @@ test("a disk's SMART status isn't back while the disks can't be listed", () => {
   const beside = (finding: object) => isStillUnread(old, { unread: [{ finding: { fault: 'disks', ...finding }, refusals: [] }] });
   expect([{ on: 'n1' }, { on: 'n2' }].map(beside)).toEqual([true, false]);
 });
+
+test('a privilege counts only if the token once had it', () => {
+  const needs = { privilege: 'Sys.Audit', path: '/' };
+  const options = { by: checkContext(NOW * 1000, {}), acceptances: [] };
+  const unread = spotsOf({ ...DISKS, needs }).flatMap((spot) => unreadDataOf(spot, options));
+  const timedAfter = (denied: object[]) => lastingGaps({ incomplete: [], denied }, { unread, asOf: NOW }).unreadSince.length;
+  expect([timedAfter([]), timedAfter([needs])]).toEqual([1, 0]);
+});

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { AGENT, openWithVm, type Scene, VMID } from '../../../test/support/locked-vm.ts';
+import { createCall } from '../api/call.ts';
+import { readAgentState } from './read-agent.ts';
 
 test.each<[Scene, boolean]>([
   [{ lock: 'backup', task: 'vzdump:' }, false],
@@ -8,6 +10,7 @@ test.each<[Scene, boolean]>([
   [{ task: `qmclone:${VMID}` }, false],
   [{ task: 'vzdump:' }, true],
   [{ lock: 'backup' }, true],
+  [{ lock: 'backup', task: 'vzdump:', node: 'pve2' }, true],
   [{ lock: 'backup', task: 'vzdump:999' }, true],
   [{ lock: 'snapshot', task: 'vzdump:' }, true],
   [{ lock: 'backup', task: `vncproxy:${VMID}` }, true],
@@ -26,4 +29,15 @@ test.each([
   lab.change = (job, data) => (job.path === '/cluster/tasks' ? new Error('broken') : change(job, data));
   await lab.run(lab.start().call('get_guest_network', { vmid: VMID }));
   expect(lab.count(AGENT) > 0).toBe(isAsked);
+});
+
+test('a backup that begins during a call is noticed', async () => {
+  const scene: Scene = { task: 'vzdump:' };
+  const { lab } = await openWithVm(scene);
+  const call = createCall(lab.start().session);
+  const ask = () => lab.run(readAgentState(call, lab.demo.world.guests.get(VMID)));
+  expect(await ask()).toBe('answers');
+  scene.lock = 'backup';
+  await lab.run(lab.pass(3));
+  expect(await ask()).toBe('spared');
 });

@@ -39,6 +39,12 @@ test.each([
   ['a reboot two days ago', 2 * DAY, reboot(2 * DAY), undefined],
   ["last week's reboot, before today's", HOUR, [task('stopall', HOUR + 60), ...reboot(7 * DAY)], undefined],
   ['its own shutdown before a reboot', HOUR, [task('stopall', HOUR + 60), task('qmshutdown', 2 * HOUR, '100')], undefined],
+  [
+    'its own shutdown after a reboot',
+    HOUR,
+    [task('qmshutdown', 600, '100'), task('qmstart', 900, '100'), ...reboot(HOUR)],
+    undefined,
+  ],
 ])('a guest that is off after %s', async (_, uptime, tasks, severity) => {
   expect(await severityAfter(uptime, tasks)).toBe(severity);
 });
