@@ -61,6 +61,7 @@ export const backupChecks: readonly ServerCheck[] = [
     isTransient: true,
     stake: 'copy',
     what: 'Last backup did not finish',
+    headline: 'The last backup of <label> did not finish',
     why: "an unfinished snapshot is listed like any other, but can't be restored",
     remark: 'read why it was interrupted, then run the backup again',
     next: see('list_backup_server_tasks', 'type=backup state=failed'),

@@ -41,7 +41,10 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   const age = best.time === undefined ? 'of unknown age' : `${formatDuration(Math.max(0, now - best.time))} old`;
   if (best.source === 'log') return `the last logged backup is ${age}, on ${best.storage}`;
   const verification = verificationOf(best);
+  const place = `the best copy is ${age}, on ${best.storage}`;
+  // Only a backup server verifies.
+  if (verification === 'no' && best.verification === undefined) return place;
   const isPassed = verification === 'unseen' && best.verification === 'ok';
   const verified = isPassed ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];
-  return `the best copy is ${age}, on ${best.storage}, ${verified}`;
+  return `${place}, ${verified}`;
 }

@@ -43,7 +43,7 @@ export function snapshotLines({ verdicts, matches, partOf }: FoundBackups, wante
   const verdict = sentences([problem, isOneGuest(wanted) && usableText(verdicts, now)]);
   const states = [...byState].map(([name, { length }]) => `${length} ${name}`);
   return {
-    verdict: `${part}${verdict || `No damaged or overdue backups were found${where}`}`,
+    verdict: `${part}${verdict || `No backups are overdue or known to be damaged${where}`}`,
     subline: `${found}: ${states.join(', ')}.`,
   };
 }

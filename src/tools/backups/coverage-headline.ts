@@ -39,7 +39,8 @@ function verdictText(c: GuestCoverage, concerns: string): string {
   const guest = labelInSentence(c.guest);
   const because = (reason: string | undefined): string => (reason ? `: ${reason}` : '');
   const [issue] = issuesOf(c);
-  if (c.state === 'template') return `${guest} is a template, and ${c.best ? 'has a backup' : 'no backup of it was found'}`;
+  if (c.state === 'template' && c.restorable === 'unseen') return `Can't tell whether template ${guest} has a backup`;
+  if (c.state === 'template') return c.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
   if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(issue ?? concerns)}`;
   if (c.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
   if (c.restorable === 'old') return `Guest ${guest} has only an old backup${because(concerns || issue)}`;
@@ -73,15 +74,18 @@ export function coverageNews(covered: readonly GuestCoverage[], noun: string, as
   const those = (test: (c: GuestCoverage) => boolean) => covered.filter(test).map(({ guest }) => guest);
   const matching = those(({ state }) => state === asked);
   if (asked === 'template') {
-    const unsaved = those(({ state, best }) => state === asked && best === undefined);
+    const unsaved = those(({ state, restorable }) => state === asked && restorable === 'none');
+    const unseen = those(({ state, restorable }) => state === asked && restorable === 'unseen');
     return [
       `Found ${counted(matching.length, 'template')}`,
       unsaved.length > 0 && `No backup was found of ${vmidsText(unsaved)}`,
+      unseen.length > 0 && `Can't tell whether there is a backup of ${vmidsText(unseen)}`,
     ];
   }
   if (judged.length === 0) return [`There are no ${noun}s to check`];
   const rows = judged.map(({ guest, state, restorable, source }) => ({ vmid: guest.vmid, state, today: restorable, source }));
   const freshness = freshnessText(rows, noun);
+  if (asked === 'covered' && matching.length > 1) return [coveredText(judged, noun)];
   if (asked !== undefined)
     return [guestsHave(matching, STATE_WORDS[asked]) || `Found no guest with ${STATE_WORDS[asked]}`, freshness];
   const failed = those(({ copies }) => failedNewest(copies) !== undefined);
@@ -97,4 +101,12 @@ export function coverageNews(covered: readonly GuestCoverage[], noun: string, as
     jobless.length > 0 && `${counted(jobless.length, 'guest is', 'guests are')} in no backup job`,
     single.length > 0 && `${counted(single.length, 'guest has', 'guests have')} no second copy`,
   ];
+}
+
+function coveredText(judged: readonly GuestCoverage[], noun: string): string {
+  const covered = judged.filter(({ state }) => state === 'covered');
+  const evidence = covered.some(({ source }) => source === 'task-logs') ? ', going by the task logs' : '';
+  const have = `${counted(judged.length, noun)} have ${STATE_WORDS.covered}${evidence}`;
+  if (covered.length === judged.length) return `All ${have}`;
+  return `${covered.length} of ${have}: ${vmidsText(covered.map(({ guest }) => guest))}`;
 }
