@@ -19,19 +19,25 @@ const SOON_SECONDS = 90 * DAY;
 const MAX_NAMED = 3;
 
 const TRENDS: Readonly<Record<Forecast['trend'], string>> = {
-  growing: 'and growing',
-  flat: 'and not growing',
-  shrinking: 'and shrinking',
-  noisy: 'and varies too much for a forecast',
-  'short-history': 'with too short a history for a forecast',
+  growing: ', and growing',
+  flat: ', and not growing',
+  shrinking: ', and shrinking',
+  noisy: ', and varies too much for a forecast',
+  'short-history': '',
 };
 
 function outlookText(forecast: Forecast | undefined): string {
-  if (forecast === undefined) return "and its history wasn't read";
+  if (forecast === undefined) return ", and its history wasn't read";
   const { fullIn, confidence, trend } = forecast;
   if (fullIn === undefined) return TRENDS[trend];
-  if (fullIn === 0) return 'and has no room left';
-  return `and will be full in ${formatForecast(fullIn)}${fullIn > FORECAST_REACH ? '' : ` (${confidence} confidence)`}`;
+  if (fullIn === 0) return ', and has no room left';
+  if (fullIn > FORECAST_REACH) return ', with room for over a year at this rate';
+  return `, and will be full in ${formatForecast(fullIn)} (${confidence} confidence)`;
+}
+
+export function shortHistoryText(forecasts: readonly StorageForecast[]): Sentence {
+  const young = forecasts.filter(({ forecast }) => forecast?.trend === 'short-history').map(({ storage }) => storage.storage);
+  return young.length > 0 && `The history of ${inSentence(unique(young), 'and', MAX_NAMED)} is too short for a forecast`;
 }
 
 function placeName(s: Storage): string {
@@ -46,12 +52,16 @@ export function capacityNews(
   visible: string,
 ): readonly Sentence[] {
   const urgent = urgentAmong(forecasts).map((one) => storageSentence(one));
-  const loss = nodeLossSentences(nodes, onNode, visible);
-  const isFragile = nodes.some(({ quorum, ceph }) => quorum === 'lost' || ceph?.isCertain === true);
-  if (urgent.length > 0) return isFragile ? [...loss, ...urgent] : [...urgent, ...loss];
+  const loss = nodeLossSentences(nodes, onNode, visible).filter(Boolean);
+  const isFragile = nodes.some(stopsAll) || nodes.every(({ status }) => status !== 'online');
+  if (urgent.length > 0) return isFragile ? [...loss.slice(0, 1), ...urgent, ...loss.slice(1)] : [...urgent, ...loss];
   const [fullest] = fullestFirst(forecasts.filter(({ storage }) => storage.total !== undefined));
   const ofFullest = fullest && storageSentence(fullest, `The fullest storage, ${placeName(fullest.storage)},`);
   return nodes.length === 1 && onNode === undefined ? [ofFullest, ...loss] : [...loss, ofFullest];
+}
+
+function stopsAll({ quorum, ceph }: NodeOutlook): boolean {
+  return quorum === 'lost' || ceph?.isCertain === true;
 }
 
 /** For one storage, which many nodes can have. */
@@ -77,8 +87,8 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
     of('unknown').length > 0 && `Can't tell whether the other nodes have enough memory if ${onNode ?? 'a node'} fails`,
     of('no-other-node').length > 0 && 'There is no other node to take over',
   ];
-  // Free memory is irrelevant if quorum is lost.
-  const fits = !ofMemory.some(Boolean) && fatal.length < online.length;
+  // Free memory is irrelevant if no guest can run.
+  const fits = !ofMemory.some(Boolean) && !online.some(stopsAll);
   return [
     ifFails(fatal, 'quorum is lost and no guest can start'),
     ifFails(
@@ -92,12 +102,13 @@ function nodeLossSentences(nodes: readonly NodeOutlook[], onNode: string | undef
   ];
 }
 
-/** The storage that will be full first, if that is soon, or else one that is nearly full. */
+/** The fullest storage if it is nearly full, and the one that will be full first if that is soon. */
 function urgentAmong(forecasts: readonly StorageForecast[]): readonly StorageForecast[] {
+  const full = fullestFirst(forecasts.filter((one) => usedShare(one) >= NEARLY_FULL)).slice(0, 1);
   const next = soonest(forecasts);
-  if (next?.forecast?.fullIn !== undefined && next.forecast.confidence !== 'low' && next.forecast.fullIn <= SOON_SECONDS)
-    return [next];
-  return fullestFirst(forecasts.filter((one) => usedShare(one) >= NEARLY_FULL)).slice(0, 1);
+  if (next?.forecast?.fullIn === undefined || next.forecast.confidence === 'low' || next.forecast.fullIn > SOON_SECONDS)
+    return full;
+  return unique(next.forecast.fullIn <= 7 * DAY ? [next, ...full] : [...full, next]);
 }
 
 function usedShare({ storage }: StorageForecast): number {
@@ -134,9 +145,7 @@ function storageSentence({ storage, forecast }: StorageForecast, subject = `Stor
   if (storage.total === undefined)
     return `${subject} ${storage.state === 'unknown' ? "can't be read right now" : `is ${storage.state}`}`;
   const used = shareOf(storage.used, storage.total);
-  return used === undefined
-    ? `${subject} reports no usage`
-    : `${subject} is ${wholePercent(used)} used, ${outlookText(forecast)}`;
+  return used === undefined ? `${subject} reports no usage` : `${subject} is ${wholePercent(used)} used${outlookText(forecast)}`;
 }
 
 export function overviewNotes(

@@ -23,7 +23,15 @@ import { noSuch } from '../../toolkit/no-such.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, storage } from '../common/params.ts';
 import { twoLines } from '../common/two-lines.ts';
-import { capacityNews, overviewNotes, stoppedClauses, stoppedNotes, storageNews, tightPools } from './capacity-text.ts';
+import {
+  capacityNews,
+  overviewNotes,
+  shortHistoryText,
+  stoppedClauses,
+  stoppedNotes,
+  storageNews,
+  tightPools,
+} from './capacity-text.ts';
 import { newGuestAnswer, newGuestOutput, parseWish } from './new-guest-answer.ts';
 import { rightSizing, sizingColumns } from './right-sizing-answer.ts';
 
@@ -178,6 +186,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
       totals?.mem_allocated !== undefined &&
         `Memory is ${wholePercent(totals.mem)} used, and ${wholePercent(totals.mem_allocated)} is assigned to ${visiblePrefix(guests)}guests`,
       online < outlooks.length && `${online} of ${counted(outlooks.length, 'node')} online`,
+      shortHistoryText(forecasts),
     ),
     sections: {
       cluster: about && onNode === undefined ? totals : undefined,
