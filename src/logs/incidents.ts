@@ -42,8 +42,10 @@ const SLOWLY = 15 * MINUTE;
 const LINKS_TRIED = 10;
 /** These speak for many devices and services. */
 const SPEAKS_FOR_MANY = ['kernel', 'systemd'];
-/** A daemon waited in vain, or it crashed. The reason is in another line. */
-const CEPH_EFFECT = /heartbeat_check: no reply|\bslow (?:ops|requests?)\b|\*\*\* Caught signal/;
+/** A Ceph daemon's last words. */
+export const CEPH_CRASH = /\*\*\* Caught signal/;
+/** A daemon waited in vain. The reason is in another line. */
+const CEPH_EFFECT = /heartbeat_check: no reply|\bslow (?:ops|requests?)\b/;
 
 /** @param symptoms of one node, between two of its boots */
 export function groupIntoIncidents<T extends Symptom>(symptoms: readonly T[]): readonly Symptoms<T>[] {
@@ -131,7 +133,7 @@ function isGuestFault(lines: LineGroup | undefined): boolean {
 function isEffect(lines: LineGroup): boolean {
   const { family, vmids, example = '' } = lines;
   if (family === 'systemd') return vmids.length > 0 || /^ceph-\w+@/.test(example);
-  if (lines.program.startsWith('ceph-')) return CEPH_EFFECT.test(example);
+  if (lines.program.startsWith('ceph-')) return CEPH_EFFECT.test(example) || CEPH_CRASH.test(example);
   return isHaReport(lines) || (family === 'proxmox' && /\btime(?:d )?out\b/.test(example));
 }
 

@@ -30,10 +30,9 @@ export function haOutlookOf(review: HaReview): HaOutlook {
   const byOutcome = groupBy(recoveries.map(ownRecovery), outcomeOf);
   const strays = straysOf(review).map(({ guest }) => guest.vmid);
   const clauses = [
-    ...(model.ha?.status.armed?.startsWith('disarm') === true ? ['HA is DISARMED and recovers nothing'] : []),
     ...ifFails(
       losses.filter(({ quorum }) => quorum === 'lost'),
-      'QUORUM IS LOST and HA recovers nothing',
+      'quorum is lost and HA recovers nothing',
     ),
     ...ifFails(
       losses.filter(({ ceph }) => ceph?.isCertain === true),

@@ -1,6 +1,6 @@
 /** A fencing as one event, put together from the journals of HA's master and the fenced node, or else from the tasks. */
 
-import { inSentence, shortList } from '../../answer/units.ts';
+import { shortList } from '../../answer/units.ts';
 import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -24,13 +24,6 @@ export const FENCING_SPAN = 10 * MINUTE;
 /** HA takes a node for fenced about two minutes after its loss. */
 const LEAD_UP = 4 * MINUTE;
 const MAX_GUESTS = 8;
-
-const STEP_TEXTS: Readonly<Record<IsolationStep, string>> = {
-  links: 'it lost corosync links',
-  quorum: 'it lost quorum',
-  watchdog: 'its watchdog expired',
-  shutdown: 'it had been shut down cleanly',
-};
 
 /**
  * Oldest first.
@@ -83,7 +76,13 @@ export function fencingText({ node, isLogged, steps }: Fencing, when: string): s
   const fenced = isLogged ? `node ${node} was fenced ${when}` : `node ${node} was probably fenced ${when}, going by the tasks`;
   if (steps === undefined) return `${fenced} (its journal of that time wasn't read)`;
   if (steps.length === 0) return `${fenced}, and had logged no loss of links or quorum`;
-  return `${fenced}, after ${inSentence(steps.map((step) => STEP_TEXTS[step]))}`;
+  const lost = [steps.includes('links') && 'corosync links', steps.includes('quorum') && 'quorum'].filter(Boolean);
+  const before = [
+    lost.length > 0 && `it lost ${lost.join(' and ')}`,
+    steps.includes('watchdog') && 'its watchdog expired',
+    steps.includes('shutdown') && 'it had been shut down cleanly',
+  ];
+  return `${fenced}, after ${before.filter(Boolean).join(', and ')}`;
 }
 
 /** Like {@link fencingText}, and where each guest went. */

@@ -172,7 +172,12 @@ function isBlank({ stop, lines }: JournalReach): boolean {
 function cutText(node: string, reach: JournalReach): string {
   if (isBlank(reach)) return `the journal of ${node} gave no lines: it begins later, or its reader failed`;
   const { stop, reached } = reach;
-  return `the journal of ${node} ${stop === 'journal-start' ? 'has no lines before' : 'was read back to'} ${isoTime(reached)}`;
+  return stop === 'journal-start' ? lateStartText(node, reached) : `the journal of ${node} was read back to ${isoTime(reached)}`;
+}
+
+/** The gap of a journal that was read whole, but begins within the period. */
+export function lateStartText(node: string, start: number): string {
+  return `the journal of ${node} has no lines before ${isoTime(start)}`;
 }
 
 function skippedText(node: string, { from, to, lines, priority, hasKernel }: Skipped, period: Period): string {

@@ -1,7 +1,7 @@
 import { sentences } from '../../answer/summary.ts';
 import { inSentence } from '../../answer/units.ts';
 
-const LINE_CHARS = 140;
+export const LINE_CHARS = 140;
 
 /** A sentence without its full stop, or nothing to say. The caller capitalises it, because a name must keep its spelling. */
 export type Sentence = string | false | undefined;

@@ -1,4 +1,5 @@
 import { bool, duration, int, list, long, prose, record, table, text } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted, formatDuration, inSentence, shortList } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED } from '../../api/reading.ts';
@@ -39,6 +40,9 @@ const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ign
 
 /** Of the fencings before the last. */
 const MAX_EARLIER = 3;
+
+/** Of what is wrong, the first two lines take so many sentences. A note has the rest. */
+const MAX_LEADING = 4;
 
 export const getHaStatus = defineTool({
   name: 'get_ha_status',
@@ -144,7 +148,7 @@ export const getHaStatus = defineTool({
       ...unmovedClauses(unmoved),
       ...(outlook?.clauses ?? []),
       ...(restless.length === 0 ? [] : [`the last day saw repeated migrations of ${sids(restless)}`]),
-    ];
+    ].map(capitalise);
     const offline =
       inventory.data === undefined ? NO_GAPS : offlineGaps(inventory.data, new Set(resources.map((r) => r.node ?? '')));
     const steps = [
@@ -160,7 +164,7 @@ export const getHaStatus = defineTool({
       .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
     const toFencing = newest.length === 0 ? [] : [see('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
     return {
-      ...linesOf(status, resources, clauses.map(capitalise), outlook !== undefined && unseen.length === 0),
+      ...linesOf(status, resources, clauses.slice(0, MAX_LEADING), outlook !== undefined && unseen.length === 0),
       sections: {
         ha: {
           quorum: quorumText(status),
@@ -194,6 +198,7 @@ export const getHaStatus = defineTool({
       },
       gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, fencings, offline),
       notes: [
+        ...(clauses.length > MAX_LEADING ? [sentences(clauses.slice(MAX_LEADING))] : []),
         ...earlier.slice(0, MAX_EARLIER).map((clauses) => `Earlier, ${clauses.join('; ')}.`),
         ...(unseen.length === 0 ? [] : [`The token can't see these guests, so their names are missing: ${sids(unseen)}.`]),
         ...(returning.length === 0
@@ -353,6 +358,11 @@ function placementText(placement: HaOverview['placement'], rules: readonly HaRul
   return placement === 'rules' ? 'rules' : undefined;
 }
 
+const STATE_CLAUSES: ReadonlyMap<string, (sids: string) => string> = new Map([
+  ['error', (sids) => `HA has given up on ${sids} (error state)`],
+  ['freeze', (sids) => `HA has frozen ${sids}`],
+]);
+
 /** What is wrong now, worst first. */
 function faultClauses(
   status: HaStatus | undefined,
@@ -360,20 +370,22 @@ function faultClauses(
   managers: readonly ReturnType<typeof managerRow>[],
   rules: readonly HaRule[] = [],
 ): readonly string[] {
-  const quorum = status?.quorate === false ? ['the cluster has NO QUORUM'] : [];
+  const quorum = status?.quorate === false ? ['the cluster has no quorum'] : [];
   if (!resources.some(({ state }) => isManaged(state))) return quorum;
   const silent = managers.flatMap(({ role, node, problem }) =>
     problem === undefined ? [] : `the ${role === 'lrm' ? 'LRM' : role} on ${node}`,
   );
   const faulty = resources.filter(({ problem }) => problem !== undefined);
-  const byProblem = groupBy(faulty, ({ state, problem }) => (state === 'started' ? problem : `state ${state}`));
-  const named = [...byProblem].map(([problem, same]) => `${sids(same)} (${problem})`);
+  const byState = groupBy(faulty, ({ state = '', problem }) => (STATE_CLAUSES.has(state) ? state : problem));
   const broken = rules.filter((rule) => ruleStatus(rule) === 'ignored').length;
   return [
     ...quorum,
+    ...(status?.armed?.startsWith('disarm') === true ? ['HA is disarmed and recovers nothing'] : []),
     ...(status === undefined || managers.some(({ role }) => role === 'master') ? [] : ['HA has no master']),
     ...(silent.length === 0 ? [] : [`there is no heartbeat from ${inSentence(silent, 'or')}`]),
-    ...(faulty.length === 0 ? [] : [`HA has a problem with ${inSentence(named)}`]),
+    ...[...byState].map(
+      ([key = '', same]) => STATE_CLAUSES.get(key)?.(sids(same)) ?? `HA has a problem with ${sids(same)}: ${key}`,
+    ),
     ...(broken === 0 ? [] : [`HA ignores ${counted(broken, 'rule')} because of errors`]),
   ];
 }

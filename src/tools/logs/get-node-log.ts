@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { prose } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
+import { familyOf } from '../../logs/quoted-programs.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
@@ -24,6 +26,7 @@ import { joinWords, onlyWith, see, type Words } from '../../util/words/phrase.ts
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
+import { gradeOf } from '../timeline/found-events.ts';
 
 const SOURCES = ['journal', 'syslog', 'cluster', 'firewall', 'ceph'] as const;
 type Source = (typeof SOURCES)[number];
@@ -122,7 +125,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
   );
   const nextSearch = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
   return {
-    headline: `${title}: ${countsText(counts, grep)}.`,
+    headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && troubleText(shown)]),
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
     gaps,
     asked: gaps,
@@ -133,6 +136,12 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
     ],
     next: [next ?? nextSearch].filter((step) => step !== undefined),
   };
+}
+
+function troubleText(shown: readonly JournalEntry[]): string {
+  const { length } = shown.filter((entry) => gradeOf({ ...entry, family: familyOf(entry), text: entry.message.text }) !== 'info');
+  if (length > 1) return `${length} of those shown look like errors or warnings`;
+  return `${length === 0 ? 'None' : 'One'} of those shown looks like an error or a warning`;
 }
 
 /** `until` can only part whole seconds. The following line's second is read again, unless that would give the same answer. */

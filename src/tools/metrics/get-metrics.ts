@@ -123,18 +123,16 @@ export const getMetrics = defineTool({
     const figures = figuresOf(digests, ({ warns }) => (warns === undefined ? undefined : thresholdOf(thresholds, warns) / 100));
     const points = pointRows(grid, wanted);
     const ofBalloon = balloon && `Memory is shown against its configured size, but now ${balloon}`;
-    const news = [
-      ...leads.flatMap(leadClauses).map(capitalise),
-      resized && capitalise(sizeChangeText(resized)),
-      ofBalloon,
-      gapsText(gaps),
-    ];
+    const news = [...leads.flatMap(leadClauses).map(capitalise), resized && capitalise(sizeChangeText(resized)), ofBalloon];
     const scope = `${words} ${periodText(asked, measured)}`;
     const calm = !news.some(Boolean) && 'No peak or change stands out';
     return {
       ...(digests.length === 0
         ? twoLines([`Nothing was recorded for ${scope}`, ofBalloon])
-        : twoLines([...news, calm, ...digests.map(levelText)], `Metrics for ${scope}: ${samplesText(grid, gaps)}`)),
+        : twoLines(
+            [...news, gapsText(gaps), calm, ...digests.map(levelText)],
+            `Metrics for ${scope}: ${samplesText(grid, gaps)}`,
+          )),
       output: args.points === true ? outputWithSpikes(grid, digests) : undefined,
       sections: {
         observations: observationRows(circumstances.data),

@@ -3,7 +3,7 @@
 import { shortenedTo } from '../../answer/render.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { REPORT_SECONDS } from '../../logs/fold-lines.ts';
-import { inTurns } from '../../logs/incidents.ts';
+import { AT_ONCE, inTurns } from '../../logs/incidents.ts';
 import { foldNodes } from '../../models/incidents/echoes.ts';
 import { type Incident, incidentByEvent } from '../../models/incidents/incidents.ts';
 import { isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -22,6 +22,8 @@ const FEWEST_ROWS = 5;
 /** However many incidents are worse, so many of the latest get their row, and so many boots. */
 const ALWAYS = 5;
 const MAX_NAMES = 6;
+/** Ceph's monitors and the scheduler sum up what they have logged before. */
+const SUMS_UP = /\b(?:Health detail:|overall) HEALTH_|\bjob (?:finished with )?errors$/;
 
 interface Brief extends Pick<Timeline, 'inText' | 'notes'> {
   readonly shown: readonly TimelineEvent[];
@@ -56,7 +58,7 @@ export function briefOf(
   }
 
   const usual = rowsWithin(CHARS.usual, order.length, FEWEST_ROWS);
-  const needed = Math.min(new Set([...incidents.map(firstEventOf), ...incidents.flatMap(otherErrorsOf)]).size, order.length);
+  const needed = Math.min(new Set([...incidents.map(firstEventOf), ...otherErrorsOf(incidents)]).size, order.length);
   return withRows(usual >= needed ? usual : rowsWithin(CHARS.most, needed, usual));
 }
 
@@ -69,19 +71,27 @@ function otherEventsOf(incident: Incident): readonly TimelineEvent[] {
 }
 
 /** An error may share only its time with the lead, so it needs a row of its own. The loss of a node explains those around it. */
-function otherErrorsOf({ lead, boot, events }: Incident): readonly TimelineEvent[] {
-  if (boot !== undefined || lead.fencing !== undefined) return [];
-  const rows = [lead];
-  for (const event of events) if (event.grade === 'error' && !rows.some((row) => standsFor(row, event))) rows.push(event);
-  return rows.slice(1);
+function otherErrorsOf(incidents: readonly Incident[]): readonly TimelineEvent[] {
+  const rows = incidents.map(({ lead }) => lead);
+  const unexplained = incidents.filter(({ lead, boot }) => boot === undefined && lead.fencing === undefined);
+  const errors = unexplained.map(({ events }) =>
+    events.filter(({ grade }) => grade === 'error').map((event) => ({ event, events })),
+  );
+  for (const { event, events } of inTurns(errors)) {
+    if (rows.length >= MAX_ROWS) break;
+    const near = rows.filter((row) => Math.abs(row.time - event.time) <= AT_ONCE || events.includes(row));
+    if (!near.some((row) => standsFor(row, event))) rows.push(event);
+  }
+  return rows.slice(incidents.length);
 }
 
 function standsFor(row: TimelineEvent, event: TimelineEvent): boolean {
   if (row.vmid !== undefined && row.vmid === event.vmid) return true;
   if (kindOf(row) !== kindOf(event)) return false;
   if (row.lines === undefined) return row.reason === event.reason;
-  const isOneReport = row.node === event.node && Math.abs(row.time - event.time) <= REPORT_SECONDS;
-  return isOneReport || row.lines.fault !== undefined || row.lines.example === event.lines?.example;
+  if (row.lines.example === event.lines?.example || SUMS_UP.test(event.lines?.example ?? '')) return true;
+  const isOneReport = Math.abs(row.time - event.time) <= REPORT_SECONDS;
+  return row.node === event.node && (isOneReport || row.lines.fault !== undefined);
 }
 
 function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly TimelineEvent[] {
@@ -101,7 +111,7 @@ function rowOrder(events: readonly TimelineEvent[], incidents: readonly Incident
   const updates = infos.filter(({ source }) => source === 'update');
   const order = new Set([
     ...firsts.map(firstEventOf),
-    ...inTurns(incidents.map(otherErrorsOf)),
+    ...otherErrorsOf(incidents),
     ...inTurns([...incidents.map(otherEventsOf), unusual.filter(isStriking), context, updates]),
     ...inTurns([unusual, others]).filter(({ isRoutine }) => !isRoutine),
     ...infos,

@@ -62,7 +62,7 @@ function wordsOf({ text }: FoundLine): string | undefined {
   return text && withoutStamps(text);
 }
 
-function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
+function faultOf({ family, text = '' }: Pick<FoundLine, 'family' | 'text'>): NamedFault | undefined {
   return family && faultIn(family, text);
 }
 
@@ -71,7 +71,7 @@ function keyOf({ boot, program, priority }: FoundLine, text: string | undefined)
 }
 
 /** As in the digest, but words don't make an error of a line that was logged as less than a warning: a boot has many such. */
-export function gradeOf(line: FoundLine): Grade {
+export function gradeOf(line: Pick<FoundLine, 'program' | 'priority' | 'family' | 'text'>): Grade {
   const { priority, family, text = '' } = line;
   const fault = faultOf(line);
   if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { shortList } from '../../answer/units.ts';
+import { without } from '../../answer/weigh-gaps.ts';
 import { ApiError } from '../../api/errors.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { isStanding } from '../../api/standing.ts';
@@ -15,6 +16,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { lateStartText } from '../../pve/logs/read-digest.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -104,9 +106,11 @@ export const getIncidentTimeline = defineTool({
       ...peakStep(data, query),
     ];
     const notes = notesOf(data, query);
+    const young = data.digests.filter((digest) => digest.isWhole && digest.from > from);
     const { title, ...lines } = timelineLines(all, query, {
       incidents,
-      gaps,
+      gaps: without(gaps, { ...NO_GAPS, why: young.map((digest) => lateStartText(digest.node, digest.from)) }),
+      journalStart: young.length === 0 ? undefined : Math.max(...young.map((digest) => digest.from)),
       hasJournal,
       lacksHistory,
       otherTrouble,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { digestOfRows, repeated } from '../../../test/support/digest.ts';
 import { summaryOf } from '../../answer/summary.ts';
 import { type Gaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
@@ -33,4 +34,13 @@ test('a fencing leads the text and the page', () => {
     title: 'Node n2 was fenced.',
     headline: 'Node n2 was fenced at 00:10Z, after it lost quorum.',
   });
+});
+
+test("lines that aren't quoted count as no errors only if their priority says so", () => {
+  function headlineOf(priority: number | undefined): string {
+    const [lines] = digestOfRows(repeated(200, 900, 1, () => 'shipper[9]: failed to send')).news;
+    const events: TimelineEvent[] = [{ ...ROUTINE, source: 'journal', grade: 'warning', lines: lines && { ...lines, priority } }];
+    return timelineLines(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true }).headline;
+  }
+  expect([6, 3, undefined].map((priority) => headlineOf(priority).startsWith('No errors'))).toEqual([true, false, false]);
 });

@@ -4,6 +4,7 @@ import { type Gaps, visiblePrefix } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { PRIORITIES } from '../../logs/journal-entry.ts';
 import { type Incident, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
 import { type Grade, isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
@@ -12,11 +13,13 @@ import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import type { Sentence } from '../common/two-lines.ts';
+import { LINE_CHARS, type Sentence } from '../common/two-lines.ts';
 import { type Repeats, timesText } from '../tasks/repeats.ts';
+import { crashIn } from './daemon-crash.ts';
 import { incidentTitle, OUTAGE_VERBS } from './incident-words.ts';
 
-const QUOTE_CHARS = 160;
+const QUOTE_CHARS = 110;
+const REASON_CHARS = 160;
 const MAX_GUESTS = 6;
 const BOOTED = {
   clean: 'had a clean shutdown, and booted',
@@ -34,7 +37,10 @@ export interface OtherTrouble {
 interface Context {
   /** Most telling first. */
   readonly incidents: readonly Incident[];
+  /** Without those that `journalStart` stands for. */
   readonly gaps: Gaps;
+  /** Set if a node's journal begins within the period: the latest such time. */
+  readonly journalStart?: number | undefined;
   /** False if no node's journal was read. */
   readonly hasJournal: boolean;
   /** True if no history that was read holds a measurement. */
@@ -54,58 +60,80 @@ type At = (time: number) => string;
  * @param events in time order
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
-  const { incidents, otherTrouble, ofEnds = [] } = context;
+  const { incidents, otherTrouble, journalStart, ofEnds = [] } = context;
   const at: At = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
   const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
   const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(incidents);
   const besides = [...outageSentences(events, worst?.lead), bootSentence(events, worst, at), restartSentence(context)];
   const counts = countsText(events, period, context);
-  if (worst !== undefined)
+  const since = journalStart === undefined ? '' : ` since ${at(journalStart)}, when the journal begins`;
+  const ofStart = journalStart !== undefined && `The journal begins at ${at(journalStart)}`;
+  if (worst !== undefined) {
+    const [story, reason] = storyOf(worst, at);
+    const isMild = otherTrouble === undefined && events.every(showsNoHarm);
     return {
       title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
-      headline: sentences([...storyOf(worst, at), unreadSentence(context)]),
-      subline: sentences([...ofEnds, ...besides, counts]),
+      headline: sentences([isMild && `No errors found${since}`, story, unreadSentence(context)]),
+      subline: sentences([reason, ...ofEnds, ...besides, counts, !isMild && ofStart]),
     };
+  }
   const [first, ...others] = [unusualSentence(events, at), ...besides].filter(Boolean);
   const nothing = first === undefined ? 'Nothing' : 'Nothing else';
   const verdict =
     otherTrouble === undefined
-      ? [quietSentence(nothing, context)]
+      ? [quietSentence(nothing, since, context)]
       : [`${nothing} stands out about this guest, but ${otherTroubleText(otherTrouble)}`, unreadSentence(context)];
   const headline = sentences([first, ...verdict]);
   const quote = otherTrouble && `Above all, ${shortenError(groupText(otherTrouble.lines[0]), QUOTE_CHARS)}`;
-  return { title: headline, headline, subline: sentences([quote, ...others, counts]) };
+  return { title: headline, headline, subline: sentences([quote, ...others, counts, otherTrouble && ofStart]) };
 }
 
-function storyOf(incident: Incident, at: At): readonly Sentence[] {
+/** Of such warnings, nothing is known but that a node booted, or that a program logged more than usual. */
+function showsNoHarm({ grade, lines, after }: TimelineEvent): boolean {
+  if (grade !== 'warning') return grade === 'info';
+  if (lines === undefined) return after !== undefined;
+  return lines.example === undefined && (lines.priority ?? 0) > PRIORITIES.indexOf('err');
+}
+
+/** What happened, and for the second line, a reason that is too long for the first. */
+function storyOf(incident: Incident, at: At): readonly [story: string, reason?: string] {
   const { boot, events } = incident;
   const fencing = events.find((event) => event.fencing !== undefined)?.fencing;
-  if (fencing !== undefined) return fencingStory(fencing, `at ${at(fencing.time)}`).map(capitalise);
-  const lead = leadOf([incident]) ?? incident.lead;
+  if (fencing !== undefined) return [sentences(fencingStory(fencing, `at ${at(fencing.time)}`).map(capitalise))];
+  const lead = tellerOf(incident);
   const { time, lines, reason, what, outage } = lead;
-  if (boot?.after !== undefined)
+  const quote = lines?.example && `"${shortenError(lines.example, QUOTE_CHARS)}"`;
+  if (boot?.after !== undefined) {
+    const ofQuiet = boot.wasQuiet && 'It logged nothing unusual just before it went down';
     return [
-      `Node ${boot.node} ${BOOTED[boot.after]} at ${at(boot.time)}`,
-      lines && `It had logged ${quoteOf(lines)}`,
-      boot.wasQuiet && 'It logged nothing unusual just before it went down',
+      sentences([`Node ${boot.node} ${BOOTED[boot.after]} at ${at(boot.time)}`, quote && `It had logged ${quote}`, ofQuiet]),
     ];
+  }
   const title = incidentTitle({ ...incident, lead });
-  if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${at(time)}: ${quoteOf(lines)}`];
-  if (reason === undefined) return [`At ${at(time)}, ${shortenError(what, QUOTE_CHARS)}`];
+  const crash = crashIn(incident);
+  // What a daemon logs when it starts again is not why it crashed.
+  if (crash !== undefined && crash.time <= time) return [`${crash.title} at ${at(crash.time)}`];
+  if (lines !== undefined) return [`${title}${lines.isOld ? ' again' : ''} at ${at(time)}${quote ? `: ${quote}` : ''}`];
+  if (reason === undefined) return [`At ${at(time)}, ${shortenError(what, REASON_CHARS)}`];
   // The reason for a hang says since when, if that is known.
-  return [`${title}${outage === 'hung' ? '' : ` at ${at(time)}`}: ${shortenError(reason, QUOTE_CHARS)}`];
+  const story = outage === 'hung' ? title : `${title} at ${at(time)}`;
+  const whole = `${story}: ${reason}`;
+  return whole.length <= LINE_CHARS ? [whole] : [story, `Reason: ${shortenError(reason, REASON_CHARS)}`];
 }
 
-/** Its row says how often it came, and with what. */
-function quoteOf(lines: LineGroup): string {
-  return lines.example === undefined ? groupText(lines) : `"${shortenError(lines.example, QUOTE_CHARS)}"`;
+/** A job's own record says what failed and why, better than the scheduler's line about it. */
+function tellerOf(incident: Incident): TimelineEvent {
+  const lead = leadOf([incident]) ?? incident.lead;
+  if (lead.lines?.program !== 'pvescheduler' || lead.vmid === undefined) return lead;
+  return incident.events.find(({ vmid, reason }) => vmid === lead.vmid && reason !== undefined) ?? lead;
 }
 
 /** Only a period that was read in full gets an all-clear. */
-function quietSentence(nothing: string, { gaps, hasJournal, lacksHistory }: Context): string {
+function quietSentence(nothing: string, since: string, { gaps, hasJournal, lacksHistory }: Context): string {
   if (!hasJournal) return `Can't tell what happened without the journal, which wasn't read. ${nothing} stands out in the rest`;
   if (gaps.coverage !== 'complete' || gaps.problems.length > 0)
     return `${nothing} stands out, but the period was not read in full`;
+  if (since !== '') return `${nothing} stands out${since}`;
   if (lacksHistory) return `${nothing} stands out in the journal or the tasks, but the history is empty`;
   return `${nothing} stands out in the journal, the tasks or the history`;
 }
@@ -135,12 +163,15 @@ function unusualSentence(events: readonly TimelineEvent[], at: At): Sentence {
 }
 
 function outageSentences(events: readonly TimelineEvent[], lead: TimelineEvent | undefined): readonly Sentence[] {
-  return (['hung', 'down'] as const).map((outage) => {
+  const ofGuests = (['hung', 'down'] as const).map((outage) => {
     const same = events.filter((event) => event.outage === outage && event !== lead);
     const vmids = unique(same.flatMap(({ vmid }) => vmid ?? []));
     const guests = `${vmids.length === 1 ? 'Guest' : 'Guests'} ${inSentence(vmids, 'and', MAX_GUESTS)}`;
     return vmids.length > 0 && `${guests} ${OUTAGE_VERBS[outage]}${outage === 'down' ? ' without a task' : ''}`;
   });
+  // A fencing explains a silent manager.
+  const silent = events.some(({ fencing }) => fencing !== undefined) ? undefined : events.find(({ source }) => source === 'ha');
+  return [...ofGuests, silent !== undefined && silent !== lead && capitalise(silent.what)];
 }
 
 function restartSentence({ restarts = [] }: Context): Sentence {
@@ -156,6 +187,7 @@ function bootSentence(events: readonly TimelineEvent[], worst: Incident | undefi
   if (isTold) return boots.length > 1 && `${boots.length} boots in all`;
   const boot = boots.findLast(({ after }) => after === 'abrupt') ?? boots.at(-1);
   if (boot?.after === undefined) return undefined;
+  if (boot === worst?.boot) return `Node ${boot.node} booted at ${at(boot.time)}`;
   const cause = boot.name === undefined ? '' : `, which followed ${boot.name}`;
   return `Node ${boot.node} ${BOOTED[boot.after]} at ${at(boot.time)}${cause}${boots.length === 1 ? '' : ` (${boots.length} boots in all)`}`;
 }
