@@ -41,7 +41,7 @@ const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ign
 /** Of the fencings before the last. */
 const MAX_EARLIER = 3;
 
-/** Of what is wrong, the first two lines take so many sentences. A note has the rest. */
+/** After so many sentences about what is wrong now, what a failover would meet goes into a note. */
 const MAX_LEADING = 4;
 
 export const getHaStatus = defineTool({
@@ -146,9 +146,10 @@ export const getHaStatus = defineTool({
       ...reasonClause(reasons, ailing, call.now()),
       ...maintenanceClause(review?.data.model.ha?.resting, resources),
       ...unmovedClauses(unmoved),
-      ...(outlook?.clauses ?? []),
       ...(restless.length === 0 ? [] : [`the last day saw repeated migrations of ${sids(restless)}`]),
     ].map(capitalise);
+    const risks = outlook?.clauses.map(capitalise) ?? [];
+    const isCrowded = clauses.length >= MAX_LEADING;
     const offline =
       inventory.data === undefined ? NO_GAPS : offlineGaps(inventory.data, new Set(resources.map((r) => r.node ?? '')));
     const steps = [
@@ -164,7 +165,7 @@ export const getHaStatus = defineTool({
       .map(({ guest }) => see('get_guest', `vmid=${guest.vmid} sections=migration shows what can keep it from moving.`));
     const toFencing = newest.length === 0 ? [] : [see('get_incident_timeline', 'since=7d shows the fencing on all nodes.')];
     return {
-      ...linesOf(status, resources, clauses.slice(0, MAX_LEADING), outlook !== undefined && unseen.length === 0),
+      ...linesOf(status, resources, isCrowded ? clauses : [...clauses, ...risks], outlook !== undefined && unseen.length === 0),
       sections: {
         ha: {
           quorum: quorumText(status),
@@ -198,7 +199,7 @@ export const getHaStatus = defineTool({
       },
       gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, fencings, offline),
       notes: [
-        ...(clauses.length > MAX_LEADING ? [sentences(clauses.slice(MAX_LEADING))] : []),
+        ...(isCrowded && risks.length > 0 ? [sentences(risks)] : []),
         ...earlier.slice(0, MAX_EARLIER).map((clauses) => `Earlier, ${clauses.join('; ')}.`),
         ...(unseen.length === 0 ? [] : [`The token can't see these guests, so their names are missing: ${sids(unseen)}.`]),
         ...(returning.length === 0
@@ -360,6 +361,7 @@ function placementText(placement: HaOverview['placement'], rules: readonly HaRul
 
 const STATE_CLAUSES: ReadonlyMap<string, (sids: string) => string> = new Map([
   ['error', (sids) => `HA has given up on ${sids} (error state)`],
+  ['fence', (sids) => `HA is fencing the node of ${sids}`],
   ['freeze', (sids) => `HA has frozen ${sids}`],
 ]);
 
