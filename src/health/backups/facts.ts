@@ -4,16 +4,7 @@ import { shortList } from '../../answer/units.ts';
 import { addToBacklog } from '../../api/backlog.ts';
 import { capFor } from '../../api/call.ts';
 import { lateGaps } from '../../api/fan-out.ts';
-import {
-  attemptReading,
-  type Gaps,
-  mergeGaps,
-  NO_GAPS,
-  type Reading,
-  truncationGaps,
-  unreadGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attemptReading, type Gaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { backupJudge } from '../../models/backups/coverage.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../models/backups/former-schedule.ts';
@@ -191,7 +182,7 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   );
   const servers = byGuest.map((s) => s.storage).join(', ');
   const why = `backups on ${servers} were read for ${server.asked.size} of ${wanted.length} guests; check_backup_coverage reads the rest`;
-  const cut = late.length > 0 ? lateGaps(why) : truncationGaps(unasked.size > 0, why);
+  const cut = late.length > 0 ? lateGaps(why) : unreadGaps(unasked.size > 0, why);
   const found = { ...listed.data, server, creationTimes: creationTimes.data };
   const unlogged = unloggedGaps(context, guests, found, known.data);
   const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
@@ -223,7 +214,7 @@ function unconfirmedGaps(guests: readonly Guest[], copies: readonly BackupCopy[]
     new Map(),
   );
   const vmids = guests.filter((guest) => copiesOf(guest).own[0]?.mayBeUnfinished).map(({ vmid }) => vmid);
-  return truncationGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
+  return unreadGaps(vmids.length > 0, `the last backup of ${shortList(vmids)} may be unfinished; see check_backup_coverage`);
 }
 
 /** The guests whose verdict a backup server can change, those with the oldest backup elsewhere first. */

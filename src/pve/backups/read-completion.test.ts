@@ -133,4 +133,8 @@ test('all tools pass over the snapshot of a failed run', async () => {
   expect(await ask('check_health', { check: ['B09'] })).toMatchObject({
     incomplete_checks: expect.arrayContaining([expect.objectContaining({ why: expect.stringContaining('100') })]),
   });
+  // It is news, also for someone who didn't name the check.
+  expect(await ask('check_health', { area: ['backups'] })).toMatchObject({
+    coverage_why: expect.stringContaining('100 may be unfinished'),
+  });
 });
