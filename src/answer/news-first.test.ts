@@ -58,13 +58,28 @@ describe('news', () => {
     [failed({ where: { node: 'pve1' }, kind: 'timeout' }), "Fine. Couldn't read some data on pve1 in time."],
     [failed({ where: { node: 'pve3' }, kind: 'node-unreachable', isOffline: true }), 'Fine. pve3 is offline.'],
     [failed({ where: { node: 'pve2' }, kind: 'timeout', broken }), 'pve2 is not responding. Fine.'],
+    [failed({ where: { node: 'pve1' }, kind: 'upstream', about: ['tasks'] }), "Fine. Couldn't read tasks on pve1."],
+    [
+      mergeGaps(nas, ...['tasks', 'disks'].map((what) => failed({ where: { vmid: 7 }, kind: 'upstream', about: [what] }))),
+      "Fine. Couldn't read storage nas, or tasks and disks for guest 7.",
+    ],
+    [
+      mergeGaps(failed({ where: {}, kind: 'upstream', about: ['tasks'] }), failed({ where: { vmid: 7 }, kind: 'upstream' })),
+      "Fine. Couldn't read tasks and other data.",
+    ],
     [hidden('guests', 'VM.Audit', '/vms'), 'Fine. This token has a limited view of guests.'],
+    [mergeGaps(hidden('jobs', 'Sys.Audit'), hidden('jobs on a', 'Remote.Audit')), "Fine. This token can't see jobs on a."],
     [hidden('sync jobs', 'Remote.Audit'), "Fine. This token can't see sync jobs."],
     [unreadGaps(true, 'a log is missing'), 'Fine. This is incomplete: a log is missing.'],
     [{ ...unreadGaps(true, '3 are left'), isLate: true as const }, 'Fine. Time ran out before everything was read.'],
   ])("is in the first line, and can't be set aside (%#)", (news, first) => {
     const lines = linesOf(answerWith(mergeGaps(usual, news), { aside: news }));
     expect([lines[0], lines.at(-1)]).toEqual([first, LAST]);
+  });
+
+  test('leaves a read that was made up for to its own line', () => {
+    const stale = failed({ where: { node: 'pve1' }, kind: 'timeout', isMadeUpFor: true });
+    expect(linesOf(answerWith(stale))).toEqual(['Fine.', 'Problem: pve1 (timeout): no']);
   });
 
   test('includes a gap without a reason', () => {
@@ -76,7 +91,10 @@ describe('news', () => {
   });
 
   test('stays in the first line among many clusters, which share the last', () => {
-    const parts = Array.from({ length: 50 }, (_, at) => ({ cluster: `c${at}`, answer: answerWith(at === 7 ? nas : usual) }));
+    const parts = Array.from({ length: 50 }, (_, at) => ({
+      cluster: `c${at}`,
+      answer: answerWith(at === 7 ? nas : usual, { headline: `Found ${at}.` }),
+    }));
     const lines = linesOf(mergeAnswers({}, parts));
     expect([lines[0], lines.at(-1)]).toEqual(['50 clusters, each summed up in a note. Some data of c7 is missing.', LAST]);
   });

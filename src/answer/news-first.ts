@@ -1,6 +1,7 @@
 /** Sees to it that a gap that is news is in an answer's first line. Its labelled line has the details. */
 
 import { brokenIn, nodesLostTo, type Outage } from '../api/outage.ts';
+import type { Product } from '../api/product.ts';
 import { type Gaps, type Hidden, isNotApplicable, NO_GAPS, type ReadProblem, type Where } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import { capitalise } from '../util/words/capitalise.ts';
@@ -19,16 +20,18 @@ const MAX_NAMED = 2;
 const MAX_REASON = 100;
 const OUT_OF_TIME = 'Time ran out before everything was read';
 
+type Filters = Pick<Product, 'filtersBy'>;
+
 /**
  * Outages come before the headline, and their advice first in the next steps. Other news follows the headline.
  *
  * @param isLate true if the call has no time left
  */
-export function newsFirst<O extends OutputSpec>(answer: Answer<O>, isLate = false): Answer<O> {
+export function newsFirst<O extends OutputSpec>(answer: Answer<O>, product: Filters, isLate = false): Answer<O> {
   const unsaid = without(weighGaps(answer).news, answer.said ?? NO_GAPS);
   const outages = answer.broken ?? brokenIn(unsaid.problems);
   const advice = outageSteps(answer.broken ?? brokenIn(answer.gaps.problems));
-  const news = new Set(newsSentences(unsaid, outages));
+  const news = new Set(newsSentences(unsaid, outages, product));
   // What the next page will read is no gap.
   const isUnfinished = Object.values(answer.sections).some((section) => isPaged(section) && section.unfinished !== undefined);
   if (isLate && isUnfinished && answer.said === undefined) news.add(OUT_OF_TIME);
@@ -56,11 +59,11 @@ export function lagSentences(outages: readonly Outage[]): readonly string[] {
 }
 
 /** @param outages those that the line has already, which stand for all that they hide */
-function newsSentences(news: Gaps, outages: readonly Outage[]): readonly string[] {
+function newsSentences(news: Gaps, outages: readonly Outage[], product: Filters): readonly string[] {
   const silent = nodesLostTo(outages);
   const isTold = ({ broken, where }: ReadProblem): boolean => broken !== undefined || silent.has(where.node);
-  const failed = news.problems.filter((problem) => !isTold(problem) && !isNotApplicable(problem));
-  const named = [...failureSentences(failed), ...hiddenSentences(news.hidden)];
+  const failed = news.problems.filter((problem) => !isTold(problem) && !problem.isMadeUpFor && !isNotApplicable(problem));
+  const named = [...failureSentences(failed), ...hiddenSentences(news.hidden, product)];
   const reason = coverageReason(news);
   if (reason === undefined) return named;
   if (news.isLate) return [...named, OUT_OF_TIME];
@@ -78,26 +81,44 @@ function failureSentences(problems: readonly ReadProblem[]): readonly string[] {
   const isLate = others.every(({ kind }) => kind === 'timeout');
   return [
     ...(offline.length === 0 ? [] : [`${few(offline, 'node')} ${offline.length === 1 ? 'is' : 'are'} offline`]),
-    ...(others.length === 0 ? [] : [`Couldn't read ${placesText(others)}${isLate ? ' in time' : ''}`]),
+    ...(others.length === 0 ? [] : [`Couldn't read ${unreadText(others)}${isLate ? ' in time' : ''}`]),
   ];
 }
 
 const NOUNS = { vmid: 'guest', storage: 'storage', datastore: 'datastore', server: 'backup server', node: 'node' } as const;
 const NARROWEST_FIRST = ['vmid', 'storage', 'datastore', 'server', 'node'] as const;
 
-function placesText(problems: readonly ReadProblem[]): string {
-  const partOf = (where: Where) => NARROWEST_FIRST.find((part) => where[part] !== undefined);
-  const places = NARROWEST_FIRST.flatMap((part) => {
+function unreadText(problems: readonly ReadProblem[]): string {
+  const wholes = problems.filter(hidesItsPlace);
+  const parts = problems.filter((problem) => !hidesItsPlace(problem));
+  return [inSentence(placesOf(wholes), 'or'), partsText(parts)].filter(Boolean).join(', or ');
+}
+
+/** One failed read doesn't hide a whole node or guest. */
+function hidesItsPlace({ where, kind }: ReadProblem): boolean {
+  const part = partOf(where);
+  return part === 'storage' || part === 'datastore' || (part !== undefined && kind === 'unreachable');
+}
+
+function partsText(problems: readonly ReadProblem[]): string {
+  if (problems.length === 0) return '';
+  const kinds = unique(problems.flatMap(({ about = [] }) => about));
+  const hasMore = kinds.length > MAX_NAMED || problems.some(({ about }) => about === undefined);
+  const data = kinds.length === 0 ? 'some data' : inSentence(hasMore ? [...kinds.slice(0, MAX_NAMED), 'other data'] : kinds);
+  const [part, ...others] = unique(problems.map(({ where }) => partOf(where)));
+  if (part === undefined || others.length > 0) return data;
+  return `${data} ${part === 'vmid' ? 'for' : 'on'} ${inSentence(placesOf(problems))}`;
+}
+
+const partOf = (where: Where) => NARROWEST_FIRST.find((part) => where[part] !== undefined);
+
+function placesOf(problems: readonly ReadProblem[]): readonly string[] {
+  return NARROWEST_FIRST.flatMap((part) => {
     const names = sorted(problems.flatMap(({ where }) => (partOf(where) === part ? String(where[part]) : [])));
     if (names.length === 0) return [];
     if (part === 'node' || names.length > MAX_NAMED) return few(names, NOUNS[part]);
     return `${NOUNS[part]}${names.length === 1 ? '' : 's'} ${inSentence(names)}`;
   });
-  if (places.length === 0) return 'some data';
-  // One failed read doesn't hide a whole node or guest.
-  const isWhole = ({ where, kind }: ReadProblem): boolean =>
-    kind === 'unreachable' || (where.vmid === undefined && (where.storage ?? where.datastore) !== undefined);
-  return problems.every(isWhole) ? inSentence(places, 'or') : `some data on ${inSentence(places)}`;
 }
 
 function sorted(names: readonly string[]): readonly string[] {
@@ -108,13 +129,12 @@ export function few(names: readonly string[], noun: string): string {
   return names.length > MAX_NAMED ? counted(names.length, noun) : inSentence(names);
 }
 
-/** The privileges by which Proxmox filters its lists, so that the token may still see a part. */
-const FILTERING: ReadonlySet<string> = new Set(['VM.Audit', 'Datastore.Audit', 'Pool.Audit', 'SDN.Audit']);
-
-export function hiddenSentences(hidden: readonly Hidden[]): readonly string[] {
-  const isFiltered = ({ privilege }: Hidden): boolean => FILTERING.has(privilege);
+export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: Filters): readonly string[] {
+  const isFiltered = ({ privilege }: Hidden): boolean => filtersBy.includes(privilege);
   const [partly, wholly] = [hidden.filter(isFiltered), hidden.filter((needs) => !isFiltered(needs))];
-  const names = unique([...partly, ...wholly].map(({ what }) => what));
+  const all = unique([...partly, ...wholly].map(({ what }) => what));
+  // Two privileges can hide the same data, as `backups` and as `backups on nas`.
+  const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
   const named = names.length > MAX_NAMED ? [...names.slice(0, MAX_NAMED), 'other data'] : names;
   if (partly.length === 0) return [`This token can't see ${inSentence(named, 'or')}`];

@@ -182,6 +182,7 @@ function callOn(session: Session, context: CallContext, deadline: number, { endp
     const read = session.get(path, params, query, { ...requester, ...own, deadline: limit?.deadline ?? deadline });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
+      error.about = session.product.dataAt?.(path);
       if (error.kind === 'forbidden') endpoints?.refused.add(path);
       if (lacksResponse(error)) firstFailure ??= error;
       else answered = true;

@@ -58,6 +58,8 @@ export class ApiError extends Error {
   readonly status: number | undefined;
   readonly broken: Outage | undefined;
   readonly isUnsent: boolean;
+  /** Names the data that was requested. The call sets it, because most of those that throw don't know the request. */
+  about: string | undefined;
 
   constructor(kind: ErrorKind, words: Words, detail: ApiErrorDetail = {}) {
     super(String(words), detail.cause === undefined ? undefined : { cause: detail.cause });

@@ -30,6 +30,8 @@ export interface Product<E extends Endpoints = Endpoints> {
   authorization(tokenId: string, secret: string): string;
   /** Explains a response whose status isn't 200. The token's secret has been removed from it. */
   toError(request: { readonly path: string; readonly params: Params }, response: HostResponse, release?: Release): ApiError;
+  /** Names an endpoint's data, to follow "Couldn't read". */
+  dataAt?(path: string): string | undefined;
   routeOf(path: string, params: Params, query?: Query): Route;
   /** Set if the product is a cluster, whose nodes relay requests to each other. */
   readonly relay?: Relay;

@@ -1,3 +1,4 @@
+import { unique } from '../util/collections/unique.ts';
 import { phrase, type Words } from '../util/words/phrase.ts';
 import type { CallContext } from './call.ts';
 import { ApiError, type ErrorKind, lateError, toApiError } from './errors.ts';
@@ -31,6 +32,10 @@ export interface ReadProblem {
   readonly broken?: Outage | undefined;
   /** True if the cluster lists the node as offline. */
   readonly isOffline?: boolean;
+  /** Names the kinds of data that weren't read. */
+  readonly about?: readonly string[] | undefined;
+  /** True if the answer got what it needed in another way. */
+  readonly isMadeUpFor?: boolean;
 }
 
 /** Something that the token can't see. */
@@ -118,7 +123,11 @@ export function mergeGaps(...gaps: readonly Gaps[]): Gaps {
   for (const gap of gaps) {
     if (RANK[gap.coverage] > RANK[coverage]) coverage = gap.coverage;
     for (const clause of gap.why ?? []) clauses.add(clause);
-    for (const p of gap.problems) problems.set(JSON.stringify([p.where, p.kind, String(p.message), p.needs]), p);
+    for (const p of gap.problems) {
+      const key = JSON.stringify([p.where, p.kind, String(p.message), p.needs]);
+      const earlier = problems.get(key)?.about;
+      problems.set(key, earlier === undefined ? p : { ...p, about: unique([...earlier, ...(p.about ?? [])]) });
+    }
     for (const h of gap.hidden) hidden.set(JSON.stringify([h.what, h.privilege, h.or, h.and, h.path, h.cluster]), h);
   }
   const why = clauses.size === 0 ? undefined : [...clauses];
@@ -155,7 +164,7 @@ export function clausesAbout(place: string, { why, limits }: Gaps): Pick<Gaps, '
 
 export function problemFrom(thrown: unknown, where: Where): ReadProblem {
   const error: ApiError = toApiError(thrown, placeText(where));
-  const { kind, words, reason, needs, hides, broken } = error;
+  const { kind, words, reason, needs, hides, broken, about } = error;
   // The call has other data from the cluster, so a request that took too long doesn't show that its node is out of reach.
   const isLate = where.node !== undefined && error.cause instanceof TransportError && error.cause.phase === 'timeout';
   return {
@@ -166,6 +175,7 @@ export function problemFrom(thrown: unknown, where: Where): ReadProblem {
     ...(reason === undefined ? {} : { reason }),
     ...(hides === undefined ? {} : { hides }),
     ...(broken === undefined ? {} : { broken }),
+    ...(about === undefined ? {} : { about: [about] }),
   };
 }
 
@@ -268,7 +278,7 @@ export function deniedAsHidden(gaps: Gaps, what?: string): Gaps {
   const hidden: Hidden[] = [...gaps.hidden];
   for (const problem of gaps.problems) {
     if (problem.kind !== 'forbidden' || problem.needs === undefined) problems.push(problem);
-    else hidden.push({ ...problem.needs, what: what ?? problem.hides ?? genericLabel(problem.where) });
+    else hidden.push({ ...problem.needs, what: what ?? problem.hides ?? genericLabel(problem) });
   }
   // Copy the fields individually, because the argument may be a `Reading`, whose `data` must be left out.
   const { coverage, why, whyAt, limits, isLate } = gaps;
@@ -282,7 +292,8 @@ export async function hiddenAs<R extends Gaps>(what: string, read: R | Promise<R
 }
 
 /** Returns a generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
-function genericLabel({ vmid, storage, node }: Where): string {
+function genericLabel({ where: { vmid, storage, node }, about = [] }: ReadProblem): string {
+  if (about.length === 1) return about.join();
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';
   return node === undefined ? 'some data' : 'some node data';

@@ -118,7 +118,7 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
       async run(context, position) {
         const answer = await definition.run(typed, context, { ...position, limit, fields });
         const isLate = context.remaining() < LIMIT_MS.batch;
-        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, isLate);
+        const { next, ...rest } = newsFirst({ ...answer, gaps: deniedAsHidden(answer.gaps) }, product, isLate);
         const steps = next?.map((step) => stepFor(context.missing, step)).filter((step) => step !== '');
         return { ...rest, next: steps && [...new Set(steps)], switchedOff: switchedOffNote(context.missing, next ?? []) };
       },

@@ -137,7 +137,7 @@ export async function hiddenDetails(call: Call, backups: readonly Sourced[]): Pr
 async function missingForDetails(call: Call, backups: readonly Sourced[]): Promise<Gaps> {
   const storages = new Set(backups.filter(({ source }) => source === 'dry-run').map(({ storage }) => storage));
   if (storages.size === 0) return NO_GAPS;
-  const what = 'backup size, verification, encryption and notes';
+  const what = 'backup sizes and verification';
   const hidden: Hidden[] = [];
   for (const storage of [...storages].sort()) {
     const path = `/storage/${storage}`;

@@ -94,7 +94,9 @@ export async function readLiveGuest(call: Call, listed: Guest, cached: Inventory
   const guest = current.guests.find((one) => one.vmid === vmid) ?? listed;
   const stale = reportGaps(current, new Set([node]));
   // With the live status, a stale cache is worth a line, but is no outage for this answer.
-  const problems = stale.problems.map((problem) => (live.data === undefined ? problem : { ...problem, broken: undefined }));
+  const problems = stale.problems.map((problem) =>
+    live.data === undefined ? problem : { ...problem, broken: undefined, isMadeUpFor: true },
+  );
   return withGaps({ guest, inventory: { ...cached, guests: current.guests }, live: live.data }, live, { ...stale, problems });
 }
 

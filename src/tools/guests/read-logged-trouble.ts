@@ -63,11 +63,16 @@ export async function readLoggedTrouble(
     ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
   ];
   const isCut = run === undefined && runs.data?.logs.some(({ isWhole }) => !isWhole) === true;
-  const cut = truncationGaps(isCut, `the log of the last backup on ${guest.node} is long, and only part of it was read`);
+  const cut = truncationGaps(
+    isCut,
+    `the log of the last backup on ${guest.node} is long, and only part of it was read`,
+    "part of the last backup's log",
+  );
   const isUnsearched = (runs.data?.unsearched.length ?? 0) > 0;
   const unsearched = truncationGaps(
     isUnsearched,
     `only ${MAX_RUNS} of the latest backup logs on ${guest.node} were searched for it`,
+    'older backup logs',
   );
   const ofRun = runs.data?.logs.find(({ task }) => task.upid === run?.task.upid);
   const own = ofRun?.guests.find(({ vmid, mode, downtime }) => vmid === guest.vmid && (mode ?? downtime) !== undefined);

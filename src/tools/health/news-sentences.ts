@@ -10,6 +10,7 @@ import { missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
+import { pve } from '../../pve/api/product.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NAMED = 2;
@@ -44,7 +45,7 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
   const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isNews(gap, isAsked) && !isTold(gap));
   const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
   const unread = news.filter(({ needs }) => needs === undefined).sort((a, b) => bySeverity(a.check, b.check));
-  if (unread.length === 0) return { sentence: hiddenSentences(denied)[0] };
+  if (unread.length === 0) return { sentence: hiddenSentences(denied, pve)[0] };
   const absent = absentStorages(verdict);
   const isExpected = ({ places }: Unchecked): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
   const isFailure = unread.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isExpected(gap)));
