@@ -20,6 +20,8 @@ export interface Answer<O extends OutputSpec = OutputSpec> {
   readonly headline: string;
   /** The second line: counts, versions and periods. The renderer appends "N of M shown" if it omits rows. */
   readonly subline?: string | undefined;
+  /** Ranks its worst problem, if it has one. Among several clusters, the lowest leads. */
+  readonly priority?: SortKey | undefined;
   /** A guest's verdict in a word or two, such as `running`. An answer about several guests groups them by it. */
   readonly inShort?: string | undefined;
   /** The answer's sections, in the order that the tool declares them. Sections that weren't requested are absent. */

@@ -191,11 +191,30 @@ describe('a multi-cluster answer', () => {
   it("turns headlines into notes if they don't fit in one line", () => {
     const parts = Array.from({ length: 20 }, (_, i) => ({
       cluster: `cluster-${i}`,
-      answer: answerOf([], { headline: '40 guests: 31 running' }),
+      answer: answerOf([], { headline: `40 guests: ${i} running` }),
     }));
     const { headline, notes } = mergeAnswers(output, parts);
     expect(headline).toBe('20 clusters, each summed up in a note.');
     expect(notes).toHaveLength(20);
+  });
+
+  const fine = Array.from({ length: 20 }, (_, i) => ({
+    cluster: `c${i}`,
+    answer: answerOf([], { headline: 'No problems found.' }),
+  }));
+
+  it('says once what many clusters have in common', () => {
+    expect(mergeAnswers(output, fine).headline).toBe('20 clusters: each of c0, c1, c2 and 17 more: No problems found.');
+  });
+
+  it('keeps the worst verdict in the first line, and names the other clusters with problems', () => {
+    const sick = [3, 1, 2].map((priority) => ({
+      cluster: `s${priority}`,
+      answer: answerOf([], { headline: `${String(priority).repeat(150)}.`, priority: [priority] }),
+    }));
+    expect(mergeAnswers(output, [...fine, ...sick]).headline).toBe(
+      `23 clusters. The worst is s1: ${'1'.repeat(150)}. There are problems on s2 and s3 too.`,
+    );
   });
 });
 

@@ -3,6 +3,7 @@
 import type { ApiError } from '../api/errors.ts';
 import { byText } from '../api/lenient.ts';
 import { clausesAbout, type Gaps, mergeGaps, NO_GAPS, type ReadProblem } from '../api/reading.ts';
+import { groupBy } from '../util/collections/group-by.ts';
 import type { Answer } from './answer.ts';
 import { inOrder, pageOf } from './page.ts';
 import { isPaged, isRow, type Row } from './sections.ts';
@@ -104,23 +105,42 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
   };
 }
 
-/** Each cluster's own first lines if they fit. Otherwise the first line still names the clusters whose gaps are news. */
+/** Each cluster's own first lines if they fit. Otherwise the worst one's, and the names of those with problems or news. */
 function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly string[]) {
   const named = (clusters: readonly string[]): string => inSentence(clusters, 'and', MAX_NAMED);
+  const namesOf = (those: typeof answered): string => named(those.map(({ cluster }) => cluster));
+  const troubled = answered
+    .filter(({ answer }) => answer.priority !== undefined)
+    .sort((a, b) => compareSortKeys(a.answer.priority ?? [], b.answer.priority ?? []));
+  const worstFirst = [...new Set([...troubled, ...answered])];
   const each = (lineOf: (answer: Answer) => string | undefined): readonly string[] =>
-    answered.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
+    worstFirst.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
   const total = answered.length + failed.length;
   const lead = failed.length === 0 ? `${total} clusters` : `${answered.length} of ${total} clusters answered`;
   const lost = failed.length > 0 && `Couldn't read ${named(failed)}`;
-  const verdicts = `${lead}: ${each(({ headline }) => headline).join(' | ')}`;
-  if (verdicts.length <= HEADLINE_CHARS) {
+  const grouped = [...groupBy(worstFirst, ({ answer }) => answer.headline)].map(
+    ([headline, same]) => `${same.length > 1 ? 'each of ' : ''}${namesOf(same)}: ${headline}`,
+  );
+  const forms = [each(({ headline }) => headline), grouped].map((lines) => `${lead}: ${lines.join(' | ')}`);
+  const verdicts = forms.find(({ length }) => length <= HEADLINE_CHARS);
+  if (verdicts !== undefined) {
     const counts = each(({ subline }) => subline);
     const fits = verdicts.length + counts.join().length <= HEADLINE_CHARS;
-    return { headline: sentences([verdicts, lost]), subline: fits ? counts.join(' | ') : undefined, notes: fits ? [] : counts };
+    const rest = fits ? [] : counts;
+    // A group names only its first clusters.
+    const notes = verdicts === forms[0] ? rest : each(summaryOf);
+    return { headline: sentences([verdicts, lost]), subline: fits ? counts.join(' | ') : undefined, notes };
   }
   const partial = answered.filter(({ answer }) => answer.broken?.length || weighGaps(answer).news.coverage !== 'complete');
-  const missing = partial.length > 0 && `Some data of ${named(partial.map(({ cluster }) => cluster))} is missing`;
-  return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
+  const missing = partial.length > 0 && `Some data of ${namesOf(partial)} is missing`;
+  const [worst, ...others] = troubled;
+  if (worst === undefined)
+    return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
+  const also = others.length > 0 && `There are problems on ${namesOf(others)} too`;
+  return {
+    headline: sentences([lead, lost, `The worst is ${worst.cluster}: ${worst.answer.headline}`, also, missing]),
+    notes: each(summaryOf),
+  };
 }
 
 /** Adds the columns that `fields` has made up, such as a guest's settings, and shows those that the answer adds to the usual ones. */

@@ -50,6 +50,8 @@ export interface Omission {
    * - `absent`: see `ABSENT`
    */
   readonly skipped?: 'budget' | 'off' | 'spared' | 'unable' | 'asked' | 'absent' | undefined;
+  /** Set if only older data is missing: how many seconds were read. */
+  readonly reach?: number | undefined;
   /** Number of guests that the budget didn't reach. */
   readonly guests?: number | undefined;
 }

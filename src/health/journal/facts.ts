@@ -169,5 +169,5 @@ function unreadPart({ node, from, isWhole }: NodeDigest, now: number): readonly 
   const why = isShort
     ? `what was read of ${node}'s journal reaches back only ${formatDuration(now - from)}`
     : `${node}'s journal has more lines than were read`;
-  return [{ why, nodes: [node], skipped: 'unable' }];
+  return [{ why, nodes: [node], skipped: 'unable', reach: isShort ? now - from : undefined }];
 }

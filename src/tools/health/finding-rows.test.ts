@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
-import { CLUSTER, type Finding } from '../../findings/finding.ts';
-import { groupsOf } from '../../findings/groups.ts';
-import { rowEach } from './finding-rows.ts';
+import { CLUSTER, type Finding, onNode, related } from '../../findings/finding.ts';
+import { groupsOf, problemGroups } from '../../findings/groups.ts';
+import { rowContext, rowEach, textRows } from './finding-rows.ts';
 
 const SHARED = 'x'.repeat(90);
 
@@ -16,4 +16,15 @@ test('faults that share their words share an explained row, unless it would lose
   expect(rowsFor(['a', 'b', 'c'])).toBe(1);
   expect(rowsFor(long)).toBe(5);
   expect(rowsFor(['a', 'b', 'c'], (fault) => ({ command: `cat ${fault}` }))).toBe(3);
+});
+
+test.each<[Partial<Finding>, number | undefined]>([
+  [{}, undefined],
+  [{ happened: 'Disk slow' }, 1],
+  [{ on: onNode('b') }, 1],
+])('a related finding is left out only if it restates its row (%#)', (own, count) => {
+  const head = { on: onNode('a'), happened: 'Disk lost', evidence: 'x' };
+  const other = { ...head, ...own, causedBy: related({ check: 'PVE-D01' }) };
+  const { findings } = verdictOn([finds('D01', 'disks', 'critical', head), finds('D02', 'disks', 'warning', other)]);
+  expect(textRows(problemGroups(findings), rowContext([]), 200).map((row) => row.related?.length)).toEqual([count]);
 });

@@ -86,7 +86,7 @@ describe('get_cluster_overview', () => {
   test('T7 reports no quorum problem on a standalone node', async () => {
     const alone = await openHarness({ standalone: true, coarseHistory: true });
     const { text } = await alone.call('get_cluster_overview');
-    expect(sublineOf(text)).toMatch(/Standalone node pve1( \(Proxmox VE 9\.3\.1\))?, no cluster\./);
+    expect(sublineOf(text)).toMatch(/Standalone node pve1( \(Proxmox VE 9\.3\.1\))?\./);
     expect(recordOf(text, 'cluster')['quorum']).toBe('not needed: standalone node');
     expect(text).not.toMatch(/quorate/i);
     expect(alone.demo.requests.some((r) => r.path.startsWith('/cluster/config'))).toBe(false);

@@ -25,7 +25,7 @@ import { defineTool } from '../common/define-tool.ts';
 import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
 import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
-import { countsOf, openingOf } from './headline.ts';
+import { countsOf, fewChecksRun, openingOf, worstPriority } from './headline.ts';
 import { ageNote, healthGaps, journalGaps, ownGaps, unseenJournal } from './health-gaps.ts';
 import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
@@ -116,7 +116,8 @@ export const getClusterOverview = defineTool({
     const facts = cause && factsStep(cause);
     const frame: Overview = {
       headline: opening.headline,
-      subline: sentences(figuresOf(examination, problems)),
+      subline: sentences([countsOf(problems, verdict), fewChecksRun(verdict), ...figuresOf(examination)]),
+      priority: worstPriority(problems),
       sections: {
         verdict: verdictRecord(examination, opening, 'warning'),
         counts: countsRecord(verdict, 'warning'),
@@ -187,7 +188,8 @@ function gapsFor(examination: Examination): Gaps {
   const unchecked = outages.every(({ isLag }) => isLag) ? verdict.unchecked : verdict.unchecked.filter(isPressing);
   const gaps = healthGaps({ ...examination, verdict: { ...verdict, unchecked } });
   const hidden = gaps.hidden.filter((needs) => !isStanding({ needs }));
-  return explainedBy('check_health says why some data was not checked', { ...gaps, hidden });
+  const { coverage } = healthGaps(examination);
+  return explainedBy('check_health says why some data was not checked', { ...gaps, hidden, coverage });
 }
 
 function describeNodes({ inventory, facts }: Examination): string {
@@ -196,7 +198,7 @@ function describeNodes({ inventory, facts }: Examination): string {
   const online = inventory.nodes.filter((n) => n.status === 'online').length;
   const release = facts.release.data;
   const version = release === undefined ? '' : ` (Proxmox VE ${release.text})`;
-  if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}, no cluster`;
+  if (status?.clustered === false) return `Standalone node ${inventory.nodes[0]?.node ?? ''}${version}`;
   if (status?.lacksCorosync) return `Cluster member ${isolatedNode(status) ?? ''}${version}: NOT QUORATE`;
   const name = status?.name === undefined ? '' : ` ${status.name}`;
   const resting = inMaintenance(inventory.nodes);
@@ -213,13 +215,12 @@ function describeGuests({ base, inventory }: Examination): string {
   return templates === 0 ? guests : `${guests} and ${counted(templates, 'template')}`;
 }
 
-function figuresOf(examination: Examination, groups: readonly FindingGroup[]): readonly (string | false)[] {
-  const { facts, verdict } = examination;
+function figuresOf(examination: Examination): readonly (string | false)[] {
+  const { facts } = examination;
   const failed = facts.ended.data?.filter((task) => task.state === 'failed').length;
   const isCut = failed !== 0 && facts.ended.omissions.some(({ nodes }) => nodes === undefined);
   const ceph = facts.ceph.data === 'absent' ? undefined : facts.ceph.data?.status.health;
   return [
-    groups.length + verdict.accepted.length > 0 && countsOf(groups, 'warning', verdict),
     describeNodes(examination),
     describeGuests(examination),
     ceph !== undefined && `Ceph reports ${ceph}`,

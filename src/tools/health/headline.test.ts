@@ -10,12 +10,12 @@ import { NONE_SEEN } from '../../findings/titles.ts';
 import type { Check } from '../../health/engine/define-check.ts';
 import type { Unchecked } from '../../health/engine/missing-data.ts';
 import { rowContext } from './finding-rows.ts';
-import { openingOf, type Question } from './headline.ts';
+import { countsOf, openingOf, type Question } from './headline.ts';
 
 const PASSES = finds('D02', 'disks', 'warning');
 const disk = (severity: Severity) =>
   finds('D01', 'disks', severity, { on: onObject('$& sdb'), evidence: 'x', headline: '<label> is failing' });
-const HEALTHY = 'No problems found: everything looks healthy.';
+const HEALTHY = 'No problems found.';
 const DENIED = { needs: { privilege: 'Sys.Modify', path: '/' } };
 
 interface Given extends Partial<Question> {
@@ -108,4 +108,13 @@ test("check_health names a node that failed to answer first, in its headline and
   const first = expect.stringMatching(/^Couldn't read [^.]* from pve2\./);
   expect(structured).toMatchObject({ summary: first });
   expect(whole).toMatchObject({ verdict: { says: first } });
+});
+
+test.each<[Severity, string]>([
+  ['critical', '1 critical'],
+  ['warning', '1 warning, no critical findings'],
+  ['info', '1 info finding'],
+])('the counts of one %s have no zeros', (severity, counts) => {
+  const verdict = verdictOn([disk(severity)]);
+  expect(countsOf(problemGroups(verdict.findings), verdict)).toBe(counts);
 });

@@ -1,12 +1,13 @@
 /** The sentences that sum up a health check. check_health, the overview, the page and the report's message share them. */
 
 import { lagSentences, outageSentences } from '../../answer/news-first.ts';
+import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted, inSentence } from '../../answer/units.ts';
 import { findingsOf, type Problem } from '../../findings/causes.ts';
 import { shortId } from '../../findings/check.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
-import { SEVERITIES, type Severity } from '../../findings/severity.ts';
+import { rankOf, SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { NONE_SEEN, sentenceOf } from '../../findings/titles.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
@@ -87,7 +88,7 @@ function quietVerdict(verdict: HealthVerdict, [info]: Problems, question: Questi
   if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';
   if (!isWhole) return NONE_SEEN;
   const but = verdict.accepted.length === 0 ? '' : ', apart from what you accepted';
-  return `No problems found${scopeOf(verdict, question) || ': everything looks healthy'}${but}`;
+  return `No problems found${scopeOf(verdict, question)}${but}`;
 }
 
 function scopeOf({ run }: HealthVerdict, question: Question): string {
@@ -99,11 +100,28 @@ function scopeOf({ run }: HealthVerdict, question: Question): string {
   return [checks && ` by check ${checks}`, areas && ` in the area ${areas}`, place && ` on ${place}`].join('');
 }
 
-/** Counts the rows down to the `minimum` severity: `2 critical, 1 warning, 3 accepted`. */
-export function countsOf(groups: readonly FindingGroup[], minimum: Severity, { accepted }: HealthVerdict): string {
-  const counts = SEVERITIES.slice(0, SEVERITIES.indexOf(minimum) + 1).map((severity) => {
-    const count = groups.filter((group) => group.severity === severity).length;
-    return severity === 'warning' ? counted(count, severity) : `${count} ${severity}`;
-  });
-  return [...counts, ...(accepted.length === 0 ? [] : [`${accepted.length} accepted`])].join(', ');
+/** `2 critical, 1 warning, 3 accepted`. Empty if there is nothing to count. */
+export function countsOf(groups: readonly FindingGroup[], { accepted }: HealthVerdict): string {
+  const [critical = 0, warnings = 0, info = 0] = SEVERITIES.map(
+    (one) => groups.filter(({ severity }) => severity === one).length,
+  );
+  const counts = [
+    critical > 0 && `${critical} critical`,
+    warnings > 0 && counted(warnings, 'warning'),
+    info > 0 && (info === groups.length ? counted(info, 'info finding') : `${info} info`),
+    accepted.length > 0 && `${accepted.length} accepted`,
+    critical === 0 && warnings > 0 && 'no critical findings',
+  ];
+  return counts.filter(Boolean).join(', ');
+}
+
+/** A few checks are left out on any cluster. If most are, the counts say little. */
+export function fewChecksRun({ run, total }: HealthVerdict): string | undefined {
+  return run.length > 0 && run.length < total / 2 ? `Only ${run.length} of ${total} checks could be run` : undefined;
+}
+
+/** See `Answer.priority`. */
+export function worstPriority([worst]: Problems): SortKey | undefined {
+  if (worst === undefined || worst.severity === 'info') return undefined;
+  return [rankOf(worst.severity), worst.priority];
 }

@@ -34,7 +34,7 @@ import {
   rowEach,
   textRows,
 } from './finding-rows.ts';
-import { asksForGaps, countsOf, openingOf, type Question } from './headline.ts';
+import { asksForGaps, countsOf, fewChecksRun, openingOf, type Question, worstPriority } from './headline.ts';
 import { healthGaps, ownGaps } from './health-gaps.ts';
 import type { Outcome } from './news-sentences.ts';
 import { datastoreTables } from './server-tables.ts';
@@ -113,12 +113,13 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const opening = openingOf(result, problems, showing);
   const isAsked = asksForGaps(verdict, showing);
   const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);
-  const counts = `${showing.isPart ? 'On this page: ' : ''}${countsOf(folds ? problems : groups, minimum, verdict)}`;
+  const counts = `${showing.isPart ? 'On this page: ' : ''}${countsOf(folds ? problems : groups, verdict)}`;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
     headline: opening.headline,
-    subline: sentences([opening.besides, hasCounts && counts]),
+    subline: sentences([opening.besides, hasCounts && counts, fewChecksRun(verdict)]),
+    priority: worstPriority(problems),
     sections: {
       verdict: verdictRecord(result, opening, minimum),
       counts: countsRecord(verdict, minimum),

@@ -50,9 +50,21 @@ function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
   const limit = (name: string): Limit => ({ what: CLEARER_NAMES.get(name) ?? name });
   return [
     ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
-    ...ours.map(nameOf).map(limit),
+    ...beyondReach(ours),
+    ...ours
+      .filter(({ reach }) => reach === undefined)
+      .map(nameOf)
+      .map(limit),
     ...missingData(denied).map((name) => ({ ...limit(name), isOfToken: true })),
   ];
+}
+
+/** The node with the shortest reach stands for all. */
+function beyondReach(gaps: readonly Unchecked[]): readonly Limit[] {
+  const [shortest] = gaps
+    .flatMap(({ what, reach }) => (reach === undefined ? [] : { what, reach }))
+    .sort((a, b) => a.reach - b.reach);
+  return shortest === undefined ? [] : [{ what: `${shortest.what} older than ${formatDuration(shortest.reach)}` }];
 }
 
 /** The reason is given only where nothing else says which part is missing. */
