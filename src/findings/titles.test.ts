@@ -31,6 +31,9 @@ test.each([
   [[on('a', { ...slow, headline: '<node> has a slow fan' })], 'a has a slow fan'],
   [[on('a', slow), on('b', loud), on('c', slow)], 'Fan slow (a, c)'],
   [[on('a', { ...slow, on: CLUSTER })], 'Fan slow'],
+  [[on('a'), on('b', loud), on('c')], 'A fan of a is failing (also affected: c)'],
+  [[on('a', { headline: 'Fan 1 is slow' }), on('a', { headline: 'Fan 2 is slow' })], `${check.what} (a)`],
+  [[on('Ceph pool a', { happened: 'Ceph is slow' }), on('Ceph', { happened: 'Ceph is slow' })], 'Ceph is slow (pool a)'],
 ])('a sentence names only the objects that it is true of (%#)', (all, sentence) => {
   expect(sentenceOf(all)).toBe(sentence);
 });

@@ -10,6 +10,8 @@ type Titled = Pick<Found, 'check' | 'finding'>;
 
 const MAX_NAMED = 2;
 const MAX_TITLES = 3;
+/** The objects that go without saying. */
+const WHOLES = ['cluster', 'Ceph'];
 
 /** The verdict without alarms, if a gap is news. */
 export const NONE_SEEN = 'No problems found in what could be checked.';
@@ -53,12 +55,16 @@ const ownTitle = ({ what, title = what }: Worded): string => title;
 export function sentenceFrom(all: readonly Worded[]): string {
   const [title] = all.map(ownTitle);
   const alike = all.filter((one) => ownTitle(one) === title);
-  const [sentence, ...others] = unique(alike.map(({ headline }) => headline));
-  return sentence !== undefined && others.length === 0 ? sentence : titleWithObjects(alike);
+  const [sentence, another] = unique(alike.map(({ headline }) => headline));
+  if (sentence === undefined || alike.some(({ headline }) => headline === undefined)) return titleWithObjects(alike);
+  if (another === undefined) return sentence;
+  const [, ...others] = unique(alike.map(({ label }) => label));
+  return others.length === 0 ? titleWithObjects(alike) : `${sentence} (also affected: ${shortList(others, MAX_NAMED)})`;
 }
 
 export function titleWithObjects(all: readonly Worded[]): string {
   const title = unique(all.map(ownTitle)).join('; ');
-  const objects = shortList(unique(all.map(({ label }) => label)), MAX_NAMED);
-  return ['cluster', 'Ceph'].includes(objects) ? title : `${title} (${objects})`;
+  const parts = unique(all.map(({ label }) => label)).filter((label) => !WHOLES.includes(label));
+  const objects = title.includes('Ceph') ? parts.map((label) => label.replace(/^Ceph /, '')) : parts;
+  return objects.length === 0 ? title : `${title} (${shortList(objects, MAX_NAMED)})`;
 }

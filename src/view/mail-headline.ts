@@ -38,7 +38,7 @@ export function worstAlarm(alarms: readonly Alarm[], isCompared: boolean): strin
 }
 
 function firstOf([first, ...others]: readonly string[]): string | undefined {
-  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  const more = others.length === 0 ? '' : `, and ${count(others.length, 'more finding')}`;
   return first && `${oneLine(first, MAX_HEADLINE)}${more}`;
 }
 

@@ -37,7 +37,7 @@ function countsIn(mail: string) {
   const alarms = under(/^(?:Open|New:|Worse|Not checked then|Graded higher|Still open)/);
   const [, critical, warnings] = /^(\d+) critical, (\d+) warning/m.exec(mail) ?? [];
   return {
-    headed: 1 + Number(/, and (\d+) more$/.exec(subject)?.[1] ?? 0),
+    headed: 1 + Number(/, and (\d+) more findings?$/.exec(subject)?.[1] ?? 0),
     alarms: sum(alarms),
     good: sum(under(/^(?:Resolved|Better|Newly accepted)/)),
     critical: alarms.filter(({ line }) => /\(critical|known critical/.test(line)).length,
@@ -89,12 +89,12 @@ const POOL: CurrentFinding = {
 const TASK: CurrentFinding = { check: 'PVE-B03', on: 'a', label: 'a', what: 'Vague', title: 'Job disabled', severity: 'warning' };
 
 test.each([
-  ['a first report', undefined, [TASK, POOL], 'ZFS pool tank is degraded, and 1 more'],
-  ['new alarms', [], [TASK, POOL], 'ZFS pool tank is degraded, and 1 more'],
+  ['a first report', undefined, [TASK, POOL], 'ZFS pool tank is degraded, and 1 more finding'],
+  ['new alarms', [], [TASK, POOL], 'ZFS pool tank is degraded, and 1 more finding'],
   ['an alarm without a sentence', [], [TASK], 'Job disabled (a)'],
-  ['news beside a reminder', [POOL], [TASK, POOL], 'Job disabled (a), and 1 more'],
+  ['news beside a reminder', [POOL], [TASK, POOL], 'Job disabled (a), and 1 more finding'],
   ['a reminder', [TASK, POOL], [TASK, POOL], 'Still open: ZFS pool tank is degraded'],
-  ['an all-clear', [TASK, POOL], [], 'Resolved: ZFS pool not healthy (pve1 tank), and 1 more'],
+  ['an all-clear', [TASK, POOL], [], 'Resolved: ZFS pool not healthy (pve1 tank), and 1 more finding'],
 ])('the first line of %s', (_, before, findings, line) => {
   expect(mailAfter(before && { findings: before }, { findings }, 0).split('\n')[0]).toBe(`demo: ${line}`);
 });
@@ -133,7 +133,7 @@ test('the first line is one short line, whatever an object is called', () => {
     { ...TASK, label: `a\r\nBcc: b${'c'.repeat(500)}` },
     { ...TASK, check: 'PVE-B07' },
   ];
-  expect(mailAfter({ findings: [] }, { findings })).toMatch(/^demo: Job disabled \(a Bcc: bc{1,120}…, and 1 more\n/);
+  expect(mailAfter({ findings: [] }, { findings })).toMatch(/^demo: Job disabled \(a Bcc: bc{1,120}…, and 1 more finding\n/);
 });
 
 test('an alarm is headed by what happened, and its title is saved for the all-clear', () => {

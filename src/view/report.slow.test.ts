@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 test('a report names the cluster, shows its findings without running a script, and stores them', () => {
   expect(first.worst).toBe('critical');
-  expect(first.text).toMatch(/^demo: Node pve3 is offline, and \d+ more\n/);
+  expect(first.text).toMatch(/^demo: Node pve3 is offline, and \d+ more findings\n/);
   expect(first.html.slice(first.html.indexOf('<main'), first.html.indexOf('<script'))).toContain('PVE-Q02');
   expect(first.saved?.findings).toContainEqual(expect.objectContaining({ check: 'PVE-Q02', severity: 'critical', on: 'pve3' }));
   expect(first.saved?.findings).toContainEqual(expect.objectContaining({ check: 'PVE-Q03', on: 'cluster', under: 'PVE-Q02' }));

@@ -28,6 +28,7 @@ export const backupChecks: readonly ServerCheck[] = [
     hasSeveralFaults: true,
     stake: 'redundancy',
     what: 'Backups that no verify job covers',
+    headline: '<label> has backups that no verify job covers',
     why: 'damage to them would be noticed only during a restore',
     remark: "add a verify job, or widen a job's namespace and depth",
     parts: ['backups', 'jobs'],
@@ -76,6 +77,7 @@ export const backupChecks: readonly ServerCheck[] = [
     agesInto: 'PBS-B03',
     stake: 'copy',
     what: 'Backups have stopped arriving',
+    headline: 'Backups of <label> have stopped arriving',
     why: 'a backup that is refused or never started leaves no task on the backup server',
     remark:
       "check the client's backup job; if the guest is gone, protect its last backup, or remove the group, which deletes all its backups",

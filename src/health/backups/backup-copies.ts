@@ -95,6 +95,7 @@ export const backupCopyChecks: readonly Check[] = [
     hasSeveralFaults: true,
     gauge: 'backup',
     what: "Guest's backups on the server have another owner",
+    headline: 'The backups of <label> on the backup server have another owner',
     why: "the server refuses new backups from this cluster, and the existing ones may be another cluster's",
     remark:
       "give each cluster a namespace of its own or, if the backups are this guest's, change their owner, which lets this cluster prune them",

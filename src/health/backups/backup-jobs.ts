@@ -22,6 +22,7 @@ export const backupJobChecks: readonly Check[] = [
     severity: 'warning',
     isTransient: true,
     what: 'Backup job disabled',
+    headline: 'Backup job <label> is disabled',
     why: "it is still listed but doesn't back anything up",
     command: 'pvesh get /cluster/backup/<name>',
     remark:

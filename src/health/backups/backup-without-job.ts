@@ -84,6 +84,7 @@ export const withoutJobChecks: readonly Check[] = [
     hasSeveralFaults: true,
     gauge: 'backup',
     what: 'No backup job',
+    headline: 'There is no active backup job',
     why: 'no guest is backed up automatically, unless a script or another product does it',
     command: 'pvesh get /cluster/backup --output-format yaml',
     next: see('check_backup_coverage', 'shows the last backup of each guest'),

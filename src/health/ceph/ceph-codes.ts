@@ -8,12 +8,15 @@ import { type CephCheck, isAboutOldKeys } from '../../pve/ceph-map/parse-ceph.ts
 export interface CodeAdvice extends StateAdvice, Pick<Finding, 'hindersIo'> {
   /** Reads as a sentence too. */
   readonly happened: string;
+  /** The headline, if Ceph names the pool or daemon. */
+  readonly ofPart?: string | undefined;
   /** Set if it does nothing to the guests on its pool or OSD, so that they aren't named. */
   readonly sparesGuests?: true;
 }
 
 const INACTIVE: CodeAdvice = {
   happened: 'Ceph has inactive PGs',
+  ofPart: '<label> has inactive PGs',
   why: 'guests hang when they use that data; it is usually intact, but too few of its OSDs are up',
   command: 'ceph osd tree; ceph pg dump_stuck inactive',
   remark:
@@ -44,6 +47,7 @@ const FULL: CodeAdvice = {
 
 const QUOTA: CodeAdvice = {
   happened: 'A Ceph pool is near its quota',
+  ofPart: '<label> is near its quota',
   why: 'at its quota it takes no writes, however much room the OSDs have; the stored data is intact',
   command: 'ceph df detail',
   remark: "raise the pool's quota if its OSDs have the room, or delete disks and snapshots that you don't need",
@@ -51,6 +55,7 @@ const QUOTA: CodeAdvice = {
 
 const DAMAGED: CodeAdvice = {
   happened: 'Ceph has found damaged data',
+  ofPart: '<label> has damaged data',
   why: 'usually one copy is bad, often on a failing disk, and nothing is lost while the others are good',
   remark:
     "find the OSD with the bad copy and check its disk, then repair the PG with ceph pg repair if another copy is good; until then, don't restart or remove its other OSDs",
@@ -58,6 +63,7 @@ const DAMAGED: CodeAdvice = {
 
 const UNREPAIRABLE: CodeAdvice = {
   happened: DAMAGED.happened,
+  ofPart: DAMAGED.ofPart,
   why: 'Ceph may have no good copy to repair it from',
   remark:
     "remove no OSD, check the disks, and find out which guest's disk has the damaged objects; restore only that one, to a new disk, if no copy is good",
@@ -213,7 +219,7 @@ const CODES: readonly (readonly [RegExp, CodeAdvice])[] = [
   [/^PG_(?:BACKFILL|RECOVERY)_FULL$/, { ...NEARLY_FULL, happened: 'Ceph lacks the space to recover or move data' }],
   [/^PG_DEGRADED$/, DEGRADED],
   [/^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)FULL$/, NEARLY_FULL],
-  [/^POOL_NO_REDUNDANCY$/, { ...FEW_COPIES, happened: 'A Ceph pool keeps only one copy' }],
+  [/^POOL_NO_REDUNDANCY$/, { ...FEW_COPIES, happened: 'A Ceph pool keeps only one copy', ofPart: '<label> keeps only one copy' }],
   [/^OSD_SLOW_PING_TIME_/, SLOW_NETWORK],
   [/^(?:SLOW_OPS$|MDS_SLOW_)/, SLOW],
   [/^MON_DISK_(?:LOW|CRIT)$/, MON_DISK],
@@ -243,7 +249,12 @@ export function adviceOn(map: CephMap, check: CephCheck, lines = check.details):
   if (!check.check.endsWith('FULL') || !isAboutQuota({ lines })) return advice;
   const isReached = lines.some((line) => line.includes("' is full"));
   return isReached
-    ? { ...QUOTA, happened: 'A Ceph pool has reached its quota', headline: '<label> has reached its quota' }
+    ? {
+        ...QUOTA,
+        happened: 'A Ceph pool has reached its quota',
+        ofPart: '<label> has reached its quota',
+        headline: '<label> has reached its quota',
+      }
     : QUOTA;
 }
 

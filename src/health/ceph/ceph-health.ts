@@ -66,6 +66,7 @@ export function findingsOf(map: CephInUse, check: CephCheck): readonly Finding[]
     const advice = adviceOf(map, check, part.lines);
     return (isRestated || advice.sparesGuests ? affecting : naming)(map, isCut ? [] : [part], {
       ...advice,
+      headline: advice.ofPart ?? advice.headline,
       on: onCephPart(map, part),
       fault: faultOf(check, part.lines[0]),
       evidence: `${heading}: ${withCode(text, check)}`,

@@ -258,6 +258,7 @@ export const cephChecks: readonly Check[] = [
     severity: 'warning',
     stake: 'redundancy',
     what: 'Fewer than three Ceph monitors',
+    headline: 'Ceph has fewer than three monitors',
     why: 'all of Ceph stops if one of them is down',
     remark: 'add monitors under Ceph > Monitor until three nodes have one',
     needs: ['ceph', 'nodes'],

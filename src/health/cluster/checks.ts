@@ -124,6 +124,7 @@ export const clusterChecks: readonly Check[] = [
     severity: 'warning',
     stake: 'redundancy',
     what: 'Even number of votes without a QDevice',
+    headline: 'The cluster has an even number of votes and no QDevice',
     why: 'if the cluster splits evenly, neither half has quorum; with two nodes, losing either one breaks quorum',
     command: 'pvecm status',
     remark: 'add a node, or a QDevice on a host outside the cluster',
@@ -154,6 +155,7 @@ export const clusterChecks: readonly Check[] = [
     hasSeveralFaults: true,
     stake: 'redundancy',
     what: 'Node missing a cluster link',
+    headline: 'Node <label> lacks a cluster link',
     why: 'if its remaining link fails, this node drops out of the cluster',
     remark: "add the node's address for that link to corosync.conf, with great care if HA is active",
     command: 'cat /etc/pve/corosync.conf',
@@ -213,6 +215,7 @@ export const clusterChecks: readonly Check[] = [
     severity: 'critical',
     stake: 'data',
     what: 'Quorate without a majority of the votes',
+    headline: 'The cluster is quorate without a majority of the votes',
     why: 'if the missing nodes are still running, both sides can start the same guest or change the configuration',
     remark:
       'make sure that the missing nodes are really off, then bring them back; remove one from the cluster only if it will never run again as it is',

@@ -118,6 +118,7 @@ export const diskChecks: readonly Check[] = [
     severity: 'warning',
     isTransient: true,
     what: 'Disk too hot',
+    headline: 'Disk <name> on <node> is too hot',
     why: 'it reports a temperature outside its limits, at which it slows down and ages faster',
     remark: 'check the fans and the airflow around the disk',
     command: 'ssh <node> smartctl -a <name>',
@@ -156,6 +157,7 @@ export const diskChecks: readonly Check[] = [
     severity: 'critical',
     hasSeveralFaults: true,
     what: 'Volume group has lost a disk',
+    headline: 'Volume group <name> on <node> has lost a disk',
     why: "volumes that lie on the missing disk can't be read, and mirrored ones have no redundancy",
     remark:
       'reconnect the missing disk, take it back with vgextend --restoremissing if LVM still calls it missing, and activate its volumes; only if it is dead, replace it, rebuild or restore those volumes, and then remove it from the group, which gives up its data for good',

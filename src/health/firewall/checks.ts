@@ -54,6 +54,7 @@ export const firewallChecks: readonly Check[] = [
     about: 'node',
     severity: 'warning',
     what: 'Node firewall off, but rules are defined',
+    headline: 'Node <label> has firewall rules, but its firewall is off',
     why: "the rules don't apply, so anyone who can reach the node can reach all its services",
     remark: "make sure that the rules let you in, then switch the firewall on under the node's Firewall > Options",
     command: 'pvesh get /nodes/<node>/firewall/rules --output-format yaml',
@@ -85,6 +86,7 @@ export const firewallChecks: readonly Check[] = [
     area: 'firewall',
     severity: 'warning',
     what: 'Guest firewall off, but rules are defined',
+    headline: 'Guest <label> has firewall rules, but its firewall is off',
     why: "the rules don't apply",
     remark: 'make sure that the rules allow all that the guest serves, then switch its firewall on',
     next: GUEST_RULES,
@@ -107,6 +109,7 @@ export const firewallChecks: readonly Check[] = [
     area: 'firewall',
     severity: 'warning',
     what: 'Guest firewall on, but disabled on every NIC',
+    headline: 'The firewall of <label> is disabled on every NIC',
     why: 'the rules look active but filter nothing',
     next: GUEST_RULES,
     remark:

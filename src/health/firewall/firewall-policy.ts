@@ -19,6 +19,7 @@ export const policyChecks: readonly Check[] = [
     area: 'firewall',
     severity: 'warning',
     what: 'Guest firewall allows all inbound traffic',
+    headline: 'The firewall of <label> allows all inbound traffic',
     why: 'the policy is ACCEPT, so whatever no rule drops gets in',
     remark: 'add rules for all that the guest serves, then set its input policy to DROP',
     next: GUEST_RULES,

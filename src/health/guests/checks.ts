@@ -125,6 +125,7 @@ export const guestChecks: readonly Check[] = [
     gauge: 'memory',
     mayPass: true,
     what: 'Guest near its memory limit',
+    headline: 'Guest <label> is near its memory limit',
     why: "a container may have processes killed; in a VM it may just be file cache (the host can't tell without the balloon driver)",
     remark: 'give the guest more memory, or find the process that uses it up',
     next: see('get_guest_status', 'vmid=<vmid>'),

@@ -20,6 +20,7 @@ export const startAtBootCheck = defineCheck({
   area: 'guests',
   severity: 'warning',
   what: 'Running guest not set to start at boot',
+  headline: 'Guest <label> is not set to start at boot',
   why: 'it stays off after its node reboots or loses power',
   remark: 'if it should always run, switch on "Start at boot" in its options',
   change: {

@@ -33,6 +33,7 @@ export const guestStartChecks: readonly Check[] = [
     hasSeveralFaults: true,
     atBoot: 'blocks a guest',
     what: "Guest uses a bridge that doesn't exist on its node",
+    headline: "Guest <label> uses a bridge that doesn't exist on <node>",
     why: "the guest can't be started there",
     command: 'ssh <node> <qm> config <vmid>; ssh <node> ls /sys/class/net',
     remark: "create the bridge or choose another, unless a script or interfaces.d makes it, which the API doesn't show",

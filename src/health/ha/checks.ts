@@ -207,6 +207,7 @@ export const haChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'HA resource unexpectedly stopped',
+    headline: 'HA resource <label> is stopped, but should be running',
     why: 'its requested state is "started", but it isn\'t running',
     remark: "make sure that the cluster has quorum and that HA's services run, then read the guest's last start task",
     command: 'ha-manager status',

@@ -84,6 +84,7 @@ export const networkChecks: readonly Check[] = [
     severity: 'warning',
     hasSeveralFaults: true,
     what: 'Network interface down',
+    headline: 'A network interface of <label> is down',
     why: 'it should have come up at boot; anything that uses it has no connectivity',
     remark: "check the interface's cable and switch port, and that its NIC still has the configured name",
     command: 'ssh <node> ip link show',

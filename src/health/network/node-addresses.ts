@@ -56,6 +56,7 @@ export const nodeAddressChecks: readonly Check[] = [
     severity: 'warning',
     atBoot: 'may matter',
     what: "Node's name resolves to an address that it doesn't have",
+    headline: "The name of <label> resolves to an address that it doesn't have",
     why: 'its certificate names that address, and consoles, migrations and requests from other nodes go there',
     command: 'ssh <node> cat /etc/hosts',
     remark: 'correct /etc/hosts, unless the address is on a VPN; the node takes the new one at its next boot',

@@ -49,6 +49,7 @@ export const nodeMemoryChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'More memory assigned than the node has',
+    headline: 'The guests on <label> are assigned more memory than it has',
     why: 'if guests use all their memory, the kernel kills some of them',
     remark: 'give the guests less memory, move some to another node, or add memory',
     needs: ['figures', 'guests'],

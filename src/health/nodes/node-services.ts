@@ -62,6 +62,7 @@ export const nodeServiceChecks: readonly Check[] = [
     area: 'nodes',
     severity: 'warning',
     what: 'No time sync service running',
+    headline: 'No time sync service is running on <label>',
     why: 'the clock will drift; the cluster, Ceph and logins all need accurate time',
     remark: 'start the time service, or install chrony; the clock jumps if it is far off',
     command: 'ssh <node> timedatectl',

@@ -112,6 +112,7 @@ export const storageChecks: readonly Check[] = [
     isTransient: true,
     mayPass: true,
     what: 'Shared storage unreachable from some nodes',
+    headline: "Some nodes can't reach the shared storage <label>",
     why: "guests that use it stop on those nodes, and can't start there or migrate to them",
     remark: "check the network from that node to the storage's server, and that the server lets the node in",
     command: 'ssh <node> journalctl -u pvestatd -n 30 --no-pager; pvesh get /storage/<storage>',
@@ -165,6 +166,7 @@ export const storageChecks: readonly Check[] = [
     area: 'storage',
     severity: 'critical',
     what: "Storage's disk seems not to be mounted",
+    headline: "The disk of storage <label> doesn't seem to be mounted",
     why: "what is written to it lands on the node's root file system, fills it and is lost with it",
     command: 'ssh <node> findmnt --real',
     remark:

@@ -18,6 +18,7 @@ export const sameDisksCheck = defineCheck({
   severity: 'warning',
   hasSeveralFaults: true,
   what: 'Backups on the same disks as their guests',
+  headline: 'Storage <label> keeps backups on the same disks as their guests',
   why: 'if those disks or their node are lost, so are the backups, unless something else copies them',
   command: 'pvesh get /cluster/backup --output-format yaml',
   remark: 'add a second job that writes to another machine or disk',

@@ -47,6 +47,7 @@ export const versionChecks: readonly Check[] = [
     severity: 'warning',
     isTransient: true,
     what: 'Newer kernel installed but not running',
+    headline: 'Node <label> is not running its newest kernel',
     why: 'its fixes take effect only after a reboot',
     remark:
       "at a quiet time, check that its storage is healthy and that any cluster keeps quorum without it, then move or shut down the node's guests and reboot it",
