@@ -296,6 +296,13 @@ function omissionOf(problem: ReadProblem): Omission {
   // A feature that the release lacks or the cluster doesn't use counts as skipped, not as missing data.
   if (isNotApplicable(problem)) return { why: 'not available in this release or cluster', nodes, skipped: 'asked' };
   const words = asClause(problem.message);
-  const omission = { why: words, nodes, places: [problem.where], kind: problem.kind, broken: problem.broken };
+  const omission = {
+    why: words,
+    nodes,
+    places: [problem.where],
+    kind: problem.kind,
+    about: problem.about,
+    broken: problem.broken,
+  };
   return storage === undefined ? omission : { ...omission, why: phrase`${storage}: ${words}`, problem };
 }

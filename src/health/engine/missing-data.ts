@@ -27,6 +27,8 @@ export interface Omission {
   readonly places?: readonly Where[] | undefined;
   /** The failed read of a storage, which the answer reports as the storage's and not as its node's. */
   readonly problem?: ReadProblem | undefined;
+  /** What the failed request was for. Many facts can rest on one request. */
+  readonly about?: ReadProblem['about'];
   /** The missing privilege, if any. */
   readonly needs?: Requirement | undefined;
   /** The same for a backup server's token. */

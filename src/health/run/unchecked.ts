@@ -103,10 +103,9 @@ type Label = (hidden: readonly Unchecked[]) => string;
  * @param told the missing privileges that the answer names already
  */
 export function gapsOf(unchecked: readonly Unchecked[], label: Label, told: readonly Hidden[] = []): Gaps {
-  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, what, problem }): ReadProblem[] => {
+  const problems = unchecked.flatMap(({ needs, kind, skipped, nodes, why, about, problem }): ReadProblem[] => {
     if (needs !== undefined || kind === undefined || skipped !== undefined) return [];
     if (problem?.where.node !== undefined && kind !== 'node-unreachable') return [problem];
-    const about = what === undefined ? undefined : [what];
     return (nodes?.map((node) => ({ node })) ?? [{}]).map((where) => ({ where, kind, message: why, about }));
   });
   const hidden = hiddenOf(unchecked, label, told);

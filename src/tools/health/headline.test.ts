@@ -30,12 +30,15 @@ function opening(checks: readonly Check[], { gap = [], outages = [], ...question
   return openingOf({ verdict, outages, gaps: NO_GAPS, cluster: undefined }, problems, { context: rowContext([]), ...question });
 }
 
-test.each<Partial<Unchecked>>([DENIED, { skipped: 'unable', kind: 'upstream' }, { skipped: 'spared' }, { skipped: 'asked' }])(
-  'a cluster with an info and the standing gap %j is healthy',
-  (gap) => {
-    expect(opening([disk('info')], { gap })).toEqual({ says: HEALTHY, headline: HEALTHY, isAllClear: true });
-  },
-);
+test.each<Partial<Unchecked>>([
+  DENIED,
+  { needs: { privilege: 'VM.Audit', and: ['VM.Backup'], path: '/' } },
+  { skipped: 'unable', kind: 'upstream' },
+  { skipped: 'spared' },
+  { skipped: 'asked' },
+])('a cluster with an info and the standing gap %j is healthy', (gap) => {
+  expect(opening([disk('info')], { gap })).toEqual({ says: HEALTHY, headline: HEALTHY, isAllClear: true });
+});
 
 test.each<[Partial<Unchecked>, string]>([
   [{ kind: 'timeout', nodes: ['n2'] }, "Couldn't read disks from n2."],
@@ -43,6 +46,7 @@ test.each<[Partial<Unchecked>, string]>([
   [{ kind: 'unreachable' }, "Couldn't read disks (partly)."],
   [{ isLate: true, nodes: ['n2'] }, 'Time ran out while reading disks from n2.'],
   [{ isLate: true, skipped: 'budget', guests: 40 }, 'Time ran out while reading details of 40 guests.'],
+  [{ isLate: true, isByDesign: true, nodes: ['n2'] }, 'Time ran out while reading disks from n2.'],
   [{ isDown: true, nodes: ['n2'], why: 'n2 is offline' }, "n2 is offline, so it couldn't be checked."],
 ])('%j comes before an all-clear, and after an alarm', (gap, news) => {
   expect(opening([], { gap })).toEqual({ says: `${news} ${NONE_SEEN}`, headline: `${news} ${NONE_SEEN}`, isAllClear: false });
@@ -55,6 +59,8 @@ test.each<[Partial<Unchecked>, string]>([
 test.each<[Given, string]>([
   [{ gap: { needs: { privilege: 'Sys.Audit', path: '/' } } }, "This token can't see disks."],
   [{ gap: DENIED, check: ['D02'] }, "This token can't see disks."],
+  [{ gap: { isByDesign: true, whole: true, isUnread: true } }, "Couldn't check disks."],
+  [{ gap: [{}, { what: 'pools', isUnread: true }] }, "Couldn't check pools and disks (partly)."],
   [{ gap: { skipped: 'budget', guests: 40 } }, "Couldn't check details of 40 guests."],
   [{ outages: [{ what: 'the data is old', isLag: true, next: '' }] }, 'The data is old.'],
 ])('%j is news, but no failure', (given, news) => {

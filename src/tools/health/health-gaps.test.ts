@@ -24,4 +24,6 @@ test('a failed read is named after its endpoint', async () => {
   harness.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/qemu/100/snapshot' });
   const { text } = await harness.call('get_guest', { vmid: 100, sections: ['snapshots'] });
   expect(text).toMatch(/^.*Couldn't read snapshots for guest 100\./);
+  harness.demo.faults.add({ kind: 'status-500', match: '/nodes/pve1/services' });
+  expect((await harness.call('get_node_status', { node: 'pve1' })).text).toMatch(/^.*Couldn't read services on pve1\./);
 });

@@ -44,7 +44,10 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
     broken !== undefined || nodes?.every((node) => lost.has(node)) === true;
   const news = verdict.unchecked.filter((gap) => hidesProblem(gap) && isNews(gap, isAsked) && !isTold(gap));
   const denied = [...gaps.hidden, ...news.flatMap(({ needs, what }) => (needs && what ? { ...needs, what } : []))];
-  const unread = news.filter(({ needs }) => needs === undefined).sort((a, b) => bySeverity(a.check, b.check));
+  // Only the first few are named, so data that is missing altogether leads.
+  const unread = news
+    .filter(({ needs }) => needs === undefined)
+    .sort((a, b) => Number(b.isUnread) - Number(a.isUnread) || bySeverity(a.check, b.check));
   if (unread.length === 0) return { sentence: hiddenSentences(denied, pve)[0] };
   const absent = absentStorages(verdict);
   const isExpected = ({ places }: Unchecked): boolean => places?.every(({ storage }) => absent.has(storage)) === true;

@@ -98,7 +98,7 @@ describe('list_hardware', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: '/cluster/mapping' });
     const { text } = await h.call('list_hardware', { sections: ['mappings'] });
     off();
-    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Mappings could not be read. pve3 is offline. Couldn't read mappings."`);
+    expect(text.split('\n')[0]).toMatchInlineSnapshot(`"Mappings could not be read. pve3 is offline."`);
     expect(text).toMatch(/^Problem \(upstream\)/m);
   });
 
