@@ -10,6 +10,7 @@ import type { EventSource, TimelineEvent } from '../../models/incidents/timeline
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
+import { crashIn } from './daemon-crash.ts';
 
 const CAUSE_CHARS = 150;
 
@@ -61,6 +62,8 @@ export function incidentTitle(incident: Incident): string {
     return `${node} logged ${causeName(incident)}${guest === undefined ? '' : `, for ${guest}`}`;
   const outage = events.find((event) => event.vmid === vmid && event.outage !== undefined)?.outage;
   if (guest !== undefined && outage !== undefined) return `${capitalise(guest)} ${OUTAGE_VERBS[outage]}`;
+  const crash = crashIn(incident);
+  if (crash !== undefined) return crash.title;
   const logged = incident.grade === 'error' ? 'a problem with' : 'a warning about';
   if (lines !== undefined) return `${node} logged ${logged} ${guest ?? partOf(incident, lines)}`;
   return `${capitalise(causeName(incident))} ${guest === undefined ? `on ${node}` : `for ${guest}`}`;
