@@ -23,3 +23,7 @@ test('a short history waits for the second line', async () => {
   const lines = (await linesOfRecorded('garage', 'check_capacity')).slice(0, 2);
   expect(lines.map((line) => line.includes('too short'))).toEqual([false, true]);
 });
+
+test('a single node is not told that others have room', async () => {
+  expect((await linesOfRecorded('shed', 'check_capacity')).join()).not.toContain('enough memory');
+});

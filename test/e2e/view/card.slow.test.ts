@@ -73,8 +73,7 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
     [{ state: 'no-job' }, 8],
   ])('has the headline and the guests of check_backup_coverage %j', async (args, guests) => {
     const { card, headline } = await show('check_backup_coverage', args);
-    // The title goes on with the second line.
-    expect((await titleOf(card))?.slice(0, headline.length)).toBe(headline);
+    expect(await titleOf(card)).toBe(headline);
     expect(await card.locator('.ro').count()).toBe(guests);
   });
 
