@@ -36,7 +36,8 @@ export interface SubjectExamination {
   readonly unchecked: readonly Unchecked[];
 }
 
-export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'findings' | 'isWrong'>;
+export type Examined = Pick<SubjectExamination, 'subject' | 'dependencies' | 'findings' | 'isWrong'> &
+  Partial<Pick<SubjectExamination, 'symptoms'>>;
 
 /** Some checks find nothing without these, which cost no request of their own. */
 const FREE: readonly FactName[] = ['nodes', 'guests', 'storageMap', 'cpuUse'];

@@ -88,7 +88,7 @@ export function isBackground(found: Found, subject: Subject): boolean {
 }
 
 /** Whether a fault is a reason to look closer. A storage that is filling up, for one, leaves its guests healthy. */
-function isPressing(found: Found, subject: Subject): boolean {
+export function isPressing(found: Found, subject: Subject): boolean {
   if (!isFault(found) || isBackground(found, subject)) return false;
   return subject.guest === undefined || isOwn(found, subject) || found.severity === 'critical' || hinders(found);
 }

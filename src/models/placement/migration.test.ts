@@ -283,7 +283,7 @@ test.each<[SmallGuest, string, SmallCluster?]>([
   [{}, 'it can be live-migrated to n2, n3'],
   [ct({}), 'it can migrate to n2, n3 in restart mode'],
   [{ status: 'stopped' }, 'it can migrate to n2, n3'],
-  [{ ha: 'error' }, "it can't migrate (blocked by HA)"],
+  [{ ha: 'error' }, "it can't migrate: HA won't move the guest until its error state is cleared"],
   [
     vm({ hostpci0: '0000:01:00.0', ide2: 'local:iso/x.iso,media=cdrom' }),
     "it can't migrate (blocked by host devices, local ISO)",

@@ -8,7 +8,7 @@ import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
 import { copiedVolumes, totalSize } from './obstacles/parsed-guest.ts';
-import { type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
+import { decisive, detailsOf, type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
 
 export interface TargetNode extends MoveVerdicts {
   readonly host: Host;
@@ -124,6 +124,8 @@ export function describeMigration({
   if (offline === 'unknown') return `can't tell whether it can migrate (${topicsOf(all, 'offline', 'unknown')})`;
   if (live === 'unknown') return `can't tell whether it can migrate live (${topicsOf(all, 'live', 'unknown')})`;
   const blockers = topicsOf(obstacles, 'offline', 'no');
+  // The details of these begin with their topic.
+  if (blockers === 'HA') return `it can't migrate: ${detailsOf(decisive(obstacles, 'offline'))}`;
   if (blockers !== '') return `it can't migrate (blocked by ${blockers})`;
   return "it can't migrate: no other node can run it";
 }

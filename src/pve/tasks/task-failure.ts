@@ -234,6 +234,6 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
   const quoted = isNews ? reason : output && shortenError(task.status ?? '', MAX_STATUS_CHARS / 2);
   const remedy = LOCAL_IMAGE.test(reason ?? '') ? 'it is an ISO image, so eject it' : undefined;
   const details = [missed, quoted, remedy, last && `the log stops at: ${last}`].filter(Boolean).join('; ');
-  const cause = [target && `to ${target}`, details].filter(Boolean).join(': ');
-  return cause === '' ? undefined : shortenError(cause, MAX_STATUS_CHARS);
+  if (details === '') return target && `target ${target}`;
+  return shortenError(target === undefined ? details : `${details} (target ${target})`, MAX_STATUS_CHARS);
 }

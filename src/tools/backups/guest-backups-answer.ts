@@ -118,8 +118,12 @@ export function backupNotes(backups: GuestBackups | undefined, thorough: boolean
     ...issues.map((issue) => `${capitalise(issue)}.`),
     ...(backups?.safety?.hasSecond === 'no' ? [NO_SECOND_COPY_NOTE] : []),
   ];
-  const hasNone = without.length === backups?.storages.length;
-  if (without.length === 0 || !(hasNone || thorough)) return flaws;
-  const all = thorough ? '' : '; sections=backups checks all storages';
-  return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}${all}.`];
+  if (backups === undefined || without.length === 0) return flaws;
+  if (thorough) return [...flaws, `No backups of this guest on ${inSentence(without, 'or', 8)}.`];
+  return hasNoBackup(backups) && backups.notAsked.length > 0 ? [...flaws, 'sections=backups checks all storages.'] : flaws;
+}
+
+/** Whether all storages that were read, by their listings or by the logs, show none. */
+export function hasNoBackup({ storages }: GuestBackups): boolean {
+  return storages.length > 0 && storages.every(({ count, newest }) => count === 0 && newest === undefined);
 }

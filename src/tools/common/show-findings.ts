@@ -10,7 +10,7 @@ import { titleOf } from '../../findings/finding.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { headlineOf, sentenceOf, whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import { hinders, isAbout, isBackground, isFault, isOwn } from '../../health/subject/subject.ts';
+import { hinders, isAbout, isBackground, isFault, isOwn, isPressing } from '../../health/subject/subject.ts';
 import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -56,10 +56,12 @@ export function faultRows({ dependencies, findings, subject }: Examined, home?: 
   return nonEmpty(rows);
 }
 
+const MAX_FOLDED = 8;
+
 /** The evidence of several findings wouldn't fit into a cell. */
-function alsoText(worst: Judged, rest: readonly Judged[]): string {
-  const titles = unique(rest.map(whatHappened)).filter((title) => title !== whatHappened(worst));
-  if (titles.length > 0) return `; also: ${shortList(titles)}`;
+function alsoText(worst: Judged, rest: readonly Judged[], nameOf: (found: Judged) => string = whatHappened): string {
+  const titles = unique(rest.map(nameOf)).filter((title) => title !== nameOf(worst));
+  if (titles.length > 0) return `; also: ${shortList(titles, MAX_FOLDED)}`;
   return rest.length === 0 ? '' : `; and ${rest.length} more`;
 }
 
@@ -83,15 +85,21 @@ export function findingSections(examined: Examined) {
   };
 }
 
-/** The subject's own findings come first, and the background shares the last row. */
-function rowsInText(findings: readonly Judged[], { subject }: Examined) {
+/** The subject's own findings come first, and those that leave it alone share the last row. */
+function rowsInText(findings: readonly Judged[], { subject, symptoms = [] }: Examined) {
   const rowsOf = (some: readonly Judged[]) => foldedRows(findingRows(some, { subject })) ?? [];
   const own = findings.filter((found) => isOwn(found, subject));
-  const background = findings.filter((found) => isBackground(found, subject));
-  const below = findings.filter((found) => !own.includes(found) && !background.includes(found));
-  const [worst, ...rest] = background;
+  // Any flaw nearby may be the cause of a guest's own trouble.
+  const isWell =
+    subject.guest !== undefined && !symptoms.some((symptom) => symptom === 'unexplained' || symptom === 'infrastructure');
+  const isAside = (found: Judged): boolean =>
+    isBackground(found, subject) || (isWell && found.severity === 'warning' && !isPressing(found, subject));
+  const others = findings.filter((found) => !own.includes(found));
+  const below = others.filter((found) => !isAside(found));
+  const [worst, ...rest] = others.filter(isAside);
+  const nameOf = (found: Judged): string => (isBackground(found, subject) ? whatHappened(found) : sentenceOf([found]));
   const last =
-    worst === undefined ? [] : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, rest) }));
+    worst === undefined ? [] : rowsOf([worst]).map((row) => ({ ...row, evidence: row.evidence + alsoText(worst, rest, nameOf) }));
   return nonEmpty([...rowsOf(own), ...rowsOf(below), ...last]);
 }
 
@@ -148,19 +156,33 @@ export function infoNotes({ findings, subject }: Examined): readonly string[] {
   return titles.length === 0 ? [] : [`Minor findings: ${titles.join('; ')}.`];
 }
 
+const SUBJECT_NOUNS = ['Guest', 'VM', 'Container', 'Node'];
+
 /** For a first line, longest first: `Storage fast is running out of space: 99% of 96 GiB`. */
 export function findingClauses(found: Judged | undefined, { subject }: Pick<Examined, 'subject'>): readonly string[] {
   if (found === undefined) return [];
   const { on, evidence } = found.finding;
   const isItself =
     subject.guest === undefined ? subject.isNode && on.name === subject.needs.node : on.vmid === subject.guest.vmid;
-  const title = isItself ? (headlineOf(found, titleOf(on)) ?? whatHappened(found)) : sentenceOf([found]);
-  return [`${title}: ${evidence}`, title];
+  const sentence = isItself ? (headlineOf(found, titleOf(on)) ?? whatHappened(found)) : sentenceOf([found]);
+  // The line has just named its subject.
+  const name = SUBJECT_NOUNS.map((noun) => `${noun} ${titleOf(on)} `).find((words) => sentence.startsWith(words));
+  const title = isItself && name !== undefined ? sentence.replace(name, 'it ') : sentence;
+  // Evidence with a colon of its own begins with the part or the state that the title has named.
+  return subject.isNode === true && evidence.includes(': ') ? [title] : [`${title}: ${evidence}`, title];
+}
+
+/** Two checks can see one fault: a dead pve-ha-lrm is a service that is down, and an LRM without a heartbeat. */
+function restates({ finding, causes }: Judged, other: Judged | undefined): boolean {
+  const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other?.finding.on.name;
+  return isOnSamePart && causes.some((cause) => cause.finding === other?.finding);
 }
 
 /** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
 export function otherProblems({ findings, subject }: Findings, said: readonly (Judged | undefined)[]): readonly string[] {
-  const problems = findings.filter((found) => found.severity !== 'info' && !said.includes(found));
+  const problems = findings.filter(
+    (found) => found.severity !== 'info' && !said.some((one) => one === found || restates(found, one)),
+  );
   const worstOf = (lead: string, [worst, ...rest]: readonly Judged[]): readonly string[] => {
     const more = rest.length === 0 ? '' : `, and ${counted(rest.length, 'more finding')}`;
     return findingClauses(worst, { subject })
@@ -175,9 +197,9 @@ export function otherProblems({ findings, subject }: Findings, said: readonly (J
 }
 
 /** For a subject on which the checks have run, and that has no problem of its own. */
-export function allClear({ findings }: Findings, gaps: Gaps): string {
+export function allClear({ findings }: Findings, gaps: Gaps, followsFlaw = false): string {
   const problems = findings.some(({ severity }) => severity !== 'info') ? 'problems of its own' : 'problems';
-  return `no ${problems} found${hasNews(gaps) ? ' in what could be read' : ''}`;
+  return `no ${followsFlaw ? 'other ' : ''}${problems} found${hasNews(gaps) ? ' in what could be read' : ''}`;
 }
 
 /**

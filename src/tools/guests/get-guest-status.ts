@@ -113,14 +113,15 @@ export const getGuestStatus = defineTool({
     const isSilent = current.vitals?.isMonitorSilent === true;
     const silence = silenceOf(current, inventory.clockAhead);
     const isStill = silence?.isFromBoot === false && (silence.areDisksStill || silence.areDisksLongIdle);
+    const hostMemory = describeHostMemory(current, call.session.health.thresholds);
     const [first, ...rest] = [
       ...(isSilent
         ? [`QEMU didn't answer its monitor${isFrozen(current) ? ' and uses no CPU' : ''}, so its state is unconfirmed`]
         : []),
       ...(isStill ? [`its balloon driver last reported ${formatDuration(silence.seconds)} ago, and its disks are idle`] : []),
       describeBalloon(status.data),
-      isMultiGuest ? undefined : usageText(status.data, current),
-      ...describeHostMemory(current, call.session.health.thresholds),
+      isMultiGuest ? undefined : usageText(status.data, current, hostMemory.length === 0),
+      ...hostMemory,
       ...(changes.length === 0 ? [] : [`it has ${counted(changes.length, 'pending change')}`]),
     ].flatMap(only);
     const isDown = (current.status !== 'running' || isSilent || isStill) && !current.template;
@@ -163,11 +164,13 @@ function hasStaleMetrics(guest: Guest): boolean {
   return guest.maxMem !== undefined;
 }
 
-function usageText(live: GuestStatus, { status, cpu }: Guest): string | undefined {
-  const memory = memoryShare(live);
-  if (status !== 'running' || live.uptime === undefined || memory === undefined) return undefined;
-  const ofCpus = cpu === undefined ? '' : `${wholePercent(cpu)} of its CPUs and `;
-  return `it has been up for ${formatDuration(live.uptime)}, and uses ${ofCpus}${wholePercent(memory)} of its memory`;
+function usageText(live: GuestStatus, { status, cpu }: Guest, withMemory: boolean): string | undefined {
+  if (status !== 'running' || live.uptime === undefined) return undefined;
+  const shares = { CPUs: cpu, memory: withMemory ? memoryShare(live) : undefined };
+  const used = Object.entries(shares).flatMap(([what, share]) =>
+    share === undefined ? [] : `${wholePercent(share)} of its ${what}`,
+  );
+  return `it has been up for ${formatDuration(live.uptime)}${used.length === 0 ? '' : `, and uses ${used.join(' and ')}`}`;
 }
 
 /** Picks the values that are useful for comparing guests. */

@@ -8,12 +8,11 @@ import { deadVmChecks } from '../../health/guests/dead-vms.ts';
 import { hinders, isFault, isOwn } from '../../health/subject/subject.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { groupText } from '../../logs/digest-lines.ts';
-import { shortenError } from '../../logs/error-line.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import { NOTHING_LEFT_OUT } from '../../models/backups/left-out.ts';
 import { observationText } from '../../models/metrics/observation-text.ts';
 import type { Migration } from '../../models/placement/migration.ts';
-import { describeStartObstacles, startObstacles } from '../../models/placement/start-obstacles.ts';
+import { describeStartObstacles, type StartObstacle, startObstacles } from '../../models/placement/start-obstacles.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import { isSymptom } from '../../pve/related-lines/guest-journal.ts';
 import { wentDownUnasked } from '../../pve/tasks/last-change.ts';
@@ -23,8 +22,8 @@ import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
-import { describeBackups } from '../backups/guest-backups-answer.ts';
-import { asSentences, type Clauses, firstLine, only } from '../common/first-line.ts';
+import { describeBackups, hasNoBackup } from '../backups/guest-backups-answer.ts';
+import { asSentences, type Clauses, firstLine, only, withQuote } from '../common/first-line.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
@@ -34,7 +33,6 @@ import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-trouble.ts';
 import { sectionSummaries } from './section-summaries.ts';
 
-const QUOTED_CHARS = 140;
 /** A name can be far longer than a line. */
 const NAME_CHARS = 40;
 
@@ -58,19 +56,23 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const trouble = inOrderOfImportance(review).find(({ length }) => length > 0);
   const isJudged =
     examination !== undefined && details.live !== undefined && details.config !== undefined && !HALTED.has(guest.status);
-  const verdict = isJudged && trouble === undefined ? allClear(examination, gaps) : undefined;
+  const lacksBackup = details.backups !== undefined && hasNoBackup(details.backups);
+  const verdict = isJudged && trouble === undefined ? allClear(examination, gaps, lacksBackup) : undefined;
   const change = lastChangeText(review);
-  const backups = trouble === undefined ? backupsText(review) : undefined;
+  const backups = trouble === undefined || (lacksBackup && !hasBackupFinding(review)) ? backupsText(review) : undefined;
   const state = guest.status === 'running' ? undefined : change;
-  const line = firstLine(opening(review), [trouble ?? [], only(state), only(verdict), only(backups)]);
+  const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
+  const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === trouble?.[0]) ?? [];
+  const line = firstLine(opening(review, leading), [trouble ?? [], only(state), ...ofProtection.map(only)]);
   const cause = writeStopClauses(review).includes(line.said ?? '') ? hindrance(review) : undefined;
-  const told = examination?.findings.filter((found) => isToldByState(found, review) || clausesOf(found, review)[0] === line.said);
+  const told = examination?.findings.filter((found) => isToldByState(found, review)) ?? [];
   const second = unique([
+    line.rest,
     guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
     settingChangeText(review),
-    verdict,
+    ...(lacksBackup ? ofProtection : [verdict]),
     trouble === undefined || review.lastChange?.event !== 'started' ? change : undefined,
-    ...(examination === undefined ? [] : otherProblems(examination, [cause, ...(told ?? [])])),
+    ...(examination === undefined ? [] : otherProblems(examination, [cause, ...leading, ...told])),
     figures.find(({ isSlight }) => trouble === undefined || isSlight !== true)?.text,
     backups,
   ]).filter((clause) => clause !== line.said);
@@ -110,11 +112,11 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     finding(hindrance(review)),
     only(figures.find(({ isSlight }) => isSlight !== true)?.text),
     only(ongoing && observationText(ongoing.observation)),
-    quoting('its node logged', journal?.own.find(isSymptom)),
+    quoting('its node logged a problem', journal?.own.find(isSymptom)),
     finding(own.find(({ check }) => check.bearsOnRunning)),
     finding(own.find(isNotable)),
     only(figures.find(({ symptom }) => symptom !== 'clock')?.text),
-    quoting('its node logged', journal?.below.find(isSymptom)),
+    quoting('its node logged a problem', journal?.below.find(isSymptom)),
     only(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
   ];
 }
@@ -130,7 +132,12 @@ function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestRev
 /** That a guest is halted, or is down and why, the first line says in its own words. */
 function isToldByState({ check }: Judged, review: GuestReview): boolean {
   if (check.id === 'PVE-G37') return wentDownUnasked(review.lastChange) || review.start?.failure !== undefined;
+  if (check.id === 'PVE-G30') return obstaclesOf(review).length > 0;
   return check.id === 'PVE-G02';
+}
+
+function obstaclesOf({ start }: GuestReview): readonly StartObstacle[] {
+  return start === undefined ? [] : startObstacles(start);
 }
 
 function startClauses(review: GuestReview): Clauses {
@@ -176,13 +183,19 @@ export function backupsText({ details: { backups }, nowMs }: GuestReview): strin
   return backups && describeBackups({ ...backups, leftOut: NOTHING_LEFT_OUT }, nowMs);
 }
 
-function opening(review: GuestReview): string {
-  const { inventory, start } = review;
+export function hasBackupFinding({ examination }: GuestReview): boolean {
+  return examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
+}
+
+/** @param leading the findings that follow it in the first line */
+function opening(review: GuestReview, leading: readonly Judged[] = []): string {
+  const { inventory } = review;
   const guest = { ...review.guest, name: review.guest.name && shorten(review.guest.name, NAME_CHARS) };
   if (isOffline(inventory, guest.node)) return onOfflineNode(guest);
   if (conditionOf(review) === 'not responding') return `${guestTitle(guest)} is not responding, although shown as running`;
-  // A lock that keeps it from starting is named among those reasons.
-  const isLockNamed = start !== undefined && startObstacles(start).some(({ kind }) => kind === 'lock');
+  // The next sentence names a lock that is stale, or keeps it from starting.
+  const isLockNamed =
+    leading.some(({ check }) => check.id === 'PVE-G01') || obstaclesOf(review).some(({ kind }) => kind === 'lock');
   return guestAndState(isLockNamed ? { ...guest, lock: undefined } : guest);
 }
 
@@ -195,12 +208,7 @@ function endClauses(review: GuestReview): Clauses {
 }
 
 function quoting(lead: string, group: LineGroup | undefined): Clauses {
-  return group === undefined ? [] : withQuote(lead, groupText(group));
-}
-
-/** The sections have the whole of what is quoted. */
-function withQuote(lead: string, quote: string): Clauses {
-  return [`${lead}: ${shortenError(quote, QUOTED_CHARS)}`];
+  return group === undefined ? [] : withQuote(lead, 'the journal says', groupText(group));
 }
 
 /** A task that is at work on it, the newest failure that still stands, and one that only a log shows. */
@@ -211,7 +219,7 @@ function taskClauses({ guest, open, failed, logged, causes, nowMs }: GuestReview
   const failures = failed.slice(0, 1).map((task) => {
     const where = task.node === guest.node ? '' : ` on ${task.node}`;
     const lead = `${nameOf(task)} failed${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
-    return withQuote(lead, causes.get(task.upid) ?? task.status ?? 'no reason given');
+    return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
   });
   const serious = logged.find(isSerious);
   return [

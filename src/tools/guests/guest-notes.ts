@@ -12,9 +12,10 @@ import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
 import { asSentence } from '../common/first-line.ts';
 import { cpuNotes } from '../common/guest-text.ts';
-import { infoNotes, isNotable } from '../common/show-findings.ts';
+import { infoNotes } from '../common/show-findings.ts';
 import { hookStatusMeaning } from '../tasks/hook-status.ts';
 import { guestEvents } from './guest-events.ts';
+import { hasBackupFinding } from './guest-headline.ts';
 import { shutdownNotes } from './guest-shutdown.ts';
 import { wants } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
@@ -32,7 +33,6 @@ export function guestNotes(
   const { config, network } = details;
   const isNamed = (section: string): boolean => sections?.includes(section) ?? false;
   const lacksDrive = isNamed('cloudinit') && config !== undefined && !hasCloudInit(guest, config);
-  const hasBackupFinding = examination?.findings.some((found) => isNotable(found) && found.check.area === 'backups') === true;
   const clauses = [
     ...guestEvents(review),
     hookStatusMeaning(excerpt?.text ?? '', config),
@@ -51,7 +51,7 @@ export function guestNotes(
     ...(excerpt?.text === undefined || open.length < 2 ? [] : [`log_excerpt is from ${excerpt.of.upid}`]),
     ...addressNotes(review),
     ...backupSourceNotes(details.backups),
-    ...(hasBackupFinding ? [] : backupNotes(details.backups, isNamed('backups'))),
+    ...(hasBackupFinding(review) ? [] : backupNotes(details.backups, isNamed('backups'))),
     ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
     ...cpuNotes(guest, config),

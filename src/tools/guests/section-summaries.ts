@@ -48,10 +48,12 @@ export function sectionSummaries(
 }
 
 /** Why it can't move live, and why some nodes won't take it at all. */
-function refusals({ obstacles, targets, offline, ifNodeFails }: Migration): readonly string[] {
+function refusals({ obstacles, targets, live, offline, ifNodeFails }: Migration): readonly string[] {
   if (targets.length === 0) return [];
   const way = offline === 'no' || isStopped(ifNodeFails.guest) ? 'offline' : 'live';
-  const own = detailsOf(decisive(obstacles, way).filter((obstacle) => obstacle[way] !== 'unknown'));
+  const known = decisive(obstacles, way).filter((obstacle) => obstacle[way] !== 'unknown');
+  const isInVerdict = offline === 'no' && live === 'no' && known.every((one) => one.what === 'HA' && one.offline === 'no');
+  const own = isInVerdict ? '' : detailsOf(known);
   const ofNodes = targets.flatMap(({ host, obstacles: there }) => {
     const blockers = there.filter((obstacle) => obstacle.offline === 'no');
     return blockers.length === 0 ? [] : [`not to ${host.node}: ${detailsOf(blockers)}`];

@@ -38,8 +38,12 @@ export function diskLines(
       said: gaps,
     };
   const place = parts.length === 1 ? `${parts[0]?.node}` : counted(parts.length, 'node');
-  const count = `${place} ${parts.length === 1 ? 'has' : 'have'} ${amount}.`;
   const disks = parts.flatMap((part) => part.disks ?? []);
+  // Every node has a disk, but Proxmox VE lists only some kinds.
+  const listsNone = disks.length === 0 && parts.every((part) => part.disks !== undefined);
+  const count = listsNone
+    ? `Proxmox VE lists no disks on ${place}.`
+    : `${place} ${parts.length === 1 ? 'has' : 'have'} ${amount}.`;
   const caveat = smartCaveat(disks, hasSmart);
   const [worst, ...others] = parts
     .flatMap((part) => problemsOn(part, isOver))

@@ -154,5 +154,5 @@ test('if a token can see disks but not pools, the pools are reported as hidden',
     .prepare({ node: 'n1', sections: ['disks', 'zfs', 'lvmthin'] })
     .run(call, FIRST_PAGE);
   expect(gaps.hidden.map(({ what }) => what)).toEqual(['thin pools', 'ZFS pools']);
-  expect(headline).toMatchInlineSnapshot(`"n1 has 0 disks. This token can't see thin pools or ZFS pools."`);
+  expect(headline).toMatchInlineSnapshot(`"Proxmox VE lists no disks on n1. This token can't see thin pools or ZFS pools."`);
 });

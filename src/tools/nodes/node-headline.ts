@@ -43,11 +43,11 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
     state === undefined
       ? [ofClock, only(failedServices(services)), only(summaries[0])]
       : [...inOrderOfImportance(state, [only(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
-  const { headline, said } = firstLine(opening(facts), [ofOutsider, only(silence), ...candidates]);
+  const { headline, said, rest } = firstLine(opening(facts), [ofOutsider, only(silence), ...candidates]);
   const { examination } = state ?? {};
   const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === said);
   const others = examination === undefined ? [] : otherProblems(examination, [told]);
-  const second = [silence, halted, ...others, ...summaries, usageText(facts)];
+  const second = [rest, silence, halted, ...others, ...summaries, usageText(facts)];
   return { headline, subline: asSentences(second.filter((clause) => clause !== said)) };
 }
 
@@ -58,7 +58,8 @@ function silenceOf({ status, reports }: Node): string | undefined {
 }
 
 function opening({ node, wantsStatus, status, gaps }: NodeFacts): string {
-  const lead = `Node ${node.node} is ${stateText(node)}`;
+  const mode = node.haState === 'maintenance' ? ' and in maintenance mode' : '';
+  const lead = `Node ${node.node} is ${stateText(node)}${mode}`;
   if (node.status !== 'online' || status !== undefined || !wantsStatus) return lead;
   if (gaps.problems.some(({ kind }) => kind === 'forbidden')) return `${lead}, but this token can't read its status`;
   return `${lead} according to the cluster, but its own status can't be read right now`;

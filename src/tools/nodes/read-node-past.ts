@@ -4,7 +4,6 @@ import { formatAge } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
 import { bootText, groupText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
-import { shortenError } from '../../logs/error-line.ts';
 import { isCpuRise } from '../../models/metrics/cpu-rise.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { historyLine } from '../../models/metrics/observation-text.ts';
@@ -15,7 +14,7 @@ import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { isAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { type Clauses, only } from '../common/first-line.ts';
+import { type Clauses, only, withQuote } from '../common/first-line.ts';
 
 export interface NodePast {
   readonly history: readonly Explained[];
@@ -32,7 +31,6 @@ interface LastDayJournal {
   readonly isWhole: boolean;
 }
 
-const HEADLINE_CHARS = 140;
 const COROSYNC = { programs: ['corosync'], names: ['corosync.service'] };
 
 export async function readNodePast(call: Call, inventory: Inventory, node: string): Promise<Reading<NodePast>> {
@@ -79,7 +77,9 @@ export function pastClauses({ journal }: NodePast, nowMs: number): readonly Clau
   const error = journal?.lines.find(({ level }) => level === 'error');
   return [
     only(crash && `it booted ${formatAge(crash.time, nowMs)} after an abrupt end`),
-    only(error && `it logged an error ${formatAge(error.first, nowMs)}: ${shortenError(groupText(error), HEADLINE_CHARS)}`),
+    error === undefined
+      ? []
+      : withQuote(`it logged an error ${formatAge(error.first, nowMs)}`, 'the journal says', groupText(error)),
   ];
 }
 

@@ -87,7 +87,7 @@ describe('list_storage_content', () => {
     '%j as auditor: the first lines count visible volumes, as others are hidden',
     async (args) => {
       const { text } = await h.call('list_storage_content', args);
-      expect(text).toMatch(/^Found (?:no visible volumes|at least) /m);
+      expect(text).toMatch(/^(?:Going by|Can't tell|Found at least) /);
       expect(text).toContain('Hidden: ');
     },
   );
@@ -107,7 +107,7 @@ describe('list_storage_content', () => {
     const off = h.demo.faults.add({ kind: 'status-500', match: /\/storage\/nas-backup\// });
     const { text } = await callAs(h.demo, 'full', 'list_storage_content', { storage: 'nas-backup', content: 'backup' });
     off();
-    expect(text).toMatch(/^Found no readable volumes on nas-backup/);
+    expect(text).toMatch(/^Can't tell whether there are matching volumes on nas-backup/);
     expect(text).toContain('Problem: pve1/nas-backup');
   });
 

@@ -71,7 +71,7 @@ export const listStorageContent = defineTool({
   output,
   nodeOf: (args) => args.node,
   async run(args, call, page) {
-    const listing = await listVolumes(call, args, page);
+    const { doubt, ...listing } = await listVolumes(call, args, page);
     const disks =
       page.after === undefined
         ? await readConfiguredDisks(call, await readInventory(call), args, listing.gaps)
@@ -80,9 +80,7 @@ export const listStorageContent = defineTool({
     const { volumes } = listing.sections;
     const isListEmpty = volumes !== undefined && 'rows' in volumes && volumes.rows.length === 0;
     const leadsWithDisks = isListEmpty && disks.sections.configured_disks !== undefined;
-    const [headline = listing.headline, second] = leadsWithDisks
-      ? [disks.summary, listing.headline]
-      : [listing.headline, disks.summary];
+    const [headline = listing.headline, second] = leadsWithDisks ? [disks.summary, doubt] : [listing.headline, disks.summary];
     return {
       ...listing,
       headline,
@@ -95,7 +93,11 @@ export const listStorageContent = defineTool({
   },
 });
 
-async function listVolumes(call: Call, args: Filters, page: PageRequest): Promise<Answer<typeof output>> {
+async function listVolumes(
+  call: Call,
+  args: Filters,
+  page: PageRequest,
+): Promise<Answer<typeof output> & { doubt?: string | undefined }> {
   const [inventory, definitions] = await Promise.all([readInventory(call), readStorageDefinitions(call)]);
   const all = mergeStorages(inventory, definitions.data);
   const summed = [page.limit, page.fields, page.after, args.vmid].every((given) => given === undefined);
@@ -129,7 +131,8 @@ async function listVolumes(call: Call, args: Filters, page: PageRequest): Promis
     largest.length > 0 &&
     reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
   return {
-    headline: firstLine(`Found ${describe(reading)} on ${where}${orphansClause(orphans)}`, [only(doubt?.text)]).headline,
+    headline: firstLine(`${describe(reading, where)}${orphansClause(orphans)}`, [only(doubt?.text)]).headline,
+    doubt: doubt?.text,
     subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },
     inText: isCondensed ? { volumes: undefined, backups: backupsByGuest(volumes.rows, call.now() / 1000) } : undefined,
@@ -168,7 +171,7 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   const headline =
     read === 0 && places > 0
       ? `None of ${counted(places, 'storage')} could be read`
-      : `Found ${describe({ data: volumes, ...all })} on ${args.storage ?? counted(read, 'storage')}`;
+      : describe({ data: volumes, ...all }, args.storage ?? counted(read, 'storage'));
   const withDetails = mergeGaps(all, await detailsOf(call, volumes));
   if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
     return {
@@ -334,16 +337,16 @@ const NOUNS: Readonly<Record<string, string>> = {
 };
 
 /** Counts the volumes of each kind, with their size if all have one. */
-function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>): string {
-  const visible = visiblePrefix(gaps);
+function describe({ data: volumes, ...gaps }: Reading<readonly Volume[]>, where: string): string {
+  const isPartial = visiblePrefix(gaps) !== '' || gaps.problems.length > 0;
   const kinds = [...groupBy(volumes, ({ content }) => content)].map(([kind, same]) => {
     const sizes = same.flatMap(({ size }) => size ?? []);
     // Backups on a backup server share their chunks, so their sizes don't add up.
     const addsUp = sizes.length === same.length && !same.some(({ format }) => format?.startsWith('pbs-'));
     return `${counted(same.length, NOUNS[kind] ?? `${kind} file`)}${addsUp ? ` (${formatBytes(sum(sizes))})` : ''}`;
   });
-  if (kinds.length === 0) return `no ${visible || (gaps.problems.length > 0 ? 'readable ' : '')}volumes`;
-  return `${visible !== '' || gaps.problems.length > 0 ? 'at least ' : ''}${inSentence(kinds)}`;
+  if (kinds.length > 0) return `Found ${isPartial ? 'at least ' : ''}${inSentence(kinds)} on ${where}`;
+  return isPartial ? `Can't tell whether there are matching volumes on ${where}` : `Found no volumes on ${where}`;
 }
 
 function largestText(volumes: readonly Volume[]): string | undefined {

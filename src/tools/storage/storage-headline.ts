@@ -8,7 +8,7 @@ import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { STOPPED_STATES } from '../../pve/storage/write-stop.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { asSentences, firstLine, only } from '../common/first-line.ts';
+import { asSentences, FIRST_LINE_CHARS, firstLine, only } from '../common/first-line.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
 
 interface StorageFacts {
@@ -42,7 +42,7 @@ export function storageHeadline(facts: StorageFacts) {
   const isFindingFirst = outages.length === 0 && worst !== undefined;
   const doubt = isConfirmed ? undefined : "some states couldn't be confirmed";
   const { headline, said } = isFindingFirst
-    ? firstLine(ofWorst[0] ?? opening, [])
+    ? firstLine(ofWorst.find(({ length }) => length < FIRST_LINE_CHARS) ?? ofWorst.at(-1) ?? opening, [])
     : firstLine(capitalise(opening), [ofWorst, only(doubt), only(fullestText(facts))]);
   const second = [
     error?.group.example && `node ${error.node} logged: ${error.group.example}`,
@@ -89,12 +89,13 @@ function fullestText({ found, free }: StorageFacts): string | undefined {
 }
 
 /** The free space, with each file system counted once; nothing if there is none or it is unknown. */
-function roomText({ found, free }: StorageFacts): string | undefined {
+function roomText({ found, free, definitions }: StorageFacts): string | undefined {
   const sum = (of: readonly Storage[]): number => byFileSystem(of).reduce((total, [first]) => total + (free.get(first) ?? 0), 0);
   const left = sum(found);
   if (left === 0) return undefined;
   const forBackups = sum(found.filter((s) => s.content.includes('backup')));
   const least = found.some((s) => s.state === 'available' && free.get(s) === undefined) ? 'at least ' : '';
   const backups = forBackups === left ? '' : `, ${formatBytes(forBackups)} of it usable for backups`;
-  return `${least}${formatBytes(left)} is free in total${backups}`;
+  const where = visiblePrefix(definitions) === '' ? 'in total' : 'on the visible storages';
+  return `${least}${formatBytes(left)} is free ${where}${backups}`;
 }

@@ -180,6 +180,8 @@ export const listRecentTasks = defineTool({
       named && isTroubled(named) && after === undefined
         ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
         : undefined;
+    const oldest = newestFirst.slice(1).at(-1)?.start;
+    const span = oldest === undefined ? undefined : `the oldest task began ${formatAge(oldest, call.now())}`;
     return {
       headline: firstLine(`Found ${total}${rest}${caveat}${byState}${nearMiss}`, [only(latest), only(stuck)]).headline,
       subline: asSentences([
@@ -187,7 +189,7 @@ export const listRecentTasks = defineTool({
         named && recoveries.get(named) && 'a later run succeeded',
         lockHolder.data,
         latest && stuck,
-        reach,
+        reach ?? (reason && span),
         args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
       ]),
       sections: {

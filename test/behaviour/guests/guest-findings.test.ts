@@ -284,12 +284,12 @@ describe('the first line', () => {
     const name = { '/nodes/n1/qemu/100/status/current': { status: 'running', name: 'long-name.'.repeat(25) } };
     const { text } = await ask({ guests: { 100: onTank } }, { ...name, ...failedTask('qmmove', 'a long error, '.repeat(40)) });
     expect(headlineOf(text).length).toBeLessThanOrEqual(240);
-    expect(headlineOf(text)).toMatch(/a long error,\.$/);
+    expect(text.split('\n')[1]).toMatch(/^Reason: .*a long error/);
   });
 
   test.each(['running', 'stopped'])('of a guest that is %s names its lock once', async (status) => {
     const { text } = await ask({ guests: { 100: { status, lock: 'clone' } } });
-    expect(headlineOf(text).match(/\(clone\)/g)).toHaveLength(1);
+    expect(headlineOf(text).match(/\bclone\b/g)).toHaveLength(1);
   });
 
   test("has the live state, not pvestatd's cache, and so do the findings", async () => {

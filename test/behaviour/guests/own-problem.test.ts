@@ -5,7 +5,8 @@ import { openRecording } from '../../recorded/open-recording.ts';
 import { sublineOf, tableOf } from '../../support/read-answer.ts';
 
 const [mill, shed, garage] = [openRecording('mill'), openRecording('shed'), openRecording('garage')];
-afterAll(() => Promise.all([mill.close(), shed.close(), garage.close()]));
+const [barn, office] = [openRecording('barn'), openRecording('office-audit')];
+afterAll(() => Promise.all([mill, shed, garage, barn, office].map((one) => one.close())));
 
 const linesOf = async (tool: string, args: Record<string, unknown>, from = mill) =>
   (await from.call(tool, args)).text.split('\n');
@@ -55,4 +56,36 @@ test('98 backups without sizes take one row per guest in the text, under their r
   const { text } = await shed.call('list_storage_content', { storage: 'synology' });
   expect(tableOf(text).map(({ backups }) => backups)).toEqual(Array(14).fill('7'));
   expect(sublineOf(text)).toContain('keep-last=7');
+});
+
+test('wording: a long reason moves to the second line, whole', async () => {
+  const [first, second] = await linesOf('get_guest', { vmid: 107 }, barn);
+  expect(first).toBe('terminal (VM 107) on hv1 is running. Its migration failed 24 min ago.');
+  expect(second).toMatch(/^Reason: can't migrate local disk 'local:iso\/virtio-win.iso'[^…]*eject it \(target hv2\)\./);
+});
+
+test.each([
+  ['get_guest', { vmid: 109 }, /is running\. It has a stale lock/, barn],
+  ['get_guest', { vmid: 532 }, /It can't start.*\n.*and 1 more finding/, office],
+  ['get_guest', { vmid: 560 }, /is running\. It has no backup.*\nNo other problems/, office],
+  ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],
+  ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
+  ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
+  ['get_node_status', { node: 'mill3' }, /pve-ha-lrm is down on mill3\.\n(?!.*LRM)/, mill],
+  ['list_recent_tasks', {}, /443\]\. The oldest task began [^(]+ ago \(tasks: /, office],
+  ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no disks on mill1\./, mill],
+  ['list_storage_content', { content: 'images' }, /^Going by.*\n## /, barn],
+])('wording: %s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {
+  expect((await linesOf(tool, args, from)).slice(0, 2).join('\n')).toMatch(lines);
+});
+
+test('wording: a guest without a backup hears so once', async () => {
+  expect((await linesOf('get_guest', { vmid: 120 }, shed)).filter((line) => /no backup/i.test(line))).toHaveLength(1);
+});
+
+test('wording: warnings about what a guest depends on share a row that names each, unless they may explain its trouble', async () => {
+  const rowsOf = async (vmid: number) =>
+    (await linesOf('get_guest', { vmid }, office)).filter((line) => /\tPVE-[NSD]/.test(line));
+  expect(await rowsOf(520)).toEqual([expect.stringMatching(/89%.*also: .*local-lvm.*pve\/data/)]);
+  expect(await rowsOf(552)).toHaveLength(2);
 });
