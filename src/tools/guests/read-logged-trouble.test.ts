@@ -103,7 +103,7 @@ test('get_guest shows that a job of several guests failed on this one', async ()
 });
 
 test.each([
-  ['get_guest', { vmid: VM }, /only part of it was read/],
+  ['get_guest', { vmid: VM }, /Not checked: .*part of the last backup's log/],
   ['check_health', { check: ['T05'] }, /only part of it was read/],
   ['check_backup_coverage', { vmid: VM }, /not searched for errors/],
 ])('%s says when a log was not read whole', async (tool, args, words) => {
@@ -114,15 +114,15 @@ test.each([
 });
 
 test.each([
-  ['get_guest', { vmid: VM }],
-  ['check_health', { check: ['T05'] }],
-])('%s says when the node has more runs than it searched', async (tool, args) => {
+  ['get_guest', { vmid: VM }, /Not checked: .*older backup logs/],
+  ['check_health', { area: ['backups', 'tasks'] }, /Not checked: .*logs of the latest backups/],
+])('%s says when the node has more runs than it searched', async (tool, args, words) => {
   serveTask(part(100));
   earlier = 2;
-  expect((await h.call(tool, args)).text).not.toMatch(/only 3 .* logs/);
+  expect((await h.call(tool, args)).text).not.toMatch(words);
   serveTask(part(100));
   earlier = 3;
-  expect((await h.call(tool, args)).text).toMatch(/only 3 .* logs/);
+  expect((await h.call(tool, args)).text).toMatch(words);
 });
 
 test("a guest isn't called unfinished where the reading of a long log stopped", async () => {
