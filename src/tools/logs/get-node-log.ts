@@ -7,6 +7,7 @@ import { ApiError } from '../../api/errors.ts';
 import { attempt, type Gaps, mergeGaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import type { JournalEntry } from '../../logs/journal-entry.ts';
+import { gradeOf } from '../../logs/line-grade.ts';
 import { familyOf } from '../../logs/quoted-programs.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
@@ -26,7 +27,6 @@ import { joinWords, onlyWith, see, type Words } from '../../util/words/phrase.ts
 import { defineTool } from '../common/define-tool.ts';
 import { grep, node, service, since, until, vmid } from '../common/params.ts';
 import { searchArguments } from '../common/search-steps.ts';
-import { gradeOf } from '../timeline/found-events.ts';
 
 const SOURCES = ['journal', 'syslog', 'cluster', 'firewall', 'ceph'] as const;
 type Source = (typeof SOURCES)[number];

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { digestOfRows } from '../../../test/support/digest.ts';
+import { gradeOf } from '../../logs/line-grade.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
-import { foundEvents, gradeOf } from './found-events.ts';
+import { foundEvents } from './found-events.ts';
 
 test.each([
   ['pvestatd[9]', "storage 'nas' is not online", 4],

@@ -1,9 +1,9 @@
 /** Folds the lines that a search has found. They fold by what is shown of them, so a count says nothing about what is cut. */
 
 import { counted, formatDuration, isoTime, sum } from '../../answer/units.ts';
-import { FAULTS, faultIn, type NamedFault } from '../../logs/faults.ts';
+import { faultIn, type NamedFault } from '../../logs/faults.ts';
+import { gradeOf } from '../../logs/line-grade.ts';
 import { changedValue, guestNamedIn, withoutStamps } from '../../logs/line-shape.ts';
-import { isTrouble, toneOf, WARNING_PRIORITY } from '../../logs/tone.ts';
 import type { Grade, TimelineEvent } from '../../models/incidents/timeline.ts';
 import type { FoundLine } from '../../pve/logs/find-lines.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -62,23 +62,12 @@ function wordsOf({ text }: FoundLine): string | undefined {
   return text && withoutStamps(text);
 }
 
-function faultOf({ family, text = '' }: Pick<FoundLine, 'family' | 'text'>): NamedFault | undefined {
+function faultOf({ family, text = '' }: FoundLine): NamedFault | undefined {
   return family && faultIn(family, text);
 }
 
 function keyOf({ boot, program, priority }: FoundLine, text: string | undefined): string {
   return JSON.stringify([boot, program, priority, text]);
-}
-
-/** As in the digest, but words don't make an error of a line that was logged as less than a warning: a boot has many such. */
-export function gradeOf(line: Pick<FoundLine, 'program' | 'priority' | 'family' | 'text'>): Grade {
-  const { priority, family, text = '' } = line;
-  const fault = faultOf(line);
-  if (fault !== undefined && FAULTS[fault.kind].grade !== 'mild') return 'error';
-  const tone = toneOf(line, family, text);
-  if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
-  if (tone === 'error' && (priority ?? WARNING_PRIORITY) === WARNING_PRIORITY) return 'error';
-  return fault !== undefined || isTrouble(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
 }
 
 function endOf(lines: Lines): number {

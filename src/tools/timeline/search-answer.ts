@@ -5,6 +5,7 @@ import { sentences } from '../../answer/summary.ts';
 import { counted, isoTime, shortList, sum } from '../../answer/units.ts';
 import { mergeGaps, withGaps } from '../../api/reading.ts';
 import { readingNotes } from '../../logs/grep.ts';
+import { gradeOf } from '../../logs/line-grade.ts';
 import { guestNamedIn } from '../../logs/line-shape.ts';
 import { isTransient } from '../../logs/tone.ts';
 import { GRADES, type Grade } from '../../models/incidents/timeline.ts';
@@ -24,7 +25,7 @@ import { noServiceNotes } from '../../pve/logs/service-filter.ts';
 import type { Words } from '../../util/words/phrase.ts';
 import { linesAroundStep, searchArguments, searchStep } from '../common/search-steps.ts';
 import { hasOwnName, ownersStep } from '../common/unquoted-step.ts';
-import { type FoundEvent, foundEvents, gradeOf } from './found-events.ts';
+import { type FoundEvent, foundEvents } from './found-events.ts';
 import type { TimelineQuery } from './read-sources.ts';
 
 const MAX_NAMES = 12;
