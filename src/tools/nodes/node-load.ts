@@ -74,6 +74,11 @@ export function cpuLoad({ cpu = 0, maxCpu = 0 }: Node, guests: readonly Guest[])
   };
 }
 
+export function busiestOnCpu(guests: readonly Guest[]): Guest | undefined {
+  const useOf = (guest: Guest): number => coresOf(guest) ?? 0;
+  return guests.filter((guest) => useOf(guest) >= BUSY.cores).sort((a, b) => useOf(b) - useOf(a))[0];
+}
+
 export function memoryLoad(guests: readonly Guest[]): Load {
   return { what: 'memory', guests: busiest(guests, ({ mem }) => mem, BUSY.bytes, formatBytes) };
 }

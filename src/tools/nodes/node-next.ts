@@ -9,6 +9,7 @@ import { optionalSteps } from '../common/facts-step.ts';
 import { stepToAdvice, stepToFacts, worstFinding } from '../common/show-findings.ts';
 import { unquotedStep } from '../common/unquoted-step.ts';
 import { leadingFault, type NodeFacts } from './node-headline.ts';
+import { busiestOnCpu, isBusy } from './node-load.ts';
 import type { NodeState } from './read-node-state.ts';
 
 const MAX_STEPS = 3;
@@ -26,6 +27,7 @@ export function nextForNode(facts: NodeFacts): readonly Words[] {
     ...stepToFacts(found, 'get_node_status'),
     ...state.running.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows what that task is doing.`)),
     ...historySteps(node, state),
+    ...busyGuestStep(facts),
     ...unquotedStep(node, past.journal?.lines ?? []),
     ...(hasBooted ? [] : journalStep(node, state)),
     ...stepToAdvice(found),
@@ -40,12 +42,18 @@ function outsiderSteps({ node, inventory }: NodeFacts): readonly Words[] {
   return [...steps, see('get_guest_status', `vmid=${guest.vmid} node=${node.node} asks it whether that guest runs.`)];
 }
 
+function busyGuestStep({ node, inventory }: NodeFacts): readonly Words[] {
+  if (!isBusy(node, false)) return [];
+  const guest = busiestOnCpu(inventory.guests.filter((one) => one.node === node.node));
+  return guest === undefined ? [] : [see('get_guest', `vmid=${guest.vmid} examines its busiest guest.`)];
+}
+
 function historySteps(node: string, { examination, past, waitsForDisks }: NodeState): readonly Words[] {
   const ofHistory = historyNext(past.history);
   if (!waitsForDisks) return ofHistory;
   const since =
     ofHistory.length > 0 ? ofHistory : [see('get_metrics', `node=${node} shows since when it has waited for its disks.`)];
-  if (examination.dependencies.some(({ isBusy }) => isBusy === true)) return since;
+  if (examination.dependencies.some((one) => one.isBusy === true)) return since;
   return [...since, see('list_node_disks', `node=${node} health=true reads SMART, which wakes disks.`)];
 }
 

@@ -187,3 +187,9 @@ test('a daily error is a symptom, and a daily warning is not', () => {
   const daily = (line: string) => digestOfRows([0, 1, 2, 3, 4].map((day): Row => [day * 86_400 + 900, line])).news.map(isSymptom);
   expect([daily('kernel: tap140i0: read failed'), daily('kernel: tap140i0: dropped a packet')]).toEqual([[true], [false]]);
 });
+
+test('a change of settings is not that of a later guest with the same id', () => {
+  const change: Row = [900, 'pvedaemon[4]: <ann@pve> update VM 140: -memory 1024'];
+  expect(journalOf({}, change).settingChange).toMatchObject({ user: 'ann@pve' });
+  expect(journalOf({ since: NOW - 60 }, change).settingChange).toBeUndefined();
+});

@@ -58,7 +58,7 @@ test('98 backups without sizes take one row per guest in the text, under their r
   expect(sublineOf(text)).toContain('keep-last=7');
 });
 
-test('wording: a long reason moves to the second line, whole', async () => {
+test('a long reason moves to the second line, whole', async () => {
   const [first, second] = await linesOf('get_guest', { vmid: 107 }, barn);
   expect(first).toBe('terminal (VM 107) on hv1 is running. Its migration failed 24 min ago.');
   expect(second).toMatch(/^Reason: can't migrate local disk 'local:iso\/virtio-win.iso'[^…]*eject it \(target hv2\)\./);
@@ -75,17 +75,25 @@ test.each([
   ['list_recent_tasks', {}, /443\]\. The oldest task began [^(]+ ago \(tasks: /, office],
   ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no disks on mill1\./, mill],
   ['list_storage_content', { content: 'images' }, /^Going by.*\n## /, barn],
-])('wording: %s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {
+])('%s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {
   expect((await linesOf(tool, args, from)).slice(0, 2).join('\n')).toMatch(lines);
 });
 
-test('wording: a guest without a backup hears so once', async () => {
+test('a guest without a backup hears so once', async () => {
   expect((await linesOf('get_guest', { vmid: 120 }, shed)).filter((line) => /no backup/i.test(line))).toHaveLength(1);
 });
 
-test('wording: warnings about what a guest depends on share a row that names each, unless they may explain its trouble', async () => {
+test('warnings about what a guest depends on share a row that names each, unless they may explain its trouble', async () => {
   const rowsOf = async (vmid: number) =>
     (await linesOf('get_guest', { vmid }, office)).filter((line) => /\tPVE-[NSD]/.test(line));
   expect(await rowsOf(520)).toEqual([expect.stringMatching(/89%.*also: .*local-lvm.*pve\/data/)]);
   expect(await rowsOf(552)).toHaveLength(2);
+});
+
+test('an all-clear beside an unread storage covers only what was read', async () => {
+  expect((await linesOf('get_guest', { vmid: 116 }, garage))[1]).toContain('problems found in what could be');
+});
+
+test("a finding of Ceph's that stops writes is never background", async () => {
+  expect((await linesOf('list_storage', {}, barn))[0]).toMatch(/archive is unwritable.*quota/);
 });

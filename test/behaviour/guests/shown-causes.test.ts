@@ -122,3 +122,23 @@ test.each([
   const steps = linesOf((await h.call('get_node_status', { node: 'pve1' })).text, 'Next');
   expect(steps.filter((step) => step.startsWith('get_incident_timeline node=pve1 since=24h'))).toHaveLength(count);
 });
+
+test('a busy node leads to the guest that uses most of its CPUs', async () => {
+  const onNode = { node: 'pve1', maxcpu: 4, mem: GIB, maxmem: 8 * GIB, uptime: 900_000 };
+  const vm = (vmid: number, cpu: number) => ({ ...onNode, id: `qemu/${vmid}`, type: 'qemu', status: 'running', vmid, cpu });
+  serve(/\/cluster\/resources/, [
+    { ...onNode, id: 'node/pve1', type: 'node', status: 'online', cpu: 0.8 },
+    vm(100, 0.1),
+    vm(VM, 0.6),
+  ]);
+  expect((await h.call('get_node_status', { node: 'pve1' })).text).toContain('Next: get_guest vmid=101 ');
+});
+
+test("a storage's state is in doubt if its node doesn't confirm it", async () => {
+  h.demo.faults.add({
+    kind: 'changed',
+    match: /\/nodes\/pve1\/storage$/,
+    change: () => ({ status: 500, body: '{"data":null}' }),
+  });
+  expect((await h.call('list_storage', { node: 'pve1' })).text).toContain("states couldn't be confirmed");
+});
