@@ -35,7 +35,6 @@ export const getGuestNetwork = defineTool({
     const reading = await readGuestNetwork(call, target);
     const { data: network } = reading;
     const subject = target.status === 'running' ? guestTitle(target) : `${guestAndState(target)}. It`;
-    const lacksAddress = target.status === 'running' && network.addresses.every(({ source }) => source === 'config');
     return {
       headline: `${subject} has ${describeAddresses(network)}.`,
       inShort: network.addresses.length === 0 ? 'without a known IP address' : 'with an IP address',
@@ -46,14 +45,10 @@ export const getGuestNetwork = defineTool({
       next: isMultiGuest
         ? []
         : [
-            ...(lacksAddress
-              ? [
-                  see(
-                    'get_guest',
-                    `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
-                  ),
-                ]
-              : []),
+            see(
+              'get_guest',
+              `vmid=${target.vmid} sections=network,firewall,agent adds its bridges' ports, its firewall and its DNS`,
+            ),
             ...sdnSteps(inventory, target.node, network.nics),
           ],
     };

@@ -97,3 +97,7 @@ test('an all-clear beside an unread storage covers only what was read', async ()
 test("a finding of Ceph's that stops writes is never background", async () => {
   expect((await linesOf('list_storage', {}, barn))[0]).toMatch(/archive is unwritable.*quota/);
 });
+
+test('an address proves no working network, so the step to its DNS and firewall stays', async () => {
+  expect(await linesOf('get_guest_network', { vmid: 107 }, shed)).toContainEqual(expect.stringMatching(/^Next: .*its DNS/));
+});
