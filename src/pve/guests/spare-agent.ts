@@ -48,8 +48,9 @@ export function unlessFreezing<T>(call: Call, guest: Guest, send: () => Promise<
 }
 
 async function readFreezing(call: Call, guest: Guest): Promise<Freezing | undefined> {
-  const { data: running } = await attempt({}, () => readRunningTasks(call));
   // Without the tasks, nothing shows that a lock is only left over.
+  if (!(await call.rights.has('Sys.Audit', '/'))) return readLock(call, guest);
+  const { data: running } = await attempt({}, () => readRunningTasks(call));
   if (running === undefined) return readLock(call, guest);
   // A clone freezes its source, but locks only the new VM.
   const own = FREEZING.find((kind) => running.some((task) => does(task, kind) && taskVmid(task) === guest.vmid));
@@ -59,9 +60,7 @@ async function readFreezing(call: Call, guest: Guest): Promise<Freezing | undefi
   return isJobRunning && (await readLock(call, guest)) === 'backup' ? 'backup' : undefined;
 }
 
-/** Undefined if the token can't see them. */
-async function readRunningTasks(call: Call): Promise<readonly Task[] | undefined> {
-  if (!(await call.rights.has('Sys.Audit', '/'))) return undefined;
+async function readRunningTasks(call: Call): Promise<readonly Task[]> {
   const path = '/cluster/tasks';
   const known = await call.get(path, {});
   const { data } = call.now() - known.at <= FRESH_MS ? known : await call.readSign({ path }, FRESH_MS);
