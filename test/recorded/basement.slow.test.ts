@@ -31,7 +31,7 @@ beforeAll(async () => {
   for (const role of BASEMENT_ROLES)
     for (const [tool, list] of Object.entries(BASEMENT_QUESTIONS))
       for (const args of list) answers.set(keyOf(role, tool, args), { tool, args, ...(await sessions.ask(role, tool, args)) });
-}, 120_000);
+});
 afterAll(() => sessions.close());
 
 it('every tool except those for Ceph is tested, and its unrecorded requests are known', () => {

@@ -39,7 +39,7 @@ describe('get_ha_status', () => {
     expect(problems.map((r) => r['sid'])).toEqual(['vm:130', 'ct:220', 'vm:9901']);
     expect(rows.slice(0, problems.length)).toEqual(problems);
     expect(problems.find((r) => r['sid'] === 'vm:9901')?.['problem']).toBe('no such guest');
-    expect(text).toMatch(/a problem with ct:220 .*vm:130 .*vm:9901 .* 8 managed resources/);
+    expect(text).toMatch(/given up on ct:220 .*vm:130.*\n.*vm:9901.* 8 managed resources/);
   });
 
   test('flags a manager that has been silent for over two minutes, but not for a few seconds', () => {
