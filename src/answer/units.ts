@@ -54,6 +54,10 @@ export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
+export function thousands(number: number): string {
+  return number.toLocaleString('en');
+}
+
 const DURATION_UNITS = [
   { name: 's', seconds: 1, next: 60 },
   { name: 'min', seconds: 60, next: 60 },

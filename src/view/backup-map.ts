@@ -1,8 +1,9 @@
+import { thousands } from '../answer/units.ts';
 import { freshnessText } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
-import { byName, thousands } from './format.ts';
+import { byName } from './format.ts';
 import { part, partOf, route, type ViewContext } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 

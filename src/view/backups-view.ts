@@ -1,4 +1,4 @@
-import { formatDuration } from '../answer/units.ts';
+import { formatDuration, thousands } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { DAY } from '../util/time/durations.ts';
 import { type Alarms, alarmsOf, type Level, withLevel, worstOf } from './alarms.ts';
@@ -15,7 +15,7 @@ import {
   time,
 } from './answers.ts';
 import { backupHeading, backupKind, backupLevel, backupMap, isByLogs, isMany, KINDS } from './backup-map.ts';
-import { age, capital, count, thousands } from './format.ts';
+import { age, capital, count } from './format.ts';
 import { besideFindings, headerOf } from './header.ts';
 import { guestLink, link, missing, part, partOf, route, titleWithout, type ViewContext } from './parts.ts';
 import { HEALTH } from './problems.ts';

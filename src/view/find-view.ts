@@ -1,5 +1,5 @@
+import { thousands } from '../answer/units.ts';
 import { answerOf, type Question, type Replies, type Row, rows, text, texts } from './answers.ts';
-import { thousands } from './format.ts';
 import { headerOf } from './header.ts';
 import { link, missing, route, titleWithout, type ViewContext } from './parts.ts';
 import { table } from './table.ts';

@@ -1,6 +1,6 @@
 /** Formats numbers, times and names for the views. */
 
-import { formatDuration } from '../answer/units.ts';
+import { formatDuration, thousands } from '../answer/units.ts';
 import { DAY, MINUTE } from '../util/time/durations.ts';
 import { offsetText } from '../util/time/zone.ts';
 
@@ -22,10 +22,6 @@ export function age(seconds: number): string {
 /** A number with its noun: `1 guest`, `5,000 guests`. */
 export function count(number: number, one: string, many = `${one}s`): string {
   return `${thousands(number)} ${number === 1 ? one : many}`;
-}
-
-export function thousands(number: number): string {
-  return number.toLocaleString('en');
 }
 
 /** Formats a time as `17 December 2026, 06:47`. Here and below, the zone is the reader's unless one is given. */

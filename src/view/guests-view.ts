@@ -1,5 +1,5 @@
 /** The list of guests, and the busiest of them on the overview. */
-import { formatBytes } from '../answer/units.ts';
+import { formatBytes, thousands } from '../answer/units.ts';
 import { rankOf } from '../findings/severity.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, alarmsOf } from './alarms.ts';
@@ -19,7 +19,7 @@ import {
 } from './answers.ts';
 import { backupKind, backupLevel, backupStates } from './backup-map.ts';
 import { severityMark } from './findings.ts';
-import { age, byName, thousands } from './format.ts';
+import { age, byName } from './format.ts';
 import { headerOf } from './header.ts';
 import { bar, guestLink, link, links, missing, part, partOf, route, titleWithout, type ViewContext, waiting } from './parts.ts';
 import { HEALTH, severityOf } from './problems.ts';

@@ -1,9 +1,9 @@
 /** The cards of check_health and get_cluster_overview. */
 
+import { thousands } from '../answer/units.ts';
 import { alarmsOf } from './alarms.ts';
 import { type Answer, number, record, rows, text } from './answers.ts';
 import { counts, doFirst } from './findings.ts';
-import { thousands } from './format.ts';
 import { headerOf } from './header.ts';
 import { bar, filtersOf, link, links, part, route, type ViewContext } from './parts.ts';
 import { pairs, plainParts } from './plain-parts.ts';

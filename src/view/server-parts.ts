@@ -1,8 +1,8 @@
 /** The parts of the overview for a backup server without a cluster. */
-import { formatBytes, formatDuration } from '../answer/units.ts';
+import { formatBytes, formatDuration, thousands } from '../answer/units.ts';
 import { alarmsOf } from './alarms.ts';
 import { type Answer, emptyMessage, number, type Reply, type Row, rows, text, time } from './answers.ts';
-import { age, count, plainWords, thousands } from './format.ts';
+import { age, count, plainWords } from './format.ts';
 import { part, partOf, type ViewContext } from './parts.ts';
 import { type Column, table, used } from './table.ts';
 import { type Child, h } from './tree.ts';

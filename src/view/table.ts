@@ -1,6 +1,6 @@
+import { thousands } from '../answer/units.ts';
 import type { Level } from './alarms.ts';
 import { number, type Row } from './answers.ts';
-import { thousands } from './format.ts';
 import { bar } from './parts.ts';
 import { type Child, type Element, h } from './tree.ts';
 

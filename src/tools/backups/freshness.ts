@@ -1,7 +1,7 @@
 /** Answers "Is everything backed up?", for the text and the page alike. */
 
 import { sentences } from '../../answer/summary.ts';
-import { counted, inSentence } from '../../answer/units.ts';
+import { inSentence, thousands } from '../../answer/units.ts';
 
 const MAX_NAMED = 4;
 
@@ -22,9 +22,9 @@ export function guestsHave(guests: readonly Pick<JudgedGuest, 'vmid'>[], what: s
 export function freshnessText(guests: readonly JudgedGuest[], noun: string, { hasMap = false } = {}): string {
   const those = (wanted: string): readonly JudgedGuest[] => guests.filter(({ today = 'unseen' }) => today === wanted);
   const [fresh, unseen] = [those('fresh'), those('unseen')];
-  const all = counted(guests.length, noun);
+  const all = guests.length === 1 ? `1 ${noun}` : `${thousands(guests.length)} ${noun}s`;
   if (unseen.length === guests.length) return `The backups of ${all} can't be confirmed.`;
-  const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${fresh.length} of`;
+  const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${thousands(fresh.length)} of`;
   const doubtful = fresh.filter(({ state }) => state === 'doubtful').length;
   const partial = fresh.filter(({ state }) => state === 'incomplete').length;
   const parts = [
