@@ -22,9 +22,9 @@ export default defineConfig(({ mode }) => ({
     globalSetup: 'test/support/temporary-folder.ts',
     include: mode === 'slow' ? SLOW : ALL,
     exclude: mode === 'fast' ? SLOW : [],
-    // These only end a test that hangs. Some take over a minute on a slow machine.
-    testTimeout: 180_000,
-    hookTimeout: 180_000,
+    // These only end a test that hangs. Some take several minutes on a busy machine.
+    testTimeout: 480_000,
+    hookTimeout: 480_000,
     expect: { poll: { timeout: 60_000 } },
     // The identity provider of the tests warns that it isn't set up for production.
     onConsoleLog: (text) => !text.includes('oidc-provider WARNING'),

@@ -2,7 +2,7 @@
  * A release of Proxmox can close an endpoint to a token whose privileges haven't changed. Each endpoint is refused in turn, for the
  * calls that read it. That alone must make nothing unreachable, absent, better or resolved.
  */
-import { afterAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
 import { BAD_NEWS, NO_NEWS } from '../../src/findings/compare-findings.ts';
 import { hasNews, type News, newsOf, type SavedRun } from '../../src/findings/news.ts';
@@ -19,8 +19,6 @@ import { type HarnessOptions, openHarness } from '../support/harness.ts';
 import { refusing } from '../support/refusing.ts';
 import { spyOn, withReadCache } from '../support/spy-session.ts';
 import { toolNamed } from '../support/tool-named.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 /** With this reason we blame the privilege that our table has for the endpoint, which the token holds. */
 const BARE = 'Permission check failed';

@@ -53,7 +53,7 @@ export function examplesFor(world: DemoWorld): Examples {
     ],
     check_health: [...whole, ...nodes.slice(0, 1), ...vmids.slice(0, 1), { deep: true }, { ignored: true }],
     list_pools: [...whole, ...pools],
-    list_nodes: whole,
+    list_nodes: [...whole, { fields: ['node', 'version', 'kernel'] }],
     list_node_disks: [
       ...nodes,
       ...disks.map(({ node, devpath }): Args => ({ node, smart: devpath, health: true })),

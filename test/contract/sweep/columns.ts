@@ -41,6 +41,7 @@ export const EMPTY_IN_DEMO: Readonly<Record<string, readonly string[]>> = {
   'nothing in it is in that state': [
     'check_capacity candidate_storages.problem',
     'check_capacity nodes.ceph_if_node_fails',
+    'get_ceph_status advice.change',
     'get_ceph_status ceph.misplaced_pct',
     'get_ceph_status ceph.recovering_bytes_per_s',
     'get_cluster_config realm_syncs.last_run',

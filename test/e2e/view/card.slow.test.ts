@@ -53,9 +53,9 @@ describe('in a host without optional features, a card', { timeout: PATIENCE_MS }
   });
 
   test('counts the findings that the overview counted, folds no critical one, and names what it did not see', async () => {
-    const { card, headline } = await show('get_cluster_overview');
+    const { card, subline } = await show('get_cluster_overview');
     const [critical, warnings, ...others] = await textsOf(card, '.sum b');
-    expect(headline).toContain(`${critical} critical, ${warnings} warnings`);
+    expect(subline).toContain(`${critical} critical, ${warnings} warnings`);
     expect(others).toEqual([]);
     expect(await card.textContent('.un summary')).toContain('node pve3');
     expect(await card.locator('.f li.x:visible').count()).toBe(Number(critical));

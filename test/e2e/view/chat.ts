@@ -29,6 +29,7 @@ interface Shown {
   readonly card: Frame;
   /** The first line of the text that the model got. */
   readonly headline: string;
+  readonly subline?: string;
   /** The calls that the card has made. */
   readonly calls: readonly Call[];
 }
@@ -92,7 +93,8 @@ export async function openChat(browser: Browser): Promise<Chat> {
       `bridge.sendToolResult(${JSON.stringify(drops.includes('first result meta') ? withoutMeta(result) : result)})`,
     );
     await settled(card);
-    return { card, calls, headline: Object(result.content[0]).text.split('\n')[0] };
+    const [headline, subline] = Object(result.content[0]).text.split('\n');
+    return { card, calls, headline, subline };
   }
 
   return { page, faults, show };
