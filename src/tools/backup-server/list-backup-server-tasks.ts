@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Answer } from '../../answer/answer.ts';
 import { duration, int, prose, type RowOf, record, table, text, time } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
-import { counted, formatTime } from '../../answer/units.ts';
+import { counted, formatTime, inSentence } from '../../answer/units.ts';
 import { within } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
@@ -129,7 +129,8 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     const noun = `${visiblePrefix(gaps)}matching task`;
     return {
       headline: ledBy(unansweredClauses(gaps, several), total === 0 ? `Found no ${noun}s${period}` : verdictOn(rows)),
-      subline: total === 0 ? undefined : `${counted(total, noun)}${period}: ${counts.join(', ')}.`,
+      subline:
+        total === 0 ? undefined : sentences([`${counted(total, noun)}${period}: ${counts.join(', ')}`, failuresByType(rows)]),
       sections: { tasks: paged(rows), log_excerpt: newest?.excerpt },
       inExport: { tasks: paged(lists.flatMap(({ everyRun }) => everyRun)) },
       gaps,
@@ -157,6 +158,17 @@ function verdictOn(rows: readonly TaskRow[]): string {
     return sentences([running.length < rows.length && 'No listed task failed', running[0] && taskText(running[0])]);
   const isLaterOk = (row: TaskRow): boolean => row.state === 'ok' && row.start > worst.start && row.subject === worst.subject;
   return sentences([taskText(worst), (worst.later_ok !== undefined || rows.some(isLaterOk)) && 'A later run was OK']);
+}
+
+/** The first line names only the newest failure. */
+function failuresByType(rows: readonly TaskRow[]): string | false {
+  const failed = rows.filter(({ state }) => state === 'failed');
+  const types = [...groupBy(failed, ({ type }) => type)].map(([type, same]) => ({
+    type,
+    runs: same.reduce((sum, { times = 1 }) => sum + times, 0),
+  }));
+  const named = types.sort((a, b) => b.runs - a.runs).map(({ type, runs }) => `${type} (${runs})`);
+  return types.length > 1 && `Failures by type: ${inSentence(named, 'and', 4)}`;
 }
 
 const OUTCOMES = { ok: 'succeeded', warning: 'ended with warnings', failed: 'failed', running: 'is running' };

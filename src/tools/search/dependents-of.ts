@@ -1,6 +1,6 @@
 import type { Answer } from '../../answer/answer.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
-import { counted } from '../../answer/units.ts';
+import { counted, inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { judgeReplicas } from '../../health/subject/judge-targets.ts';
 import { dependentGuest } from '../../models/placement/dependent-guests.ts';
@@ -20,6 +20,7 @@ import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/gue
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive, runningText } from '../../pve/inventory/guest-state.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';
 import type { PageRequest } from '../common/define-tool.ts';
 import { type Sentence, twoLines } from '../common/two-lines.ts';
@@ -134,20 +135,20 @@ function headlineOf(
 ): string {
   const guests = dependents.filter((d) => d.kind === 'guest');
   const running = runningText(guests.filter((d) => d.status !== 'template'));
-  const others = dependents.length - guests.length;
+  const others = unfinished === undefined ? dependents.filter((d) => d.kind !== 'guest') : [];
   const title = `${target.kind} ${target.id}`;
   const word = `${continued ? 'further ' : ''}${visiblePrefix(gaps)}`;
   if (dependents.length === 0) {
     const sure = gaps.coverage === 'complete' && !continued && unfinished === undefined;
     return sure ? `Nothing depends on ${title}` : `Found no ${word}dependents of ${title}`;
   }
-  const objects = others === 0 || unfinished !== undefined ? '' : counted(others, 'other object');
+  const objects = [...groupBy(others, ({ kind }) => kind)].map(([kind, same]) => counted(same.length, kind));
   if (guests.length === 0) {
     const noGuests = `Found no ${word}guest that depends on ${title}`;
-    return objects === '' ? noGuests : `${noGuests}, but ${objects} ${others === 1 ? 'does' : 'do'}`;
+    return others.length === 0 ? noGuests : `${noGuests}, but ${inSentence(objects)} ${others.length === 1 ? 'does' : 'do'}`;
   }
   const found = `${counted(guests.length, `${word}guest`)} (${running})`;
-  const subject = objects === '' ? found : `${found} and ${objects}`;
-  const verb = guests.length === 1 && objects === '' ? 'depends' : 'depend';
+  const subject = inSentence([found, ...objects]);
+  const verb = guests.length === 1 && others.length === 0 ? 'depends' : 'depend';
   return `${subject} ${verb} on ${title}`;
 }

@@ -150,7 +150,7 @@ describe('search_inventory depends_on', () => {
   test("a scoped token gets the guests in its scope, and no claims about storages it can't see", async () => {
     const scoped = await openHarness({ demo: h.demo, role: 'scoped' });
     const { text, rows } = await ask('node:pve2', scoped);
-    expect(text).toMatch(/^3 visible guests \(3 running\) and 2 other objects depend on node pve2/);
+    expect(text).toMatch(/^3 visible guests \(3 running\) and 2 replications depend on node pve2/);
     expect(lostOf(rows, '221')).toMatch(/can't tell whether .*rootfs on ceph-rbd: storage hidden or not defined/);
     expect(text).toContain('Hidden: HA rules and states: needs Sys.Audit on /');
     await scoped.close();
