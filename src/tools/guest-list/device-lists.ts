@@ -12,7 +12,7 @@ import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, offlineGaps, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
-import { type FieldRules, resolveFields } from '../common/fields.ts';
+import { type FieldRules, type Fields, resolveFields } from '../common/fields.ts';
 import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
 import { nicColumns, nicRow } from '../guests/config-rows.ts';
 import {
@@ -28,7 +28,7 @@ import {
   totalsTable,
 } from './disk-rows.ts';
 import { addressesOf, NOT_SET, vlanOf } from './guest-cells.ts';
-import { GUEST_FIELDS } from './guest-table.ts';
+import { GUEST_FIELDS, namingFields } from './guest-table.ts';
 import { withOwnerCells } from './owner-cells.ts';
 import { factsReader, unreportedGaps } from './read-columns.ts';
 import { type ListScan, MAX_ENTERED, MAX_GUESTS, readCount, scanGuests, withoutProgress } from './scan-guests.ts';
@@ -134,6 +134,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
   const found = `${disksText(disks)}${storage === undefined ? '' : ` on ${storage}`}${besides}`;
   return {
     keepsFields: true,
+    leadingFields: leadingFieldsOf(fields),
     output: { disks: fields.table, storages: totalsTable },
     ...twoLines([largest, ...foundSentences(found, scan, selection, page)]),
     asked: scan.gaps,
@@ -185,6 +186,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
   const unplugged = rows.filter(({ link }) => link === 'disconnected').map(({ nic, vmid }) => `${nic} of ${vmid}`);
   return {
     keepsFields: true,
+    leadingFields: leadingFieldsOf(fields),
     output: { nics: fields.table },
     ...twoLines([
       ...foundSentences(counted(rows.length, 'network card'), configured, selection, page),
@@ -195,6 +197,11 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     gaps: mergeGaps(gapsOf(scan, selection), owned.gaps, asksGuests ? unreportedGaps(facts) : NO_GAPS),
     notes: [...(fields.names.length > 0 ? [] : [CONFIGURED_ADDRESSES_NOTE]), ...(showsFlag ? [FLAG_NOTE] : []), ...owned.notes],
   };
+}
+
+/** A choice of only the device's own columns stays as it is, because scripts rely on their places in CSV. */
+function leadingFieldsOf(fields: Fields): readonly string[] {
+  return fields.ofOwner.length === 0 ? [] : namingFields(fields);
 }
 
 function keyOf(row: Row): SortKey {

@@ -150,8 +150,7 @@ export async function guestRows<R extends object>(
   return {
     output: { guests },
     keepsFields: true,
-    // Without these, nobody could tell whose address a row has.
-    leadingFields: names.includes('vmid') || names.includes('name') ? [] : ['vmid', 'name'],
+    leadingFields: namingFields(fields),
     sections: { guests: section },
     inText:
       times.length === 0 ? undefined : { guests: { ...section, rows: rows.map((row) => withAges(row, times, call.now())) } },
@@ -162,6 +161,11 @@ export async function guestRows<R extends object>(
       ...(names.includes('cores') && names.includes('sockets') ? ['cores counts the cores of all sockets.'] : []),
     ],
   };
+}
+
+/** Without these, nobody could tell whose address or setting a row has. */
+export function namingFields({ names }: Fields): readonly string[] {
+  return names.includes('vmid') || names.includes('name') ? [] : ['vmid', 'name'];
 }
 
 /** These are text, because they can also say "unknown". A reader gets their age as for any time. */

@@ -76,6 +76,7 @@ export const listNodes = defineTool({
       broken: [...membershipOutages(inventory), ...brokenIn([...gaps.problems, ...statuses.gaps.problems])],
       output: { nodes: fields.table },
       keepsFields: software.length > 0,
+      leadingFields: software.length === 0 || fields.names.includes('node') ? [] : ['node'],
       sections: { nodes: { rows, key: (row) => [row.node ?? ''] } },
       gaps: all,
       next: stepToAbsentNode(inventory),

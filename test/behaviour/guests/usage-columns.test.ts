@@ -1,4 +1,7 @@
 import { afterAll, expect, test } from 'vitest';
+import { mergeAnswers } from '../../../src/answer/merge-clusters.ts';
+import { renderTables } from '../../../src/answer/render-tables.ts';
+import { createCallContext } from '../../../src/api/call.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { listGuests } from '../../../src/tools/guest-list/list-guests.ts';
 import { openHarness } from '../../support/harness.ts';
@@ -49,6 +52,18 @@ test.each([
   expect(headlineOf(text)).toMatch(new RegExp(`^VM ${vmid} on a .*: ${value}`));
 });
 
+test('a ranking of several clusters has the ranked column, after the usual ones', async () => {
+  const parts = Object.entries({ east: 5, west: 9 }).map(async ([cluster, netin]) => {
+    const { session } = stubCall((path) => (path === '/cluster/resources' ? [RESOURCES[0], vm(100, { netin })] : []));
+    const answer = await listGuests.prepare({ sort: 'net_in' }).run(createCallContext([session]), { after: undefined, asked: 0 });
+    return { cluster, answer };
+  });
+  const merged = mergeAnswers(listGuests.output, await Promise.all(parts));
+  const [guests] = renderTables(merged.output ?? {}, merged, { cursorFor: () => '' }).tables;
+  expect(guests?.keys.at(-1)).toBe('net_in_bytes');
+  expect(guests?.rows.map((row) => `${row[0]} ${row.at(-1)}`)).toEqual(['west 9', 'east 5']);
+});
+
 test('sort=mem still ranks by share, and also names the guest that uses most', async () => {
   const text = await listed({ sort: 'mem', limit: 1 });
   expect(tableOf(text)).toMatchObject([{ vmid: '100' }]);
@@ -85,6 +100,20 @@ test.each([{ list: 'nics' }, { list: 'disks' }, { list: 'disks', sort: 'disk' }]
     expect(rows).toEqual(tableOf(plain, title(plain)).map(({ vmid }) => guests.find((guest) => guest['vmid'] === vmid)));
   },
 );
+
+test.each([
+  ['list_guests', { list: 'nics', fields: ['cpu_type', 'model'] }, ['vmid', 'name']],
+  ['list_guests', { list: 'disks', fields: ['onboot', 'size'] }, ['vmid', 'name']],
+  ['list_guests', { list: 'nics', fields: ['cpu_type', 'guest'] }, []],
+  ['list_nodes', { fields: ['kernel'] }, ['node']],
+  ['list_nodes', { fields: ['kernel', 'node'] }, []],
+  // Earlier releases had these columns, so they keep their places.
+  ['list_guests', { list: 'nics', fields: ['mac', 'model'] }, []],
+  ['list_nodes', { fields: ['status', 'cpus'] }, []],
+])('%s %j puts %j first, to say whose row it is', async (tool, args, leading) => {
+  const { text } = await h.call(tool, args);
+  expect(text.split('\n')).toContain([...leading, ...args.fields].join('\t'));
+});
 
 test('list_nodes has the version and kernel of the nodes that are online', async () => {
   const rows = tableOf((await h.call('list_nodes', { fields: ['node', 'kernel', 'version'] })).text);
