@@ -1,4 +1,5 @@
 /** `call --output json` for the lists of what a cluster has: joins all pages into one answer. */
+import { sentences } from '../../answer/summary.ts';
 import { rawOf } from '../../api/lenient.ts';
 import type { ToolOutcome } from '../../toolkit/run-tool.ts';
 
@@ -30,9 +31,11 @@ export async function exportJson(ask: (cursor: string | undefined) => Promise<To
   const all = (key: string): readonly unknown[] => pages.flatMap((page) => page[key] ?? []);
   // The first note of an unfinished page says only that.
   const notes = pages.flatMap((page) => [page['notes'] ?? []].flat().slice(rawOf(rawOf(page['shown'])[paged])['so_far'] ? 1 : 0));
+  // The headline knows only the gaps of the first page.
+  const hasLaterGaps = gapCount(pages) > gapCount([first.structured]);
   const structured = {
     ...frame,
-    summary: first.tables?.headline,
+    summary: sentences([first.tables?.headline, hasLaterGaps && "Some data couldn't be read"]),
     [paged]: all(paged),
     coverage: COVERAGES.find((coverage) => all('coverage').includes(coverage)),
     coverage_why: distinct(all('coverage_why')).join('; ') || undefined,
@@ -42,6 +45,10 @@ export async function exportJson(ask: (cursor: string | undefined) => Promise<To
     notes: distinct(notes),
   };
   return { ...first, structured };
+}
+
+function gapCount(pages: readonly Structured[]): number {
+  return distinct(pages.flatMap(({ problems = [], hidden = [] }) => [problems, hidden].flat())).length;
 }
 
 function distinct(items: readonly unknown[]): readonly unknown[] {
