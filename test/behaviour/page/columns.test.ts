@@ -8,6 +8,7 @@ import { columnsOf } from '../../contract/sweep/columns.ts';
 const FRAME = [
   'as_of',
   'summary',
+  'headline',
   'condition',
   'notes',
   'coverage_why',
