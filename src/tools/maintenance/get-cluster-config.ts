@@ -126,7 +126,7 @@ export const getClusterConfig = defineTool({
     const cluster = corosync === 'standalone' ? undefined : corosync;
     const found = [
       wanted.has('options') && options && counted(options.values.size, 'datacenter option'),
-      cluster && counted(cluster.record.links, 'corosync link'),
+      cluster && cluster.record.links > 0 && counted(cluster.record.links, 'corosync link'),
       notifications &&
         countedByName(
           'notification target',
