@@ -13,7 +13,7 @@ describe('with responses recorded from a real 9.2.11 cluster', () => {
   it('HA: groups, rules, a deleted guest and unresponsive managers are shown', async () => {
     const { text } = await ask('readonly', 'get_ha_status');
     expect(text).toMatch(
-      /^pve2 is not responding\. There is no heartbeat from the master on pve1, .*\n.*ct:203 .*vm:105 .*vm:7777 .* 5 managed resources\. Quorum is OK/,
+      /^pve2 is not responding\. There is no heartbeat from the master on pve1, .*ct:203 .*\n.*vm:105.*vm:7777.* 5 managed resources\. Quorum is OK/,
     );
     expect(recordOf(text, 'ha')).toMatchObject({
       placement: 'groups (not migrated to rules yet)',

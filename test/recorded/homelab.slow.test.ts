@@ -54,7 +54,7 @@ it("HA doesn't fence any node unless it is armed", () => {
   );
   // Guest 105 was already waiting for pve3 to be fenced; nothing else may speak of fencing.
   const clauses = [...said('get_cluster_overview'), ...said('search_inventory')].flatMap((text) => text.split(/; |[\t\n]/));
-  expect(clauses.filter((clause) => clause.includes('fence'))).toEqual(['HA resource being fenced or recovered']);
+  expect(clauses.filter((clause) => clause.includes('fence'))).toEqual(['HA resource waiting for its node to be fenced']);
 });
 
 function answer(role: RecordedRole, name: string, given: Asked['args']): string {

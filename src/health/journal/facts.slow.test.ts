@@ -55,13 +55,13 @@ test.each([
   expect(paths.filter(isJournal)).toEqual([]);
 });
 
-test("an answer without alarms says that the journal wasn't looked at, and names the next call", async () => {
+test("an answer without alarms says in its first line that the journal wasn't read", async () => {
   const ask = async ({ call }: Harness) => (await call('check_health', { check: ['N18'], node: 'pve2' })).text;
   const [without, granted] = [await ask(auditor), await ask(logs)];
-  const note = /^Note: .*journal.*Sys\.Syslog/m;
+  const note = /^.*journal.*Sys\.Syslog/;
   expect(without).toMatch(note);
   expect(granted).not.toMatch(note);
-  for (const text of [without, granted]) expect(text).toMatch(/^Next: get_incident_timeline node=pve2 /m);
+  expect(granted).not.toMatch(/^Next:/m);
 });
 
 test("beside an alarm, the finding's own next call stands alone", async () => {

@@ -29,6 +29,7 @@ test.each([
     return path.endsWith('/get-fsinfo') ? { result: [{ mountpoint, 'total-bytes': 8e9 }] } : timeout;
   });
   Object.assign(call.session.health, { skip });
+  Object.assign(call.rights, { has: async () => true });
   const inventory = parseInventory([{ type: 'node', node: 'pve1', status: 'online' }]);
   const { data } = await readLeftOut(call, inventory, [guest()], [job()], []);
   expect(data.get(100)?.loss).toBe(loss);
