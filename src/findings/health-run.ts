@@ -129,7 +129,7 @@ export interface UnreadData {
   readonly refusals: readonly { readonly check: string; readonly needs: Requirement | undefined }[];
 }
 
-export interface UnreadSince {
+interface UnreadSince {
   readonly key: string;
   /** Set if the data is a part of that node's. */
   readonly node?: string | undefined;

@@ -70,9 +70,9 @@ it.each<[string, Args, RegExp]>([
   ['list_guests', { status: 'locked' }, /^Found [1-9]\d* of \d+ guests/],
   ['check_backup_coverage', { pool: 'prd' }, /Did you mean prod\?/],
   ['list_recent_tasks', { type: 'nope' }, /^Found no tasks[\s\S]*No task of type "nope".*Use one of these: .*vzdump/],
-  ['list_recent_tasks', { type: 'backup' }, /^[1-9]\d* tasks[\s\S]*vzdump/],
-  ['list_recent_tasks', { type: 'start' }, /^[1-9]\d* tasks[\s\S]*qmstart/],
-  ['list_recent_tasks', { user: 'erik@pve!script' }, /^[1-9]\d* tasks[\s\S]*erik@pve!script/],
+  ['list_recent_tasks', { type: 'backup' }, /^Found [1-9]\d* tasks[\s\S]*vzdump/],
+  ['list_recent_tasks', { type: 'start' }, /^Found [1-9]\d* tasks[\s\S]*qmstart/],
+  ['list_recent_tasks', { user: 'erik@pve!script' }, /^Found [1-9]\d* tasks[\s\S]*erik@pve!script/],
 ])('%s %j', async (name, args, said) => {
   expect((await full.call(name, args)).text).toMatch(said);
 });
