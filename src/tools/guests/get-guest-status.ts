@@ -100,7 +100,6 @@ export const getGuestStatus = defineTool({
       return {
         headline: `${guestAndState(target)} according to the cluster, but its node returned no live status.`,
         inShort: 'without a live status',
-        said: status,
         sections: { status: inventoryRow(target) },
         gaps: mergeGaps(status, pending),
         notes,
