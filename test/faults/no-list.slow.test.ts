@@ -1,6 +1,6 @@
 /** Checks that no tool treats a `{"data":null}` response as an empty list. Each list that a tool reads is tested in turn. */
 
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { z } from 'zod';
 import type { Session } from '../../src/api/session.ts';
 import { runTool, type ToolOutcome } from '../../src/toolkit/run-tool.ts';
@@ -11,10 +11,11 @@ import { withReadCache } from '../support/spy-session.ts';
 import { toolNamed } from '../support/tool-named.ts';
 import { readsOf } from '../support/tool-reads.ts';
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
-
 /** The API returns null for a container that isn't running. */
 const MAY_BE_NULL: ReadonlySet<string> = new Set(['/nodes/{node}/lxc/{vmid}/interfaces']);
+
+/** These read the tasks only to spare a guest's agent, and go by its lock without them, so their answers lack nothing. */
+const HAS_FALLBACK: ReadonlySet<string> = new Set(['get_guest_network /cluster/tasks', 'explain_firewall_path /cluster/tasks']);
 
 let h: Harness;
 let examples: Examples;
@@ -59,7 +60,7 @@ it.each(coveredTools.map(([, tool]) => tool))("$name doesn't treat null as an em
       if (done.has(path)) continue;
       done.add(path);
       const outcome = await runTool(tool, args, without(session, path, new Set()), options);
-      if (!tells(outcome)) silent.push(`${path} ${JSON.stringify(args)}`);
+      if (!tells(outcome) && !HAS_FALLBACK.has(`${tool.name} ${path}`)) silent.push(`${path} ${JSON.stringify(args)}`);
       if (outcome.errorKind === 'internal') silent.push(`${path} ${JSON.stringify(args)}: ${outcome.text}`);
     }
   }

@@ -3,13 +3,11 @@
  * answer's first line, so any zero there needs a caveat that the data is incomplete.
  */
 
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { typical } from '../support/combinations.ts';
 import { worldOf } from '../support/demo-world.ts';
 import { coveredTools, type Examples, examplesFor, examplesOf } from '../support/examples.ts';
 import { type Harness, openHarness } from '../support/harness.ts';
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 let h: Harness;
 let examples: Examples;

@@ -3,7 +3,7 @@
  * or treat an invalid value as absent, and one bad row must not fail the whole list.
  */
 import { createLocalCluster, type LocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { fillPath } from '../../src/api/allow-list.ts';
 import type { Session } from '../../src/api/session.ts';
 import { segments } from '../../src/pve/api/segments.ts';
@@ -15,8 +15,6 @@ import { type Args, coveredTools, type Examples, examplesFor, examplesOf } from 
 import { type Harness, openHarness } from '../support/harness.ts';
 import { withReadCache } from '../support/spy-session.ts';
 import { readsOf } from '../support/tool-reads.ts';
-
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 60_000 });
 
 let demo: LocalCluster;
 let h: Harness;

@@ -62,7 +62,7 @@ export const KINDS: readonly Question[] = [
 
 const SILENT = /pve2 is not responding/;
 const OFFLINE = /pve2 and pve3 are offline, so the state of their 10 guests is unknown/;
-const NO_QUORUM = /^No quorum, so nothing can be changed or started;/;
+const NO_QUORUM = /^No quorum, so nothing can be changed or started\./;
 const ALL_GUESTS = /^Found 35 guests: 17 running, 3 unknown \(on pve3\)/;
 
 export const TABLE: readonly Row[] = [
@@ -71,13 +71,13 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: SILENT,
     lines: [
-      [...OVERVIEW, /pve2 is not responding, so its 7 guests can't be checked;/],
-      [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked;/],
+      [...OVERVIEW, /pve2 is not responding, so its 7 guests can't be checked\./],
+      [...HEALTH, /pve2 is not responding, so its 7 guests can't be checked\./],
       [...STATUS, /^pve2 is not responding\. ci-node/, /pve1/],
       // Any node has the history, but only pve2 has the tasks that could explain it.
       [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124 \(ci-node\) on pve2/],
       [...GUESTS, ALL_GUESTS],
-      [...SHARED, /^\d+ .*volumes/],
+      [...SHARED, /^Found \d+ backups/],
     ],
   },
   {
@@ -86,7 +86,7 @@ export const TABLE: readonly Row[] = [
     culprit: SILENT,
     lines: [
       [...GUESTS, ALL_GUESTS],
-      [...STATUS_1, /^web-01 \(VM 100\) on pve1: running/],
+      [...STATUS_1, /^web-01 \(VM 100\) on pve1 is running/],
       [...HISTORY, /^pve2 is not responding\. .*\n.*Metrics for guest 124/],
     ],
   },
@@ -125,7 +125,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: /pvedaemon on pve1 is not responding/,
     lines: [
-      [...OVERVIEW, /^pvedaemon on pve1 is not responding; /, /pve2 (?:is not|does not|can't|refuses)/],
+      [...OVERVIEW, /^pvedaemon on pve1 is not responding\. /, /pve2 (?:is not|does not|can't|refuses)/],
       [...HISTORY, /pvedaemon on pve1 is not responding/, /pve2 (?:is not|does not|can't|refuses)/],
       [...STATUS, /^ci-node \(VM 124\) on pve2 is running/],
     ],
@@ -144,7 +144,7 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit:
       /(?:usage data from pve2|^Problem: pve2 .* usage data and guest status) are (?:2|3)[.\d]* min old|pvestatd on pve2 has stopped reporting/m,
-    lines: [[...OVERVIEW, /^status and usage data from pve2 are (?:2|3)[.\d]* min old;/]],
+    lines: [[...OVERVIEW, /^.*Status and usage data from pve2 are (?:2|3)[.\d]* min old\./]],
   },
   {
     outage: 'metrics-missing',
@@ -217,14 +217,14 @@ export const TABLE: readonly Row[] = [
     outage: 'corosync-stopped',
     entries: ['pve2'],
     culprit: /No quorum|corosync isn't running on pve2/,
-    lines: [[...OVERVIEW, /^corosync isn't running on pve2.*; No quorum/, /: quorate/]],
+    lines: [[...OVERVIEW, /^corosync isn't running on pve2.*\. No quorum/, /: quorate/]],
   },
   {
     outage: 'privileges-revoked',
     entries: ['pve1'],
     culprit: /Hidden: |can't see it|Needs: /,
     lines: [
-      [...ACCESS, /sees nothing|sees none|0 of/, /can see all/],
+      [...ACCESS, /lacks full read access to (\d+) of \1 areas/, /can see all/],
       [...GUESTS, /^Found 0 visible guests.*Hidden: guests: needs VM\.Audit/s],
       ['list_storage', {}, /^No visible storage was found/],
     ],

@@ -1,5 +1,5 @@
 /** The reports around the update that closes the prune preview to auditors. */
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Session } from '../../src/api/session.ts';
 import { NO_NEWS } from '../../src/findings/compare-findings.ts';
 import { readForReport } from '../../src/server/read-for-report.ts';
@@ -8,8 +8,6 @@ import { refusing } from '../support/refusing.ts';
 import { reportOf } from '../support/reports.ts';
 import { openRecording } from './open-recording.ts';
 import type { RecordedRole } from './recording-set.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const PREVIEW = '/nodes/{node}/storage/{storage}/prunebackups';
 

@@ -857,7 +857,7 @@ test('no findings are lost if the first page times out and is also truncated', a
   } finally {
     await harness.close();
   }
-}, 60_000);
+});
 
 test('a cursor is enough to continue, and nothing is repeated', async () => {
   const first = await auditor.call('check_health', { limit: 4, severity: 'warning' });

@@ -8,7 +8,7 @@ import type { DemoRelease, DemoRole } from 'fake-proxmox/types.ts';
 import { createWorld } from 'fake-proxmox/world/create-world.ts';
 import type { DemoWorld } from 'fake-proxmox/world/types.ts';
 import pLimit from 'p-limit';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Session } from '../../../src/api/session.ts';
 import type { OutputForm, Settings } from '../../../src/config/settings.ts';
 import type { Tool } from '../../../src/toolkit/define-tool.ts';
@@ -31,8 +31,6 @@ import { wrongRequest } from './requests.ts';
 import { leaks, miscounted } from './secrets.ts';
 import { type Seen, Structured } from './seen.ts';
 import { wrongTimes } from './times.ts';
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
 
 /** Number of calls to run concurrently. This saves time, because identical in-flight requests are sent only once. */
 const CONCURRENCY = 24;

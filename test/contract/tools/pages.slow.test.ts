@@ -14,11 +14,11 @@ beforeAll(async () => {
 });
 afterAll(() => harness.close());
 
-const Shown = /^(.*?) \((?:\w+: )?(?:(\d+) of (\d+) shown)?(?:, )?(?:starting at row (\d+))?\)$/;
+const Shown = /^(.*?(?:\n.*?)??) \((?:\w+: )?(?:(\d+) of (\d+) shown)?(?:, )?(?:starting at row (\d+))?\)\.?(?:\n|$)/;
 
-/** Parses a page's headline into the total, the number of rows shown and the position of the first row. */
+/** Parses a page's first two lines into the total, the number of rows shown and the position of the first row. */
 function pageOf(text: string): { what: string; shown: number; of: number; from: number } {
-  const [, what = '', shown, of, from = 1] = Shown.exec(text.split('\n')[0] ?? '') ?? [];
+  const [, what = '', shown, of, from = 1] = Shown.exec(text) ?? [];
   return { what, shown: Number(shown), of: Number(of), from: Number(from) };
 }
 
@@ -34,9 +34,10 @@ it('every page of a list has the same total and starts after the previous one', 
       const second = await harness.call(name, { ...args, limit: 1, cursor });
       const [one, two] = [pageOf(first.text), pageOf(second.text)];
       // The headline must be the same on every page, unless it says that its counts are per page.
-      const same = two.what === one.what || /^On this page: | further /.test(two.what);
+      const dropsSubline = one.what.startsWith(`${two.what}.\n`);
+      const same = two.what === one.what || dropsSubline || /^On this page: | further /.test(two.what);
       if (!same || two.of !== one.of || one.shown !== 2 || two.from !== 3)
-        wrong.push([name, JSON.stringify(args), ...[first, second].map(({ text }) => text.split('\n')[0])].join('\n'));
+        wrong.push([name, JSON.stringify(args), ...[first, second].map(({ text }) => text.split('\n', 2).join(' '))].join('\n'));
 
       const forged = cursor.slice(0, 20) + (cursor[20] === 'A' ? 'B' : 'A') + cursor.slice(21);
       const refused = await harness.call(name, { ...args, cursor: forged });

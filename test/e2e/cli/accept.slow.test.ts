@@ -54,7 +54,7 @@ test('a finding is silenced by one command, returns when it worsens, and its ent
   expect((await run('accept', '--remove', 'G03', 'pihole')).code).toBe(0);
   expect(entries()).toEqual([]);
   expect(await open('G03')).toEqual(['203']);
-}, 120_000);
+});
 
 test('nothing is written without a terminal, or for a finding that is not there, and no message names the way round', async () => {
   const { run, file } = owner('PROXMOX');
@@ -65,7 +65,7 @@ test('nothing is written without a terminal, or for a finding that is not there,
   expect(explained.stdout).toContain('mcp-proxmox accept G03 203 --reason');
   expect((await run('accept', '--help')).stdout).toContain('--yes');
   expect(JSON.stringify([unasked, explained])).not.toContain('--yes');
-}, 120_000);
+});
 
 test.skipIf(!hasTerminal).each([
   ['', false],
@@ -111,7 +111,7 @@ test('a running server picks up an entry, keeps it while the file is broken, and
     notes: expect.arrayContaining([expect.stringContaining('broken')]),
   });
   await client.close();
-}, 120_000);
+});
 
 test('a configuration file with only health settings works beside the settings, and an entry that matches nothing is reported', async () => {
   const { HOME, health } = owner('PROXMOX');

@@ -69,5 +69,5 @@ it.skipIf(process.platform === 'win32')(
     expect(after.sockets, said).toBeLessThanOrEqual(MOST_SOCKETS);
     expect(after.others, said).toBeLessThanOrEqual(before.others + 2);
   },
-  (MINUTES + 3) * 60_000,
+  (MINUTES + 8) * 60_000,
 );

@@ -32,7 +32,7 @@ beforeAll(async () => {
   await run(['git', 'add', '--all'], repository);
   await run(['git', '-c', 'user.name=test', '-c', 'user.email=test@example.test', 'commit', '--quiet', '-m', 'test'], repository);
   url = `git+${pathToFileURL(repository).href}`;
-}, 120_000);
+});
 afterAll(() => rmSync(root, { recursive: true, force: true }), 120_000);
 
 async function packAndInstall(folder: string, built: boolean): Promise<string[]> {

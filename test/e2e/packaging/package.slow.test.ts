@@ -28,7 +28,7 @@ beforeAll(async () => {
   size = packed.size;
   await writeFile(join(folder, 'package.json'), '{ "name": "clean", "private": true }');
   await npm(['install', '--offline', '--no-audit', '--no-fund', join(folder, packed.filename)], folder);
-}, 120_000);
+});
 afterAll(() => rm(folder, { recursive: true, force: true }));
 
 describe('the package', () => {
