@@ -35,6 +35,7 @@ function mergedSectionName(name: string, { form }: SectionSpec): string {
 
 export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): Answer {
   const answered = parts.flatMap(({ vmid, data }) => (data === undefined ? [] : [{ vmid, answer: data }]));
+  const unknown = parts.filter(({ problems }) => problems.some(({ kind }) => kind === 'not-found'));
   const sections = Object.entries(output).flatMap(([name, spec]) => {
     const own = answered.flatMap(({ vmid, answer }) => {
       const data: unknown = answer.sections[name];
@@ -51,6 +52,8 @@ export function mergeGuests(output: OutputSpec, parts: readonly GuestAnswer[]): 
     },
     gaps: mergeGaps(...parts, ...answered.map(({ answer }) => answer.gaps)),
     asked: mergeGaps(...parts, ...answered.flatMap(({ answer }) => answer.asked ?? [])),
+    // A guest that doesn't exist has no data that could be missing, and the count shows that it is left out.
+    said: unknown.length === 0 ? undefined : mergeGaps(...unknown),
     aside: mergeGaps(...answered.flatMap(({ answer }) => answer.aside ?? [])),
     notes: mergeNotes(answered.flatMap(({ vmid, answer }) => (answer.notes ?? []).map((text) => ({ vmid, text })))),
     next: answered.flatMap(({ answer }) => answer.next ?? []),
