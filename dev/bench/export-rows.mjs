@@ -25,7 +25,7 @@ export async function exportRows(folder, root, cluster) {
     PROXMOX_TOKEN_SECRET: cluster.auditor.secret,
     PROXMOX_CA_FILE: join(folder, 'export-ca.pem'),
   };
-  const lines = ['| export of 5,000 guests | rows | seconds | peak MiB | lines of progress |', '| --- | --- | --- | --- | --- |'];
+  const lines = ['| export of 5,000 guests | rows | seconds | peak MiB |', '| --- | --- | --- | --- |'];
   for (const flags of EXPORTS) {
     const args = ['--require', peak, join(root, 'dist/mcp-proxmox.mjs'), 'call', 'list_guests', ...flags.split(' ')];
     const began = performance.now();
@@ -33,9 +33,7 @@ export async function exportRows(folder, root, cluster) {
     const seconds = ((performance.now() - began) / 1000).toFixed(1);
     const rows = flags.endsWith('csv') ? stdout.trimEnd().split('\r\n').length - 1 : rowsIn(JSON.parse(stdout));
     const mib = Math.round(Number(/^peak (\d+)/m.exec(stderr)?.[1]) / 1024);
-    lines.push(
-      `| \`call list_guests ${flags}\` | ${rows} | ${seconds} | ${mib} | ${stderr.match(/^mcp-proxmox call: \d+ of/gm)?.length ?? 0} |`,
-    );
+    lines.push(`| \`call list_guests ${flags}\` | ${rows} | ${seconds} | ${mib} |`);
   }
   return lines;
 }

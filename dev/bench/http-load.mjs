@@ -155,7 +155,7 @@ function questions(cluster) {
         name: 'list_guests',
         args: { node, limit: 50 },
         wrong: (text) =>
-          text.startsWith(`${expected} of ${cluster.guests.length} guests`)
+          text.startsWith(`Found ${expected} of ${cluster.guests.length} guests`)
             ? rowsWrong(text, (g) => g.node === node)
             : `not ${expected} guests on ${node}`,
       };
@@ -163,7 +163,7 @@ function questions(cluster) {
     () => ({
       name: 'list_guests',
       args: { limit: 30, sort: pick(['vmid', 'name', 'cpu', 'mem']) },
-      wrong: (text) => (text.startsWith(`${cluster.guests.length} guests`) ? rowsWrong(text, () => true) : 'not all guests'),
+      wrong: (text) => (text.includes(`Found ${cluster.guests.length} guests`) ? rowsWrong(text, () => true) : 'not all guests'),
     }),
     () => {
       const guest = pick(onlineGuests);

@@ -5,7 +5,6 @@
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { healthChecks } from '../../src/health/all-checks.ts';
 import { clusterTools } from '../support/cluster-tools.ts';
 import { headlineOf, linesOf, tableOf } from '../support/read-answer.ts';
 import { BASEMENT_QUESTIONS } from './basement-questions.ts';
@@ -149,7 +148,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('the first overview already reports the pool that has lost a disk', () => {
-    expect(answer(role, 'get_cluster_overview')).toMatch(/^critical\tZFS pool not healthy\t/m);
+    expect(answer(role, 'get_cluster_overview')).toMatch(/^critical\tZFS pool degraded\t/m);
   });
 
   it('every answer reports the same number of failures', () => {
@@ -320,7 +319,7 @@ it("if access to a guest's configuration is denied, its checks are skipped rathe
   const { checks, run, why } = Incomplete.parse(data?.['incomplete_checks']);
   const row = checks.findIndex((ids) => ids.includes('G11'));
   expect([run[row], why[row]]).toEqual(['no', expect.stringContaining('guest 402: needs VM.Config.Options')]);
-  expect(health).toMatch(/^Hidden: .*guest configurations.*needs VM.Config.Options on \/vms\/402 \(also allows changes\)$/m);
+  expect(health).toMatch(/^Not checked: settings \(guest 402\), .*which this token can't see\.$/m);
   expect(health).toContain('PVE-F06');
 });
 
@@ -340,9 +339,8 @@ it("answers to a token that sees two guests don't claim to cover all guests", ()
 
 describe('as saver, who can see two guests and a storage', () => {
   it('checks that could not be run are not reported as passed', () => {
-    const { length } = healthChecks.filter(({ id, area }) => id.startsWith('PVE-') && area === 'backups');
     expect(headlineOf(answer('saver', 'check_health', { area: ['backups'] }))).toBe(
-      `No answer from pve3. None of the ${length} checks could be run`,
+      "pve3 is offline, so it couldn't be checked, and this token's view is limited. Nothing could be checked.",
     );
   });
 
@@ -355,7 +353,7 @@ describe('as saver, who can see two guests and a storage', () => {
 
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
-    ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Hidden: backup sizes and verification.*: needs .*VM\.Backup/m],
+    ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Not checked: .*backup sizes and verification/m],
     ['get_guest', { vmid: 401 }, /only 1041 bytes/, /^Not checked: .*backup size/m],
     ['get_guest', { vmid: 305 }, /It can't start/, /^Not checked: .*whether the guest's disks exist/m],
   ])('%s %j', (tool, args, found, hidden) => {
