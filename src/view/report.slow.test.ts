@@ -54,7 +54,7 @@ test('what is new comes before what was there yesterday', () => {
   const before = first.saved && { ...first.saved, findings: first.saved.findings.filter(({ check }) => check !== 'PVE-S05') };
   const { changes, text, html } = reportOf(usual, before);
   expect(changes).toEqual(['new PVE-S05 pve1 pve/data']);
-  expect(text.split('\n').filter((line) => /pve\/data|pve3 is offline/.test(line))[0]).toContain('pve1 pve/data');
+  expect(text.split('\n').filter((line) => /pve\/data|pve3 is offline/.test(line))[0]).toContain('pve/data on pve1');
   expect(html.indexOf('pve1 pve/data', html.indexOf('<body'))).toBeLessThan(html.indexOf('<ol'));
 });
 
