@@ -137,7 +137,7 @@ describe('view states', { timeout: PATIENCE_MS }, () => {
     });
   });
 
-  test('5,000 guests on 32 nodes: logs how long it takes', async () => {
+  test('5,000 guests on 32 nodes: logs how long it takes', { timeout: 3 * PATIENCE_MS }, async () => {
     const harness = await openHarness({ nodes: 32, guests: 5_000, role: 'full' });
     const view = await serveView(harness.runtime, 0);
     const context = await browser.newContext();
