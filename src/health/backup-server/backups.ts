@@ -1,6 +1,7 @@
 import { counted, formatDuration, isoTime, shortList } from '../../answer/units.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { LONG_HAUL } from '../../models/backup-server/hung.ts';
 import type { DatastoreReport, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerGroup, ServerSurvey } from '../../models/backup-server/read-survey.ts';
 import { REGULAR } from '../../models/backup-server/rhythm.ts';
@@ -8,7 +9,6 @@ import type { Verified } from '../../models/backup-server/verified.ts';
 import { aclPathOf, covers, placeText } from '../../pbs/datastores/place.ts';
 import { isScheduled, keptBy } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
-import { LONG_HAUL } from '../../pbs/tasks/hung.ts';
 import { reasonText } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';

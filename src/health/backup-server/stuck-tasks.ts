@@ -1,7 +1,7 @@
 import { formatDuration } from '../../answer/units.ts';
+import { type Hang, hangText, LONG_HAUL } from '../../models/backup-server/hung.ts';
 import type { ServerReport } from '../../models/backup-server/read-reports.ts';
 import { hangOfJob } from '../../models/backup-server/stuck-jobs.ts';
-import { type Hang, hangText, LONG_HAUL } from '../../pbs/tasks/hung.ts';
 import { datastoreOf, groupOf, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { see } from '../../util/words/phrase.ts';

@@ -2,15 +2,15 @@
 
 import { counted, formatPercent, shortList } from '../../answer/units.ts';
 import { type Cause, type Finding, type FindingTarget, onObject } from '../../findings/finding.ts';
+import { mayHideUsers, onOwnCeph } from '../../models/storage/ceph-storages.ts';
+import { describeLoad } from '../../models/storage-map/map-text.ts';
+import { guestsOnStorages, type Load } from '../../models/storage-map/storage-map.ts';
 import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
 import { type CephPart, liesOn } from '../../pve/ceph-map/check-parts.ts';
 import type { CephCheck, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
 import { stoppagesOf } from '../../pve/ceph-map/stoppages.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
-import { mayHideUsers, onOwnCeph } from '../../pve/needs/ceph-storages.ts';
-import { describeLoad } from '../../pve/storage-map/map-text.ts';
-import { guestsOnStorages, type Load } from '../../pve/storage-map/storage-map.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import type { FactData } from '../all-facts.ts';
 import type { CephParts } from './facts.ts';

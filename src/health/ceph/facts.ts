@@ -2,6 +2,7 @@
 
 import { attempt, complete, mergeGaps, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { poolRisks } from '../../models/placement/ceph-risks.ts';
+import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../models/storage/ceph-storages.ts';
 import {
   CephSilent,
   likelyNodes,
@@ -15,7 +16,6 @@ import type { CephMap } from '../../pve/ceph-map/ceph-map.ts';
 import type { CephDaemon, CephPool, CephStatus, CephVersion } from '../../pve/ceph-map/parse-ceph.ts';
 import type { ConfigScan } from '../../pve/guests/config-scan.ts';
 import { onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../pve/needs/ceph-storages.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { audited, type Facts, nodesInScope, type ReadContext, withSources } from '../engine/define-fact.ts';

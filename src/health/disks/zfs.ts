@@ -1,10 +1,10 @@
 import { formatDuration } from '../../answer/units.ts';
 import { type Finding, type FindingTarget, onPart, type StateAdvice } from '../../findings/finding.ts';
 import { hasStopped, withBootStep } from '../../findings/zfs-advice.ts';
+import { zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { loadOnPool } from '../../models/storage-map/storage-map.ts';
 import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
 import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
-import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
-import { loadOnPool } from '../../pve/storage-map/storage-map.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { FactData } from '../all-facts.ts';
 import { bytesUsed, type Check, defineCheck, limitCheck } from '../engine/define-check.ts';

@@ -3,8 +3,8 @@
 import { within } from '../../api/call.ts';
 import { attempt } from '../../api/reading.ts';
 import { HEALTH_SKIPS } from '../../config/settings.ts';
+import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import { type Call, type RememberingCall, remembering } from '../../pve/api/call.ts';
-import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { discountStaleMembers } from '../../pve/inventory/out-of-cluster.ts';
 import { guestCoverage, readInventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';

@@ -1,7 +1,7 @@
 /** Keeps an answer about one thing cheap: a costly fact is read only if it can explain what was found. */
 
+import type { Dependencies } from '../../models/needs/read-dependencies.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
-import type { Dependencies } from '../../pve/needs/read-dependencies.ts';
 
 /**
  * What is wrong, going by where its cause can lie.

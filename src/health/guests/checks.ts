@@ -1,10 +1,10 @@
 import { counted, formatBytes, isoTime, shortList } from '../../answer/units.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { type Cause, type Change, type Finding, onGuest, onPart } from '../../findings/finding.ts';
-import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } from '../../pve/guests/guest-memory.ts';
+import { balloonOf, memoryUsed, showsHostMemory, swapsHeavily, usableMemory } from '../../models/guests/guest-memory.ts';
+import { type Footing, footingOf } from '../../models/storage-map/storage-map.ts';
 import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { type Footing, footingOf } from '../../pve/storage-map/storage-map.ts';
 import { canHaveLeftLock, hasLeftOverLock, isBackupLock } from '../../pve/tasks/left-over-lock.ts';
 import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';

@@ -2,6 +2,7 @@
 
 import { shareOf } from '../../answer/units.ts';
 import { mergeGaps } from '../../api/reading.ts';
+import { MAX_STOPPED, readLastStarts } from '../../models/guests/read-last-starts.ts';
 import { readDevicesInUse, readMissingImages } from '../../models/placement/read-start-facts.ts';
 import { agentPrivilege, canQueryAgent, readAgentState } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig, parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
@@ -9,7 +10,6 @@ import { readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { isManaged, isRunningVm } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { MAX_STOPPED, readLastStarts } from '../../pve/tasks/read-last-starts.ts';
 import {
   baseFact,
   clusterFact,

@@ -2,11 +2,11 @@
 
 import { ApiError } from '../../api/errors.ts';
 import { attemptReading } from '../../api/reading.ts';
+import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../models/storage-map/read-excluded-file-systems.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, type FileSystem, fullness, readFileSystems } from '../../pve/guests/read-agent.ts';
 import { AGENT_SPARED, AgentSpared } from '../../pve/guests/spare-agent.ts';
 import { isRunningVm } from '../../pve/inventory/guest-state.ts';
-import { MAX_EXCLUDING_VMS, readExcludedFileSystems } from '../../pve/storage-map/read-excluded-file-systems.ts';
 import { type Fact, type Facts, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 import { guestFact } from '../engine/read-guests.ts';

@@ -2,10 +2,10 @@
 
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import { lastChangeOf } from '../../models/guests/last-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
-import { lastChangeOf } from '../../pve/tasks/last-change.ts';
 import { readTasks, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

@@ -1,7 +1,7 @@
 import { type Finding, onNode, onObject } from '../../findings/finding.ts';
 import type { Fault } from '../../logs/digest.ts';
 import { FAULTS } from '../../logs/faults.ts';
-import type { StorageMap } from '../../pve/storage-map/storage-map.ts';
+import type { StorageMap } from '../../models/storage-map/storage-map.ts';
 import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import { adviceOnFault } from './journal-advice.ts';

@@ -1,7 +1,6 @@
 import { counted, shortList } from '../../answer/units.ts';
 import { type Finding, onNode, onObject, onPart } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
-import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import {
   faultText,
   hasAddresses,
@@ -11,7 +10,8 @@ import {
   rivalGateways,
   stackOf,
   unusedNics,
-} from '../../pve/nodes/network-faults.ts';
+} from '../../models/nodes/network-faults.ts';
+import { isOnline } from '../../pve/inventory/read-inventory.ts';
 import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import { groupBy } from '../../util/collections/group-by.ts';

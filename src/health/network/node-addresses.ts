@@ -1,7 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { type Finding, onNode, onPart } from '../../findings/finding.ts';
-import { isWithin, SHARED_ADDRESSES } from '../../pve/inventory/ip-ranges.ts';
-import { isBridge } from '../../pve/nodes/network-faults.ts';
+import { isBridge } from '../../models/nodes/network-faults.ts';
 import {
   duplicateAddresses,
   hasAddress,
@@ -11,7 +10,8 @@ import {
   runningAddresses,
   sharedSubnets,
   strayGateways,
-} from '../../pve/nodes/node-addresses.ts';
+} from '../../models/nodes/node-addresses.ts';
+import { isWithin, SHARED_ADDRESSES } from '../../pve/inventory/ip-ranges.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 

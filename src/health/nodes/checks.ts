@@ -1,10 +1,10 @@
 import { formatDuration, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import { type Advice, type Cause, CLUSTER, type Finding, onNode, onObject } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
+import { zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { ROOT_ZFS_POOL } from '../../models/storage-map/storage-map.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { zfsPoolOf } from '../../pve/storage/storage-health.ts';
-import { ROOT_ZFS_POOL } from '../../pve/storage-map/storage-map.ts';
 import { CRASH_SPAN } from '../../pve/tasks/read-crashes.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';

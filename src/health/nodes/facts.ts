@@ -5,9 +5,9 @@ import { type Inventory, type Node, withAges } from '../../pve/inventory/read-in
 import { readServices } from '../../pve/inventory/read-services.ts';
 import { isBuiltIn, readCertificates, readUsesAcme } from '../../pve/maintenance/read-certificates.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
-import { readZfsCaches } from '../../pve/nodes/node-memory.ts';
 import { type NodeStatus, readDns, readNodeClock, readNodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { readNodeVersions } from '../../pve/nodes/read-node-versions.ts';
+import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { isClockOff } from '../../util/time/clock-tolerance.ts';
 import {
   askNodes,

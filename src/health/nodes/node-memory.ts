@@ -1,6 +1,6 @@
 import { formatBytes } from '../../answer/units.ts';
 import { type Finding, onNode, related } from '../../findings/finding.ts';
-import { claimedOn, isLikelyCache, nodeMemory, sumOn } from '../../pve/nodes/node-memory.ts';
+import { claimedOn, isLikelyCache, nodeMemory, sumOn } from '../../models/nodes/node-memory.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 
 /** Below this share of memory in use, overcommitting works: by default, the node starts to take memory back from VMs here. */

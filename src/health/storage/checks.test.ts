@@ -13,11 +13,11 @@ import {
   node,
   storage,
 } from '../../../test/support/health-facts.ts';
+import type { StorageMap } from '../../models/storage-map/storage-map.ts';
 import { parseInventory } from '../../pve/inventory/read-inventory.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseZfsDetail, parseZfsPools } from '../../pve/nodes/read-zfs.ts';
 import { mergeStorages, parseStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';
-import type { StorageMap } from '../../pve/storage-map/storage-map.ts';
 import type { GuestDetail } from '../engine/guest-detail.ts';
 
 /** A node with these guests, all of them read. */

@@ -7,19 +7,19 @@ import type { Severity } from '../../findings/severity.ts';
 import { isOftenAway } from '../../models/metrics/read-absences.ts';
 import { sizeChangeText } from '../../models/metrics/size-change.ts';
 import { isNeeded } from '../../models/placement/guest-dependencies.ts';
-import { targetsOf } from '../../pve/backups/read-jobs.ts';
-import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
-import type { Storage } from '../../pve/storage/read-storage.ts';
 import {
   isDetachable,
   nodesWithItOnRoot,
   nodesWithoutMount,
   sharedInNameOnly,
   zfsPoolOf,
-} from '../../pve/storage/storage-health.ts';
-import { describeServer } from '../../pve/storage-map/map-text.ts';
-import { namedPool } from '../../pve/storage-map/storage-map.ts';
-import { type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
+} from '../../models/storage/storage-health.ts';
+import { describeServer } from '../../models/storage-map/map-text.ts';
+import { namedPool } from '../../models/storage-map/storage-map.ts';
+import { type ServedStorage, servedStorages } from '../../models/storage-map/storage-servers.ts';
+import { targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { StorageRow } from '../../pve/inventory/read-inventory.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { cephCauses } from '../ceph/ceph-parts.ts';

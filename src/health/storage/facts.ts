@@ -7,13 +7,13 @@ import type { StorageForecast } from '../../models/metrics/forecast.ts';
 import { type Absence, MAX_ABSENCES, readAbsences } from '../../models/metrics/read-absences.ts';
 import { MAX_CONTAINER_HISTORIES, readContainerOutlooks } from '../../models/metrics/read-container-outlooks.ts';
 import { readSpaceOutlooks } from '../../models/metrics/read-space-outlooks.ts';
+import { isDetachable } from '../../models/storage/storage-health.ts';
 import { targetsOf } from '../../pve/backups/read-jobs.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readGuestVolumes } from '../../pve/storage/read-guest-volumes.ts';
 import { hasDeadStorage, readVerifiedState, type SilentStorage } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
-import { isDetachable } from '../../pve/storage/storage-health.ts';
 import { backupFacts } from '../backups/facts.ts';
 import {
   clusterFact,

@@ -1,10 +1,10 @@
 /** Facts about what rests on what. */
 
 import type { Reading } from '../../api/reading.ts';
+import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../models/storage-map/read-guest-addresses.ts';
+import type { GuestAddresses, StorageMap } from '../../models/storage-map/storage-map.ts';
+import { addressesByNode } from '../../models/storage-map/storage-servers.ts';
 import { jobCoverage } from '../../pve/backups/job-coverage.ts';
-import { MAX_ASKED_GUESTS, readGuestAddresses } from '../../pve/storage-map/read-guest-addresses.ts';
-import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
-import { addressesByNode } from '../../pve/storage-map/storage-servers.ts';
 import { backupFacts } from '../backups/facts.ts';
 import { membership } from '../cluster/facts.ts';
 import { diskFacts } from '../disks/facts.ts';

@@ -3,10 +3,10 @@
 import { type Finding, onStorage } from '../../findings/finding.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import { keptDisks } from '../../models/backups/left-out.ts';
+import { sharesDisk } from '../../models/storage-map/storage-map.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { sharesDisk } from '../../pve/storage-map/storage-map.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
 import { defineCheck } from '../engine/define-check.ts';

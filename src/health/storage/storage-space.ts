@@ -18,13 +18,13 @@ import { DATASTORE_FILLING, FREE_ZFS_SPACE, POOL_HAS_ROOM, RELEASE_RESERVATION }
 import { reliablyFullIn, type StorageForecast } from '../../models/metrics/forecast.ts';
 import { provisionedSize, storagesOn } from '../../models/metrics/read-thin-pool-use.ts';
 import { isOrphan, useText, volumeJudge } from '../../models/placement/volume-use.ts';
+import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { poolUnder } from '../../models/storage-map/storage-map.ts';
 import { isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { fullnessOf, isFullerThanPool, isThick, zfsPoolOf } from '../../pve/storage/storage-health.ts';
-import { poolUnder } from '../../pve/storage-map/storage-map.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { see } from '../../util/words/phrase.ts';

@@ -1,8 +1,8 @@
 /** What the map says about the guests on a storage, a pool or a disk. */
 
 import type { FindingTarget } from '../../findings/finding.ts';
-import { describeLoad } from '../../pve/storage-map/map-text.ts';
-import { type GuestUse, guestsOnStorages, type Load } from '../../pve/storage-map/storage-map.ts';
+import { describeLoad } from '../../models/storage-map/map-text.ts';
+import { type GuestUse, guestsOnStorages, type Load } from '../../models/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
 
 export interface StorageUsers {

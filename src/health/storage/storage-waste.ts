@@ -2,8 +2,8 @@
 
 import { formatBytes, shortList, sum } from '../../answer/units.ts';
 import { FREE_ZFS_SPACE } from '../../findings/space-advice.ts';
+import type { GuestUse } from '../../models/storage-map/storage-map.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import type { GuestUse } from '../../pve/storage-map/storage-map.ts';
 import type { FactData } from '../all-facts.ts';
 import type { StorageUsers } from './storage-users.ts';
 

@@ -3,10 +3,10 @@
 import { mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
+import { type Needs, needsOfGuest } from '../../models/needs/needs.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { type Needs, needsOfGuest } from '../../pve/needs/needs.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Examined } from './examine-subject.ts';
 import { examineSubject, type SubjectExamination } from './examine-subject.ts';

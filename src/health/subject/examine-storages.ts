@@ -2,15 +2,15 @@
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { checkContext, type Judged } from '../../findings/check.ts';
+import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
+import type { WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { type Dependencies, readDependencies } from '../../pve/needs/read-dependencies.ts';
 import { isUsedUp } from '../../pve/nodes/read-lvm.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
 import type { LiveState } from '../../pve/storage/read-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import type { WriteStop } from '../../pve/storage/write-stop.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { FactName } from '../all-facts.ts';

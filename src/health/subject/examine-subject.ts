@@ -3,10 +3,10 @@
 import { attempt, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { checkContext, type Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
+import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import { guestCoverage, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
-import { type Dependencies, readDependencies } from '../../pve/needs/read-dependencies.ts';
 import { entryOf, FACT_NAMES, type FactName, type HealthFacts } from '../all-facts.ts';
 import { NO_BUDGET } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';

@@ -1,10 +1,10 @@
 /** Finds the storages of a list that a state in their node's journal may concern. The API calls these active, whatever their state. */
 
 import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { dependenciesOf, neededStorages } from '../../models/needs/dependencies.ts';
+import type { Dependencies } from '../../models/needs/read-dependencies.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { dependenciesOf, neededStorages } from '../../pve/needs/dependencies.ts';
-import type { Dependencies } from '../../pve/needs/read-dependencies.ts';
 import type { Operation } from './examine-operations.ts';
 
 const ARRAY = /^\/dev\/md/;

@@ -3,10 +3,10 @@
 import type { Area, CheckInfo, Found } from '../../findings/check.ts';
 import type { CheckId } from '../../findings/check-ids.ts';
 import { CLUSTER, type FindingTarget, vmidsOf } from '../../findings/finding.ts';
+import type { Dependency } from '../../models/needs/dependencies.ts';
+import type { Needs } from '../../models/needs/needs.ts';
 import type { ReplicaJudge } from '../../models/placement/ha-review.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import type { Dependency } from '../../pve/needs/dependencies.ts';
-import type { Needs } from '../../pve/needs/needs.ts';
 import { healthChecks } from '../all-checks.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';

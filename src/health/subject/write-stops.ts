@@ -1,9 +1,9 @@
 /** Whether a storage takes writes. Proxmox VE calls it available as long as it reports its size, whatever has happened beneath it. */
 
 import type { Found } from '../../findings/check.ts';
-import { type Dependency, dependenciesOf } from '../../pve/needs/dependencies.ts';
-import type { Dependencies } from '../../pve/needs/read-dependencies.ts';
-import { STOPPED_STATES, stopOf, type WriteStop } from '../../pve/storage/write-stop.ts';
+import { type Dependency, dependenciesOf } from '../../models/needs/dependencies.ts';
+import type { Dependencies } from '../../models/needs/read-dependencies.ts';
+import { STOPPED_STATES, stopOf, type WriteStop } from '../../models/storage/write-stop.ts';
 import { isAbout } from './subject.ts';
 
 export interface JudgedDependency extends Dependency {

@@ -4,13 +4,13 @@
  */
 
 import { covers, placeText } from '../../pbs/datastores/place.ts';
-import { filterVerdicts } from '../../pbs/jobs/group-filter.ts';
 import { isScheduled, type SyncJob, type TapeJob } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type CopyRoute, type RouteEnd, sourceOf, targetOf } from './copy-routes.ts';
+import { filterVerdicts } from './group-filter.ts';
 import { isKnownAt, type ListedServer } from './read-servers.ts';
 import { groupKey, type ServerGroup, type Survey } from './read-survey.ts';
 

@@ -3,7 +3,6 @@
 import { covers, placeText } from '../../pbs/datastores/place.ts';
 import { type Group, groupName } from '../../pbs/snapshots/read-groups.ts';
 import { isUnfinished, isUsable, type Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
-import { runsLong } from '../../pbs/tasks/hung.ts';
 import { datastoreOf, groupOf, outcomeOf, seesAllTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
@@ -11,6 +10,7 @@ import { longestPause } from '../../util/time/schedule.ts';
 import type { Copies } from './copies.ts';
 import { sourceOf } from './copy-routes.ts';
 import { damageOf, doubtfulAmong } from './damage.ts';
+import { runsLong } from './hung.ts';
 import type { ServerGroup, ServerSurvey, Survey } from './read-survey.ts';
 import { rhythmOf } from './rhythm.ts';
 import { type Location, type Verified, verifiedOf } from './verified.ts';

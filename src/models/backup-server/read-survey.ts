@@ -11,8 +11,8 @@ import { readZone } from '../../pbs/host/read-host.ts';
 import type { PruneJob, VerifyJob } from '../../pbs/jobs/job.ts';
 import { readPruneJobs, readVerifyJobs } from '../../pbs/jobs/read-jobs.ts';
 import { type Group, groupText } from '../../pbs/snapshots/read-groups.ts';
-import { readTroubles, type TroubledTask } from '../../pbs/tasks/read-troubles.ts';
 import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from './copy-routes.ts';
+import { readTroubles, type TroubledTask } from './read-problem-tasks.ts';
 import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
 
 export interface Selection {

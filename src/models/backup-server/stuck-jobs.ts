@@ -1,5 +1,5 @@
 import type { Job } from '../../pbs/jobs/job.ts';
-import { type Hang, hangOf } from '../../pbs/tasks/hung.ts';
+import { type Hang, hangOf } from './hung.ts';
 import type { ServerSurvey } from './read-survey.ts';
 
 /** Whether a job's current run hangs. A token that can't see its task still sees when it began. */

@@ -6,8 +6,8 @@ import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { LUN_PLUGINS } from '../../pve/inventory/storage-kinds.ts';
 import { ownerOf } from '../../pve/storage/read-guest-volumes.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-import type { GuestAddresses } from '../../pve/storage-map/storage-map.ts';
-import { servedStorages } from '../../pve/storage-map/storage-servers.ts';
+import type { GuestAddresses } from '../storage-map/storage-map.ts';
+import { servedStorages } from '../storage-map/storage-servers.ts';
 import { bootDiskOf, hasBackupFlag } from './left-out.ts';
 
 export interface ExcludingGuest {

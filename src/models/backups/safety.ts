@@ -1,10 +1,10 @@
 /** The judge of how safe a guest's backups are: whether they were verified and copied, and how far back they go. */
 
 import { placeText } from '../../pbs/datastores/place.ts';
-import { filterVerdicts } from '../../pbs/jobs/group-filter.ts';
 import { isScheduled, serverJobTitle } from '../../pbs/jobs/job.ts';
 import type { SyncedCopy } from '../backup-server/copies.ts';
 import type { ServerPlace } from '../backup-server/copy-routes.ts';
+import { filterVerdicts } from '../backup-server/group-filter.ts';
 import { flawOf } from './backup-flaws.ts';
 import { type Verification, verificationOf } from './best-copy.ts';
 import { type BackupCopy, type CreationTimes, type GuestId, isCopyOf } from './copy.ts';

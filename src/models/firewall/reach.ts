@@ -2,8 +2,8 @@
 
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { isPublic, isWithin } from '../../pve/inventory/ip-ranges.ts';
-import { isWayOut } from '../../pve/nodes/network-faults.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { isWayOut } from '../nodes/network-faults.ts';
 
 /**
  * - `public`: the internet, as an address shows

@@ -3,9 +3,9 @@
 import { commaList } from '../../api/lenient.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import { type IpRange, isWithin, parseIpRange, relationToAny } from '../../pve/inventory/ip-ranges.ts';
-import { leavesNode } from '../../pve/nodes/network-faults.ts';
 import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
 import type { Sdn, SdnObject } from '../../pve/sdn/read-sdn.ts';
+import { leavesNode } from '../nodes/network-faults.ts';
 import type { RouterSide } from './forward-rules.ts';
 import type { Packet } from './match.ts';
 import type { Router, Routing } from './read-routing.ts';

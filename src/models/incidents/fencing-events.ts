@@ -1,8 +1,8 @@
 /** A fencing leaves traces on every node. Here it gets an event of its own, and its traces are recognised. */
 
-import { FENCING_SPAN, type Fencing, fencingStory } from '../../pve/ha/fencings.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { minuteOf } from '../metrics/observation-text.ts';
+import { FENCING_SPAN, type Fencing, fencingStory } from './fencings.ts';
 import { isOfCorosync } from './shared-parts.ts';
 import type { TimelineEvent } from './timeline.ts';
 

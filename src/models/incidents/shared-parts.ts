@@ -3,9 +3,9 @@
 import type { LineGroup } from '../../logs/digest.ts';
 import { AT_ONCE, spanOf } from '../../logs/incidents.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { storagePattern } from '../../pve/related-lines/guest-patterns.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Period } from '../../util/time/period.ts';
+import { storagePattern } from '../related-lines/guest-patterns.ts';
 import type { TimelineEvent } from './timeline.ts';
 
 /** A part, and when it had a problem. Its key is the same on every node that shares it. */

@@ -2,9 +2,9 @@
 
 import { byText } from '../../api/lenient.ts';
 import type { LineGroup } from '../../logs/digest.ts';
-import type { Fencing } from '../../pve/ha/fencings.ts';
 import { startTicks } from '../../pve/tasks/read-tasks.ts';
 import type { Period } from '../../util/time/period.ts';
+import type { Fencing } from './fencings.ts';
 
 export const GRADES = ['error', 'warning', 'info'] as const;
 export type Grade = (typeof GRADES)[number];

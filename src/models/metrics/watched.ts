@@ -1,7 +1,7 @@
 /** The series in which shapes are looked for, and what counts as much in each. */
 
 import { intervalsOf, type MetricsTarget, type Point, SERIES, seriesValue } from '../../pve/metrics/read-metrics.ts';
-import { nodeMemory } from '../../pve/nodes/node-memory.ts';
+import { nodeMemory } from '../nodes/node-memory.ts';
 import { inOneMemoryView } from './memory-views.ts';
 import { type Sample, topOf } from './shape/samples.ts';
 import type { Scale } from './shape/shapes.ts';

@@ -4,9 +4,9 @@ import { counted } from '../../answer/units.ts';
 import { byDomain, type CephMap, cephPlaceOf, holdsData, osdsUnder } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
 import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
-import { onOwnCeph, type Stoppages, storagesOnPools, withOwnMonitors } from '../../pve/needs/ceph-storages.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
+import { onOwnCeph, type Stoppages, storagesOnPools, withOwnMonitors } from '../storage/ceph-storages.ts';
 
 type CephStorage = Pick<StorageDefinition, 'storage'> & Partial<StorageDefinition>;
 

@@ -2,8 +2,8 @@
 
 import { dataPoolOf, isOnPool } from '../../pve/ceph-map/ceph-map.ts';
 import { partsOf } from '../../pve/ceph-map/check-parts.ts';
-import { FULL, NEAR_FULL, roomIn } from '../../pve/ceph-map/room.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
+import { FULL, NEAR_FULL, roomIn } from '../storage/ceph-room.ts';
 import { poolRisks } from './ceph-risks.ts';
 import type { Model } from './model.ts';
 

@@ -7,7 +7,7 @@ import { neverSynced } from '../../pve/ha/read-replication.ts';
 import { isActive, statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { volumeName } from '../../pve/storage/read-guest-volumes.ts';
-import { guestsOnStorages } from '../../pve/storage-map/storage-map.ts';
+import { guestsOnStorages } from '../storage-map/storage-map.ts';
 import { isNeeded } from './guest-dependencies.ts';
 import { type Dependent, isVlanZone } from './impact.ts';
 import { describeRecovery } from './loss-text.ts';

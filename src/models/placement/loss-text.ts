@@ -2,10 +2,10 @@
 
 import { counted, formatDuration, shortList } from '../../answer/units.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
-import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import type { CephStall } from './ceph-loss.ts';
 import { disregarding, type NodeLoss, outcomeOf, type Recovery, type RecoveryOutcome } from './node-loss.ts';
 import { decisive, detailsOf } from './verdict.ts';

@@ -2,9 +2,9 @@
 
 import { shortList } from '../../answer/units.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { mayHideAddress } from '../../pve/storage-map/read-guest-addresses.ts';
-import { type GuestUse, guestsOnStorages, isOnNode } from '../../pve/storage-map/storage-map.ts';
-import { type ServedStorage, unplacedStorages } from '../../pve/storage-map/storage-servers.ts';
+import { mayHideAddress } from '../storage-map/read-guest-addresses.ts';
+import { type GuestUse, guestsOnStorages, isOnNode } from '../storage-map/storage-map.ts';
+import { type ServedStorage, unplacedStorages } from '../storage-map/storage-servers.ts';
 import { configuredGuests, type Model, otherHosts, storageMapOf } from './model.ts';
 
 export function storagesServedFrom({ served }: Model, node: string): readonly ServedStorage[] {

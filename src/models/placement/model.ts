@@ -10,17 +10,18 @@ import type { Replication } from '../../pve/ha/read-replication.ts';
 import type { ReplicationStatus } from '../../pve/ha/replication-status.ts';
 import type { Membership } from '../../pve/inventory/read-cluster-status.ts';
 import type { Guest, Inventory, Node, StorageRow } from '../../pve/inventory/read-inventory.ts';
-import type { Stoppages } from '../../pve/needs/ceph-storages.ts';
-import { nodeMemory, type ZfsCaches } from '../../pve/nodes/node-memory.ts';
 import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
 import type { NodeCpu } from '../../pve/nodes/read-node-cpu.ts';
 import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
+import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { SdnObject } from '../../pve/sdn/read-sdn.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-import type { WriteStop } from '../../pve/storage/write-stop.ts';
-import type { GuestAddresses, StorageMap } from '../../pve/storage-map/storage-map.ts';
-import { addressesByNode, type ServedStorage, servedStorages } from '../../pve/storage-map/storage-servers.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
+import { nodeMemory } from '../nodes/node-memory.ts';
+import type { Stoppages } from '../storage/ceph-storages.ts';
+import type { WriteStop } from '../storage/write-stop.ts';
+import type { GuestAddresses, StorageMap } from '../storage-map/storage-map.ts';
+import { addressesByNode, type ServedStorage, servedStorages } from '../storage-map/storage-servers.ts';
 import { compileHa, countsAsLoad, type HaModel } from './ha-rules.ts';
 
 /** A replication job, with the verdict of the replication checks. */

@@ -2,7 +2,7 @@
 
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import type { ServedStorage } from '../../pve/storage-map/storage-servers.ts';
+import type { ServedStorage } from '../storage-map/storage-servers.ts';
 import { type CephStall, cephWithout } from './ceph-loss.ts';
 import { type QuorumOutcome, quorumWithout } from './fencing.ts';
 import { storagesServedFrom } from './lost-storages.ts';

@@ -1,7 +1,7 @@
-import { balloonOf, describeBalloon, memoryShare, swapsHeavily } from '../../pve/guests/guest-memory.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import type { Point } from '../../pve/metrics/read-metrics.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { balloonOf, describeBalloon, memoryShare, swapsHeavily } from '../guests/guest-memory.ts';
 import { inOneMemoryView } from '../metrics/memory-views.ts';
 import { quantile } from '../metrics/shape/samples.ts';
 

@@ -4,8 +4,9 @@ import type { ClaimedDevice } from '../../pve/guests/claimed-devices.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import { type GuestConfig, hasHookScript } from '../../pve/guests/read-guest-config.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
-import { nodeMemory, type ZfsCaches } from '../../pve/nodes/node-memory.ts';
+import type { ZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import type { Storage, StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { nodeMemory } from '../nodes/node-memory.ts';
 import { cpusToStart, isNeeded } from './guest-dependencies.ts';
 import { unusableStorage } from './unusable-storage.ts';
 

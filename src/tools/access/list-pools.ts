@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { bytes, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, shareOf } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../models/guests/guest-memory.ts';
 import {
   guestsIn,
   nestedPools,
@@ -12,7 +13,6 @@ import {
   sumGuests,
 } from '../../pve/access/read-pools.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { hostMemoryNotes, listedMemoryNotes, memoryShare } from '../../pve/guests/guest-memory.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import { checkPoolName } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';

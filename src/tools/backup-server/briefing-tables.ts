@@ -4,6 +4,7 @@ import { bytes, duration, forecast, int, list, number, percent, type RowOf, tabl
 import { counted, formatBytes, shareOf, shortList } from '../../answer/units.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { hangText } from '../../models/backup-server/hung.ts';
 import { lossIn } from '../../models/backup-server/lost-backups.ts';
 import type { JobVerdict, ServerReport } from '../../models/backup-server/read-reports.ts';
 import type { ServerSurvey } from '../../models/backup-server/read-survey.ts';
@@ -13,7 +14,6 @@ import { covers, placeText } from '../../pbs/datastores/place.ts';
 import { isScheduled, type Job, syncEndText } from '../../pbs/jobs/job.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf } from '../../pbs/snapshots/read-snapshots.ts';
-import { hangText } from '../../pbs/tasks/hung.ts';
 import { reasonText } from '../../pbs/tasks/reasons.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 

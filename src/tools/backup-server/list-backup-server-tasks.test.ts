@@ -3,7 +3,7 @@ import { afterAll, expect, test } from 'vitest';
 import { suggestedCalls } from '../../../test/support/follow-next.ts';
 import { openHarness } from '../../../test/support/harness.ts';
 import { tableOf } from '../../../test/support/read-answer.ts';
-import { hangOf } from '../../pbs/tasks/hung.ts';
+import { hangOf } from '../../models/backup-server/hung.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 
 const h = await openHarness({ backupServer: {} });

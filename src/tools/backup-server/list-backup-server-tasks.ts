@@ -10,12 +10,12 @@ import { attempt, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } fr
 import { shortenError } from '../../logs/error-line.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
+import { hangOf, hangText, runsLong } from '../../models/backup-server/hung.ts';
 import { backupServersOf, onServer, type ServerCall } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { parseUpid } from '../../pbs/api/upid.ts';
 import { readDatastoreNames } from '../../pbs/datastores/read-datastores.ts';
 import { readZone } from '../../pbs/host/read-host.ts';
-import { hangOf, hangText, runsLong } from '../../pbs/tasks/hung.ts';
 import { readLog, readLogs, reasonsOf, type TaskLog } from '../../pbs/tasks/read-task-log.ts';
 import { groupOf, outcomeOf, readTasksOn, type Task, type TaskFilter } from '../../pbs/tasks/read-tasks.ts';
 import { needsLog, reasonText, taskExcerpt } from '../../pbs/tasks/reasons.ts';

@@ -4,14 +4,14 @@ import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } f
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
+import { readFreeSpace } from '../../models/storage/read-free-space.ts';
+import { stopOf, stopText } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { type Guest, guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { stopOf, stopText } from '../../pve/storage/write-stop.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see } from '../../util/words/phrase.ts';

@@ -10,15 +10,15 @@ import { readStorageHistories } from '../../models/metrics/read-storage-historie
 import { readThinPoolUse, type ThinPoolUse } from '../../models/metrics/read-thin-pool-use.ts';
 import { type NodeCapacity, type NodeOutlook, outlooksOf } from '../../models/placement/capacity.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
+import { readFreeSpace } from '../../models/storage/read-free-space.ts';
+import { stateAndRoom, type WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, guestCoverage, type Inventory, nodeCoverage, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { withLiveState } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
-import { stateAndRoom, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { node, storage } from '../common/params.ts';

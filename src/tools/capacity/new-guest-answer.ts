@@ -18,13 +18,13 @@ import {
   worstFailover,
 } from '../../models/placement/new-guest.ts';
 import { readPlacement } from '../../models/placement/read-placement.ts';
+import { readFreeSpace } from '../../models/storage/read-free-space.ts';
+import { nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
+import { stopOf } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
-import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
 import { storageLabel } from '../../pve/storage/read-storage.ts';
-import { nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
-import { stopOf } from '../../pve/storage/write-stop.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { type Sentence, twoLines } from '../common/two-lines.ts';
 import { stoppedNotes } from './capacity-text.ts';

@@ -2,9 +2,9 @@
 
 import { type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
+import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import type { PickedLine } from '../../pve/related-lines/read-lines-about.ts';
 import { unique } from '../../util/collections/unique.ts';
 
 const MAX_NODES = 3;

@@ -14,6 +14,8 @@ import {
 } from '../../api/reading.ts';
 import { scrubbingNodes, skewedNodes, stepFor } from '../../health/ceph/ceph-health.ts';
 import { type CephInUse, whatWasLogged } from '../../health/ceph/ceph-parts.ts';
+import { pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
+import { keepSilence } from '../../models/storage/ceph-storages.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
   type CephReading,
@@ -36,8 +38,6 @@ import type { CephCheck, CephStatus, CephVersion } from '../../pve/ceph-map/pars
 import { type Inventory, isOnline, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { idleTimeService, readServices } from '../../pve/inventory/read-services.ts';
 import { serviceStep, withJournal } from '../../pve/inventory/steps.ts';
-import { keepSilence } from '../../pve/needs/ceph-storages.ts';
-import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';

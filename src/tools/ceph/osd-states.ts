@@ -1,8 +1,8 @@
 /** What is wrong with an OSD, for a cell and as a sentence. */
 
 import { counted, inSentence } from '../../answer/units.ts';
+import { FULL, NEAR_FULL } from '../../models/storage/ceph-room.ts';
 import type { CephOsd } from '../../pve/ceph-map/parse-ceph.ts';
-import { FULL, NEAR_FULL } from '../../pve/ceph-map/room.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { unique } from '../../util/collections/unique.ts';
 

@@ -5,8 +5,8 @@ import { type Problem, relationsOf } from '../../findings/causes.ts';
 import type { Area, Judged } from '../../findings/check.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
+import type { Dependency } from '../../models/needs/dependencies.ts';
 import { TO_SDN } from '../../pve/inventory/steps.ts';
-import type { Dependency } from '../../pve/needs/dependencies.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 
 /** The finding that the most severe problem starts from. */

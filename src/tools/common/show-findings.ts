@@ -11,7 +11,7 @@ import { groupsOf } from '../../findings/groups.ts';
 import { headlineOf, sentenceOf, whatHappened, whatHappenedTo } from '../../findings/titles.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { hinders, isAbout, isBackground, isFault, isOwn, isPressing } from '../../health/subject/subject.ts';
-import type { Dependency } from '../../pve/needs/dependencies.ts';
+import type { Dependency } from '../../models/needs/dependencies.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { names, see, type Words } from '../../util/words/phrase.ts';

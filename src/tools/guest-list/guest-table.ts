@@ -20,9 +20,9 @@ import {
 import { formatTime } from '../../answer/units.ts';
 import { NO_GAPS } from '../../api/reading.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { memoryShare, memoryUsed, showsHostMemory } from '../../models/guests/guest-memory.ts';
 import { SETTING_NAMES } from '../../models/placement/obstacles/known-settings.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { memoryShare, memoryUsed, showsHostMemory } from '../../pve/guests/guest-memory.ts';
 import { statusOf } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';

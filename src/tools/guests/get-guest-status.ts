@@ -2,8 +2,8 @@ import { bool, bytes, deprecated, duration, int, list, number, percent, record, 
 import { counted, formatDuration, shareOf, wholePercent } from '../../answer/units.ts';
 import { attempt, deniedAsHidden, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { silenceOf } from '../../health/guests/signs-of-life.ts';
-import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../pve/guests/guest-memory.ts';
-import { ageOfCache, withLiveGuests, withLiveStatus } from '../../pve/guests/live-guests.ts';
+import { balloonOf, describeBalloon, describeHostMemory, memoryShare, memoryUsed } from '../../models/guests/guest-memory.ts';
+import { ageOfCache, withLiveGuests, withLiveStatus } from '../../models/guests/live-guests.ts';
 import { parseGuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';

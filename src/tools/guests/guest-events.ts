@@ -4,7 +4,7 @@ import { formatAge, formatDuration, inSentence } from '../../answer/units.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../pve/tasks/last-change.ts';
+import { describeLastChange, wentDownUnasked, wentDownWithNode } from '../../models/guests/last-change.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
 import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
 import { actionName, does } from '../../pve/tasks/task-types.ts';

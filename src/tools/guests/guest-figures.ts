@@ -3,7 +3,7 @@
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
 import type { Symptom } from '../../health/engine/when.ts';
 import { mayRunWithoutDisks } from '../../health/guests/signs-of-life.ts';
-import { describeBalloon } from '../../pve/guests/guest-memory.ts';
+import { describeBalloon } from '../../models/guests/guest-memory.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isClockOff } from '../../util/time/clock-tolerance.ts';
 import { MINUTE } from '../../util/time/durations.ts';

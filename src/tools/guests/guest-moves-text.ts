@@ -2,8 +2,8 @@
 
 import { formatAge, inSentence } from '../../answer/units.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { FENCING_SPAN, fencingText } from '../../models/incidents/fencings.ts';
 import { localDisksOf } from '../../models/placement/guest-dependencies.ts';
-import { FENCING_SPAN, fencingText } from '../../pve/ha/fencings.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { inMaintenance, maintenanceText } from '../../pve/inventory/node-state.ts';
 import { isOnline } from '../../pve/inventory/read-inventory.ts';

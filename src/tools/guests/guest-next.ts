@@ -1,10 +1,10 @@
 /** The next steps of get_guest's answer. */
 
 import { isBackground } from '../../health/subject/subject.ts';
+import { wentDownUnasked } from '../../models/guests/last-change.ts';
 import { historyNext } from '../../models/metrics/read-recent-history.ts';
+import { BOOT_SECONDS, failedStartsSince } from '../../models/related-lines/node-lines.ts';
 import { sdnSteps } from '../../pve/inventory/steps.ts';
-import { BOOT_SECONDS, failedStartsSince } from '../../pve/related-lines/node-lines.ts';
-import { wentDownUnasked } from '../../pve/tasks/last-change.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { widened } from '../../util/time/period.ts';

@@ -4,7 +4,7 @@ import { inSentence } from '../../answer/units.ts';
 import type { HealthSettings } from '../../config/settings.ts';
 import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
-import { describeHostMemory } from '../../pve/guests/guest-memory.ts';
+import { describeHostMemory } from '../../models/guests/guest-memory.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
 import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';

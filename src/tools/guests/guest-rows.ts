@@ -1,8 +1,8 @@
 import { shareOf } from '../../answer/units.ts';
+import { balloonOf, memoryShare } from '../../models/guests/guest-memory.ts';
 import { type FirewallOptions, guestFilters, levelEnabled, policies } from '../../pve/firewall/read-rules.ts';
 import { defaultsOf } from '../../pve/guests/config-defaults.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
-import { balloonOf, memoryShare } from '../../pve/guests/guest-memory.ts';
 import type { GuestNic } from '../../pve/guests/guest-nics.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';

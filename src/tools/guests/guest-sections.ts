@@ -3,11 +3,11 @@
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { hasSecureBootKeys } from '../../health/guests/secure-boot.ts';
 import { groupText } from '../../logs/digest-lines.ts';
+import { actorText } from '../../models/guests/last-change.ts';
 import { historyLine, historyText } from '../../models/metrics/observation-text.ts';
 import type { Migration } from '../../models/placement/migration.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { fullness } from '../../pve/guests/read-agent.ts';
-import { actorText } from '../../pve/tasks/last-change.ts';
 import { LATEST_TASKS } from '../../pve/tasks/read-guest-tasks.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { backupRows, backupSafety } from '../backups/guest-backups-answer.ts';

@@ -1,9 +1,9 @@
 import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
+import { withLiveGuests } from '../../models/guests/live-guests.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type FirewallOptions, readFirewallOptions } from '../../pve/firewall/read-rules.ts';
-import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { hasCloudInit, readCloudInitNetwork } from '../../pve/guests/read-cloud-init.ts';
 import { type GuestConfig, parseGuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { assembleNetwork, type GuestNetwork, readContainerAddresses } from '../../pve/guests/read-guest-network.ts';

@@ -1,8 +1,8 @@
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { type LastChange, lastChangeOf, type PowerFacts } from '../../models/guests/last-change.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readNodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { type LastChange, lastChangeOf, type PowerFacts } from '../../pve/tasks/last-change.ts';
 import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { parseTasks, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';

@@ -2,9 +2,9 @@
 
 import { NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Recovery } from '../../logs/cluster-log.ts';
+import { FENCING_SPAN, type Fencing } from '../../models/incidents/fencings.ts';
+import { readFencings } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { FENCING_SPAN, type Fencing } from '../../pve/ha/fencings.ts';
-import { readFencings } from '../../pve/ha/read-fencings.ts';
 import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';

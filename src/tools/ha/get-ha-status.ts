@@ -10,6 +10,7 @@ import { readHaReview, type Unmoved, unmovedOf } from '../../models/placement/ha
 import { failsBack, preferredNodes } from '../../models/placement/ha-rules.ts';
 import type { Model } from '../../models/placement/model.ts';
 import { isUnknownRule, ruleStatus, unknownRuleText } from '../../models/placement/rule-status.ts';
+import { pickedText } from '../../models/related-lines/read-lines-about.ts';
 import {
   type HaManager,
   type HaOverview,
@@ -24,7 +25,6 @@ import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { HA_SERVICES } from '../../pve/inventory/read-services.ts';
 import { serviceStep } from '../../pve/inventory/steps.ts';
-import { pickedText } from '../../pve/related-lines/read-lines-about.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { MINUTE } from '../../util/time/durations.ts';

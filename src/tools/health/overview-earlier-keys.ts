@@ -7,10 +7,10 @@ import { optional, type Reading } from '../../api/reading.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { outlookOf } from '../../health/storage/storage-space.ts';
 import { writeStopsOf } from '../../health/subject/write-stops.ts';
+import { dependenciesOf } from '../../models/needs/dependencies.ts';
+import { stateAndRoom, type WriteStop } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { dependenciesOf } from '../../pve/needs/dependencies.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { stateAndRoom, type WriteStop } from '../../pve/storage/write-stop.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 

@@ -4,6 +4,7 @@ import { ApiError } from '../../api/errors.ts';
 import { attempt, mergeGaps, NOT_ASKED } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { closest } from '../../config/suggest.ts';
+import { describeBalloon, reportsOwnMemory } from '../../models/guests/guest-memory.ts';
 import { isWorthComparing } from '../../models/metrics/busy-guests.ts';
 import { isAccountedFor } from '../../models/metrics/explain.ts';
 import { fillPoints, forecast } from '../../models/metrics/forecast.ts';
@@ -21,7 +22,6 @@ import {
 } from '../../models/metrics/read-onset-journal.ts';
 import { lastSizeChange, sinceReplaced, sizeChangeText } from '../../models/metrics/size-change.ts';
 import { matters } from '../../models/metrics/watched.ts';
-import { describeBalloon, reportsOwnMemory } from '../../pve/guests/guest-memory.ts';
 import { readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
 import {

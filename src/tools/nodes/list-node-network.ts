@@ -5,11 +5,11 @@ import { bool, extra, int, list, prose, table, text } from '../../answer/spec.ts
 import { counted, shortList } from '../../answer/units.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
+import { faultText, networkFaults, rivalGateways } from '../../models/nodes/network-faults.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { sdnSteps, withJournal } from '../../pve/inventory/steps.ts';
-import { faultText, networkFaults, rivalGateways } from '../../pve/nodes/network-faults.ts';
 import { type NodeInterface, type NodeNetwork, readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

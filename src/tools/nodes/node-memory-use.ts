@@ -1,8 +1,8 @@
 /** Says what a node's used memory consists of. */
 
 import { formatBytes } from '../../answer/units.ts';
+import { sumOn } from '../../models/nodes/node-memory.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
-import { sumOn } from '../../pve/nodes/node-memory.ts';
 
 export interface MemoryFacts {
   readonly node: string;

@@ -4,12 +4,12 @@ import { attempt, type Gaps, mergeGaps, visiblePrefix, withGaps } from '../../ap
 import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
+import { pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import { pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { see } from '../../util/words/phrase.ts';
 import { asSentences, firstLine } from '../common/first-line.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';

@@ -8,11 +8,11 @@ import { isCpuRise } from '../../models/metrics/cpu-rise.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { historyLine } from '../../models/metrics/observation-text.ts';
 import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
+import { isAbout } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isOutsider } from '../../pve/inventory/node-state.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { isAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { type Clauses, only, withQuote } from '../common/first-line.ts';
 

@@ -14,6 +14,8 @@ import { readPlacementOf } from '../../models/placement/read-placement.ts';
 import { readMissingImages } from '../../models/placement/read-start-facts.ts';
 import { ACTIONS, guestsWithDisksOn, type Reboot, rebootOf, type ShutdownPolicy } from '../../models/placement/reboot.ts';
 import { detailsOf } from '../../models/placement/verdict.ts';
+import { stopOf } from '../../models/storage/write-stop.ts';
+import { describeServer } from '../../models/storage-map/map-text.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -21,8 +23,6 @@ import { guestCoverage, type Inventory } from '../../pve/inventory/read-inventor
 import { readDatacenterOptions } from '../../pve/maintenance/read-cluster-config.ts';
 import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
 import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
-import { stopOf } from '../../pve/storage/write-stop.ts';
-import { describeServer } from '../../pve/storage-map/map-text.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';

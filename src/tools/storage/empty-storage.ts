@@ -1,9 +1,9 @@
 /** A directory whose disk isn't mounted is listed as empty, with no error. */
 
 import { inSentence } from '../../answer/units.ts';
+import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-health.ts';
 import type { Node } from '../../pve/inventory/read-inventory.ts';
 import type { Storage } from '../../pve/storage/read-storage.ts';
-import { nodesWithItOnRoot, nodesWithoutMount, zfsPoolOf } from '../../pve/storage/storage-health.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 
 /** The installer puts this directory on the root file system. */

@@ -5,12 +5,13 @@ import { mergeGaps, withGaps } from '../../api/reading.ts';
 import { examineStorages } from '../../health/subject/examine-storages.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import { isAbout, isBackground } from '../../health/subject/subject.ts';
+import type { Dependency } from '../../models/needs/dependencies.ts';
+import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../models/related-lines/read-lines-about.ts';
+import { readFreeSpace } from '../../models/storage/read-free-space.ts';
+import { STOPPED_STATES, stateAndRoom } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
 import { requireNode } from '../../pve/inventory/resolve.ts';
-import type { Dependency } from '../../pve/needs/dependencies.ts';
-import { readFreeSpace } from '../../pve/needs/read-free-space.ts';
-import { isAbout as isLineAbout, pickedText, readLinesAbout } from '../../pve/related-lines/read-lines-about.ts';
 import { byFileSystem, isOnRoot } from '../../pve/storage/file-systems.ts';
 import { readVerifiedState, withLiveState } from '../../pve/storage/read-space.ts';
 import {
@@ -22,7 +23,6 @@ import {
   storagesOf,
 } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS } from '../../pve/storage/read-storage-content.ts';
-import { STOPPED_STATES, stateAndRoom } from '../../pve/storage/write-stop.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';

@@ -3,10 +3,10 @@
 import { counted, formatBytes, inSentence, shareOf, wholePercent } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
-import type { PickedLine } from '../../pve/related-lines/read-lines-about.ts';
+import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
+import { STOPPED_STATES } from '../../models/storage/write-stop.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
-import { STOPPED_STATES } from '../../pve/storage/write-stop.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { asSentences, FIRST_LINE_CHARS, firstLine, only } from '../common/first-line.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';

@@ -1,8 +1,8 @@
 /** What a list of storages says about those on Ceph. */
 
 import { copiesOf } from '../../models/placement/ceph-risks.ts';
+import { onOwnCeph } from '../../models/storage/ceph-storages.ts';
 import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
-import { onOwnCeph } from '../../pve/needs/ceph-storages.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 

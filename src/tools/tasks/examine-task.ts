@@ -3,9 +3,9 @@
 import { attempt, attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import { examineOperations, type Operation } from '../../health/subject/examine-operations.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
+import { exactly } from '../../models/related-lines/guest-patterns.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
-import { exactly } from '../../pve/related-lines/guest-patterns.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';

@@ -2,13 +2,13 @@
 
 import { NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
+import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
+import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../models/related-lines/node-lines.ts';
+import { pickedText, pickLines } from '../../models/related-lines/read-lines-about.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
-import { type LoggedGuest, linesAboutGuest } from '../../pve/related-lines/guest-lines.ts';
-import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../pve/related-lines/node-lines.ts';
-import { pickedText, pickLines } from '../../pve/related-lines/read-lines-about.ts';
 import type { Involved } from '../../pve/tasks/involved.ts';
 import { reachesBackTo, type Task, type TaskList, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';

@@ -3,12 +3,12 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, deniedAsHidden, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
+import { endedUnasked } from '../../models/guests/last-change.ts';
+import { readLastStarts, standingStart } from '../../models/guests/read-last-starts.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
-import { endedUnasked } from '../../pve/tasks/last-change.ts';
-import { readLastStarts, standingStart } from '../../pve/tasks/read-last-starts.ts';
 import { hasSucceeded, readTasks, type Task, taskVmid, timeOfTask } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';

@@ -3,6 +3,10 @@
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { troubleIn } from '../../logs/digest-lines.ts';
+import { needsOfGuest } from '../../models/needs/needs.ts';
+import { readDependencies } from '../../models/needs/read-dependencies.ts';
+import type { LoggedGuest } from '../../models/related-lines/guest-lines.ts';
+import { readLoggedGuest } from '../../models/related-lines/read-guest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readGuestNetwork } from '../../pve/guests/read-guest-network.ts';
@@ -11,10 +15,6 @@ import { isActive } from '../../pve/inventory/guest-state.ts';
 import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
-import { needsOfGuest } from '../../pve/needs/needs.ts';
-import { readDependencies } from '../../pve/needs/read-dependencies.ts';
-import type { LoggedGuest } from '../../pve/related-lines/guest-lines.ts';
-import { readLoggedGuest } from '../../pve/related-lines/read-guest-lines.ts';
 
 /**
  * By node. A node costs requests only if it has logged trouble that names no guest.

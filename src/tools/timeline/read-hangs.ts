@@ -18,12 +18,12 @@ import { readHealthBase } from '../../health/engine/read-facts.ts';
 import { silenceOf } from '../../health/guests/signs-of-life.ts';
 import { examine } from '../../health/run/examine.ts';
 import { uncheckedGaps } from '../../health/subject/unchecked-gaps.ts';
+import { withLiveGuests } from '../../models/guests/live-guests.ts';
+import { needsOfGuest } from '../../models/needs/needs.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
-import { withLiveGuests } from '../../pve/guests/live-guests.ts';
 import { type GuestStatus, readGuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
-import { needsOfGuest } from '../../pve/needs/needs.ts';
 import { readLastActivity } from './read-last-activity.ts';
 
 /** The map of storages changes no verdict of theirs, and listing a node's pools can block just when a VM hangs on one. */

@@ -1,9 +1,9 @@
 /** Follows a timeline's subject from node to node: whose journals to read, which nodes were fenced, and who moved what. */
 
 import { attempt, attemptReading, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type Fencing, fencingsIn } from '../../models/incidents/fencings.ts';
+import { readTakeovers } from '../../models/incidents/read-fencings.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type Fencing, fencingsIn } from '../../pve/ha/fencings.ts';
-import { readTakeovers } from '../../pve/ha/read-fencings.ts';
 import type { HaStatus } from '../../pve/ha/read-ha.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';

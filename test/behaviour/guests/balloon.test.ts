@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { rowsOf } from '../../../src/api/lenient.ts';
-import { memoryShare } from '../../../src/pve/guests/guest-memory.ts';
+import { memoryShare } from '../../../src/models/guests/guest-memory.ts';
 import { DAY } from '../../../src/util/time/durations.ts';
 import { askLive, findingsIn, type LiveVm, now, SILENT } from '../../support/live-cluster.ts';
 import { GIB } from '../../support/small-cluster.ts';

@@ -1,8 +1,8 @@
 /** Which of its node's lines stand beside a guest or a task in trouble. */
 
 import { describe, expect, test } from 'vitest';
-import { type GuestPast, guestJournalIn, isSymptom } from '../../../src/pve/related-lines/guest-journal.ts';
-import { linesAboutGuest } from '../../../src/pve/related-lines/guest-lines.ts';
+import { type GuestPast, guestJournalIn, isSymptom } from '../../../src/models/related-lines/guest-journal.ts';
+import { linesAboutGuest } from '../../../src/models/related-lines/guest-lines.ts';
 import { parseTasks, type Task } from '../../../src/pve/tasks/read-tasks.ts';
 import { linesOfTask } from '../../../src/tools/tasks/read-task-journal.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';

@@ -3,9 +3,9 @@
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { troubleIn } from '../../../src/logs/digest-lines.ts';
-import { guestJournalIn } from '../../../src/pve/related-lines/guest-journal.ts';
-import { linesAboutGuest } from '../../../src/pve/related-lines/guest-lines.ts';
-import { isAbout } from '../../../src/pve/related-lines/read-lines-about.ts';
+import { guestJournalIn } from '../../../src/models/related-lines/guest-journal.ts';
+import { linesAboutGuest } from '../../../src/models/related-lines/guest-lines.ts';
+import { isAbout } from '../../../src/models/related-lines/read-lines-about.ts';
 import { DAY } from '../../../src/util/time/durations.ts';
 import { digestOfRows, ordinaryDays, type Row } from '../../support/digest.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';

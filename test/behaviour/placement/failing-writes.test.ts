@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { rowsOf } from '../../../src/api/lenient.ts';
-import { STOP_WORDS } from '../../../src/pve/storage/write-stop.ts';
+import { STOP_WORDS } from '../../../src/models/storage/write-stop.ts';
 import { askSmall } from '../../support/ask-small-cluster.ts';
 import { askLive } from '../../support/live-cluster.ts';
 import { GIB } from '../../support/small-cluster.ts';

@@ -2,7 +2,7 @@
 
 import type { JournalRow } from 'fake-proxmox/world/journal.ts';
 import { describe, expect, test } from 'vitest';
-import { fencingsIn } from '../../../src/pve/ha/fencings.ts';
+import { fencingsIn } from '../../../src/models/incidents/fencings.ts';
 import { explanationOf } from '../../../src/pve/tasks/explanations.ts';
 import { takeoversIn } from '../../../src/pve/tasks/guest-moves.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';

@@ -1,13 +1,13 @@
 /** A cap would leave out the same objects every morning. */
 import { expect, test } from 'vitest';
+import { readLastStarts } from '../../../src/models/guests/read-last-starts.ts';
 import { readContainerOutlooks } from '../../../src/models/metrics/read-container-outlooks.ts';
 import { readStorageHistories } from '../../../src/models/metrics/read-storage-histories.ts';
+import { readExcludedFileSystems } from '../../../src/models/storage-map/read-excluded-file-systems.ts';
 import { createCall } from '../../../src/pve/api/call.ts';
 import { readReplicationLogs } from '../../../src/pve/ha/read-replication-logs.ts';
 import { readInventory } from '../../../src/pve/inventory/read-inventory.ts';
 import { readZfsPools } from '../../../src/pve/nodes/read-zfs.ts';
-import { readExcludedFileSystems } from '../../../src/pve/storage-map/read-excluded-file-systems.ts';
-import { readLastStarts } from '../../../src/pve/tasks/read-last-starts.ts';
 import { openWorkers } from '../../support/node-workers.ts';
 
 const ids = Array.from({ length: 70 }, (_, at) => 9000 + at);

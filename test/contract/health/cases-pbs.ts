@@ -2,11 +2,11 @@
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import { createCallContext } from '../../../src/api/call.ts';
 import type { GroupVerdict } from '../../../src/models/backup-server/group-verdict.ts';
+import type { TroubledTask } from '../../../src/models/backup-server/read-problem-tasks.ts';
 import { readReports, type ServerReport } from '../../../src/models/backup-server/read-reports.ts';
 import type { ServerGroup } from '../../../src/models/backup-server/read-survey.ts';
 import { backupServersOf } from '../../../src/pbs/api/call.ts';
 import type { Host } from '../../../src/pbs/host/read-host.ts';
-import type { TroubledTask } from '../../../src/pbs/tasks/read-troubles.ts';
 import { openRecordedServer } from '../../recorded/pbs/replay.ts';
 import { openHarness } from '../../support/harness.ts';
 import { DAY, type GivenFacts, NOW } from '../../support/health-facts.ts';

@@ -6,7 +6,7 @@ import type { ClaimedDevice } from '../../../pve/guests/claimed-devices.ts';
 import { isActive } from '../../../pve/inventory/guest-state.ts';
 import type { MappingEntry } from '../../../pve/nodes/read-mappings.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
-import { snippetsOf } from '../../../pve/storage-map/storage-map.ts';
+import { snippetsOf } from '../../storage-map/storage-map.ts';
 import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { passesHostCpu } from './cpu.ts';
 import { unknownSettings } from './known-settings.ts';

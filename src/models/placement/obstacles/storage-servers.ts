@@ -1,8 +1,8 @@
 /** What a storage that goes down with a guest's node means for the guest. */
 
 import { isManaged } from '../../../pve/inventory/guest-state.ts';
-import { describeServer } from '../../../pve/storage-map/map-text.ts';
-import type { ServedStorage } from '../../../pve/storage-map/storage-servers.ts';
+import { describeServer } from '../../storage-map/map-text.ts';
+import type { ServedStorage } from '../../storage-map/storage-servers.ts';
 import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
 import type { ParsedGuest } from './parsed-guest.ts';
 

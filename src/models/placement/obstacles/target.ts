@@ -3,8 +3,8 @@
 import { formatBytes, formatDuration } from '../../../answer/units.ts';
 import { shortenError } from '../../../logs/error-line.ts';
 import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
-import { stopOf, stopText } from '../../../pve/storage/write-stop.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
+import { stopOf, stopText } from '../../storage/write-stop.ts';
 import type { Replica } from '../model.ts';
 import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';

@@ -1,0 +1,79 @@
+import { formatBytes, formatPercent, shareOf, shortList } from '../../answer/units.ts';
+import { thresholdOf } from '../../config/health-thresholds.ts';
+import type { HealthSettings } from '../../config/settings.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { DAY } from '../../util/time/durations.ts';
+
+/**
+ * Whether a VM's memory usage is what it takes on the host, with its cache and QEMU's overhead. Proxmox VE falls back on that figure
+ * if no balloon driver reports from inside. Before release 9, the inventory only shows that if it exceeds the VM's size.
+ */
+export function showsHostMemory({ type, mem, maxMem, memHost, memSeen, isGuessed, vitals }: Guest): boolean {
+  if (type !== 'qemu' || mem === undefined || mem === 0) return false;
+  if (vitals !== undefined) return memSeen === undefined;
+  if (isGuessed) return true;
+  return mem === memHost || (maxMem !== undefined && mem > maxMem);
+}
+
+/** The inventory has only the first two figures, so there a VM that the balloon starves seems to have plenty. */
+type Memory = Pick<Guest, 'mem' | 'maxMem' | 'balloon' | 'memSeen'>;
+
+export function reportsOwnMemory(guest: Guest): boolean {
+  return guest.type === 'qemu' && guest.mem !== undefined && !showsHostMemory(guest);
+}
+
+export function listedMemoryNotes(guests: readonly Guest[]): readonly string[] {
+  return guests.some(reportsOwnMemory) ? ['mem is % of configured memory, ignoring ballooning.'] : [];
+}
+
+export function hostMemoryNotes(guests: readonly Guest[]): readonly string[] {
+  const vmids = guests.filter(showsHostMemory).map(({ vmid }) => vmid);
+  return vmids.length === 0 ? [] : [`For ${shortList(vmids, 8)}, memory usage is what the VM takes on the host, cache included.`];
+}
+
+/** The bytes that the balloon leaves a VM, if it has taken any. */
+export function balloonOf({ balloon, maxMem = 0 }: Partial<Memory> = {}): number | undefined {
+  return balloon !== undefined && balloon < maxMem ? balloon : undefined;
+}
+
+/** Linux takes the balloon's pages off its total. Windows keeps them in it, and counts them as used. */
+export function memoryUsed(memory: Memory): number | undefined {
+  const { mem, memSeen = 0 } = memory;
+  const inBalloon = Math.max(0, memSeen - (balloonOf(memory) ?? memSeen));
+  return mem && Math.max(0, mem - inBalloon);
+}
+
+/** What a kernel keeps for itself doesn't shrink with the balloon, so a VM runs out well before it has used the balloon's size. */
+export function usableMemory(memory: Memory): number | undefined {
+  const balloon = balloonOf(memory);
+  return balloon === undefined ? memory.maxMem : Math.min(balloon, memory.memSeen ?? balloon);
+}
+
+/** The share that a guest uses of the memory it has now. The host's figure includes QEMU's overhead, which is no part of that. */
+export function memoryShare(memory: Memory): number | undefined {
+  const share = shareOf(memoryUsed(memory), usableMemory(memory));
+  return share && Math.min(1, share);
+}
+
+/** Idle pages end up in swap anyway. A VM that lacks memory swaps out all that it has, day after day. */
+export function swapsHeavily(live: Guest | GuestStatus): boolean {
+  const { swappedOut = 0, uptime = 0, maxMem = Number.POSITIVE_INFINITY } = live;
+  return swappedOut >= (balloonOf(live) ?? maxMem) * Math.max(1, uptime / DAY);
+}
+
+/** `ballooning leaves it 2 GiB of its 8 GiB, of which it uses 85%; it has swapped out 84 GiB` */
+export function describeBalloon(live: GuestStatus): string | undefined {
+  const balloon = balloonOf(live);
+  if (balloon === undefined) return undefined;
+  const use = live.memSeen ? `, of which it uses ${formatPercent(memoryShare(live) ?? 0)}` : '';
+  const swap = swapsHeavily(live) ? `; it has swapped out ${formatBytes(live.swappedOut ?? 0)}` : '';
+  return `ballooning leaves it ${formatBytes(balloon)} of its ${formatBytes(live.maxMem ?? 0)}${use}${swap}`;
+}
+
+/** Explains a VM's memory usage if it is the host's figure, and high enough to look like a shortage. */
+export function describeHostMemory(guest: Guest, thresholds: HealthSettings['thresholds']): readonly string[] {
+  const share = memoryShare(guest) ?? 0;
+  if (!showsHostMemory(guest) || share * 100 < thresholdOf(thresholds, 'guest-memory')) return [];
+  return [`its memory usage of ${formatPercent(share)} is the host's view, with cache and overhead`];
+}

@@ -1,0 +1,314 @@
+/** Who or what last started or stopped a guest, as far as its uptime and the tasks show it. */
+
+import { formatDuration } from '../../answer/units.ts';
+import type { GuestEnd } from '../../logs/digest.ts';
+import { HALTED, isManaged } from '../../pve/inventory/guest-state.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { MAX_GUEST_TASKS, RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { requestBehind } from '../../pve/tasks/read-ha-tasks.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { type Action, does, isHaRequest, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { HOUR, MINUTE } from '../../util/time/durations.ts';
+
+export interface PowerFacts {
+  readonly guest: Guest;
+  /** Its tasks on all nodes, newest first. */
+  readonly tasks: readonly Task[];
+  /** Its node's tasks around the change, which can be about all guests: `startall`, `stopall`, `vzdump`. */
+  readonly around: readonly Task[];
+  readonly now: number;
+  /** When its node last booted. */
+  readonly boot: number | undefined;
+}
+
+export type Actor =
+  | { readonly kind: 'user' | 'bulk action'; readonly user: string | undefined }
+  /** `user` asked for it; without one, HA acted by itself. */
+  | { readonly kind: 'HA'; readonly user: string | undefined }
+  /** HA works as root, and nothing shows that it managed the guest then. */
+  | { readonly kind: 'HA or root' }
+  | { readonly kind: 'boot' | 'shutdown'; readonly node: string }
+  | { readonly kind: 'backup' };
+
+export interface LastChange {
+  readonly event:
+    | 'started'
+    | 'rebooted'
+    | 'reset'
+    | 'rolled back'
+    | 'restored'
+    | 'migrated'
+    | 'paused'
+    | 'hibernated'
+    | 'stopped';
+  /** For a stop without a task, only the journal knows it. */
+  readonly time: number | undefined;
+  /** Undefined if no task made the change. */
+  readonly by: Actor | undefined;
+  /** The task that made the change or, without `by`, the one that `beside` is about. */
+  readonly task: Task | undefined;
+  /** For a start: the guest had gone down without a task. For a stop without a task: the start that it followed. */
+  readonly earlierStart?: Task | undefined;
+  /** For a user's start: the stop before it, if that was another user's. */
+  readonly earlierStop?: Task | undefined;
+  /** What else went on at that time or, for a stop without a task, since its start. */
+  readonly beside?: 'backup' | 'running backup' | 'boot' | 'failed shutdown' | 'reboot' | undefined;
+}
+
+/** The uptime is as old as its node's last report, and a task's times are those of another clock. */
+const TOLERANCE = 2 * MINUTE;
+/** A VM's reboot ends with its shutdown, and its start follows within this many seconds. */
+const HANDOVER = 10;
+/** How long a guest may go on shutting down after the task gave up waiting. */
+const SLOW_SHUTDOWN = HOUR;
+/** The user as whom the node itself runs tasks. */
+const SYSTEM = 'root@pam';
+
+/** The tasks that start a guest on their way. Its start can be a task of its own within them. */
+const RESTARTS: readonly (readonly [Action, LastChange['event']])[] = [
+  ['migrate', 'migrated'],
+  ['reboot', 'rebooted'],
+  ['rollback', 'rolled back'],
+];
+
+/** Undefined if the guest never ran, or its tasks don't reach back far enough to tell. */
+export function lastChangeOf(facts: PowerFacts): LastChange | undefined {
+  const { guest } = facts;
+  if (guest.template) return undefined;
+  if (guest.status === 'stopped') return lastStop(facts);
+  return lastPause(facts) ?? lastStart(facts);
+}
+
+function lastPause(facts: PowerFacts): LastChange | undefined {
+  if (!HALTED.has(facts.guest.status)) return undefined;
+  const order = facts.tasks.find((task) => does(task, 'pause', 'suspend', 'resume', 'start') && hasSucceeded(task));
+  if (order === undefined || !does(order, 'pause', 'suspend')) return undefined;
+  return { event: 'paused', time: order.start, by: { kind: 'user', user: order.user }, task: order };
+}
+
+function lastStart(facts: PowerFacts): LastChange | undefined {
+  const { guest, tasks, now } = facts;
+  if (guest.uptime === undefined || guest.uptime === 0) return undefined;
+  const time = now - guest.uptime;
+  const done = tasks.filter((task) => task.state === 'running' || hasSucceeded(task));
+  // A reset keeps the VM's process, and with it the uptime.
+  const reset = done.find(({ type, start = 0 }) => does({ type }, 'reset') && start > time);
+  if (reset !== undefined) return { event: 'reset', time: reset.start, by: { kind: 'user', user: reset.user }, task: reset };
+  const start = done.find((task) => does(task, 'start') && spans(task, time, TOLERANCE));
+  const isAround = (task: Task): boolean =>
+    start === undefined ? spans(task, time, TOLERANCE) : spans(task, start.start, HANDOVER);
+  for (const [action, event] of RESTARTS) {
+    const task = done.find((one) => does(one, action) && isAround(one));
+    if (task !== undefined) return { event, time, by: actorOf(task, facts), task };
+  }
+  if (start !== undefined) {
+    const by = actorOf(start, facts);
+    const before = now - time < RECENT ? changeBeforeStart(start, tasks) : undefined;
+    const earlierStart = before !== undefined && does(before, 'start') ? before : undefined;
+    const earlierStop = by.kind === 'user' && isStopByAnother(before, by.user) ? before : undefined;
+    return { event: 'started', time, by, task: start, earlierStart, earlierStop };
+  }
+  // A backup in stop mode starts the guest again without a task.
+  const backup = backupAt(time, facts);
+  const isItsOwn =
+    backup !== undefined && (backup.id !== undefined || done.some((t) => does(t, 'stop', 'shutdown') && spans(backup, t.start)));
+  if (isItsOwn) return { event: 'started', time, by: { kind: 'backup' }, task: backup };
+  if (now - time >= RECENT || isCutAfter(time, facts)) return undefined;
+  return { event: 'started', time, by: undefined, task: undefined, beside: backup && 'backup' };
+}
+
+/** Whether newer tasks, such as consoles, have pushed those of that time off its node's list. */
+function isCutAfter(time: number, { guest, tasks }: PowerFacts): boolean {
+  const own = tasks.filter(({ node }) => node === guest.node);
+  return own.length >= MAX_GUEST_TASKS && own.every(({ start = 0 }) => start > time);
+}
+
+/** The task that ended the run before this start or, without one, that began it. */
+function changeBeforeStart(start: Task, tasks: readonly Task[]): Task | undefined {
+  const earlier = tasks.slice(tasks.indexOf(start) + 1);
+  return earlier.find((task) => (stopsGuest(task) && !does(task, 'ha-stop')) || (does(task, 'start') && hasSucceeded(task)));
+}
+
+function isStopByAnother(task: Task | undefined, user: string | undefined): boolean {
+  return task !== undefined && does(task, 'stop', 'shutdown') && hasSucceeded(task) && task.user !== user;
+}
+
+function lastStop(facts: PowerFacts): LastChange | undefined {
+  const { guest, tasks } = facts;
+  // A container's reboot starts it again without a task.
+  const last = tasks
+    .filter(hasSucceeded)
+    .find((task) => does(task, 'start', 'stop', 'shutdown', 'suspend', 'rollback', 'restore') || task.type === 'qmreboot');
+  if (last === undefined) return undefined;
+  const later = tasks.slice(0, tasks.indexOf(last));
+  if (mayHaveRunUnseen(last, later, facts)) return undefined;
+  // The earlier tasks are those of another guest with this VMID.
+  if (later.some((task) => does(task, 'create', 'destroy') && hasSucceeded(task))) return undefined;
+  if (does(last, 'start')) return stopWithoutTask(last, later, facts);
+  const stop = { time: last.end ?? last.start, task: last };
+  if (does(last, 'reboot')) return { ...stop, event: 'stopped', by: actorOf(last, facts), beside: 'reboot' };
+  if (does(last, 'restore')) return { ...stop, event: 'restored', by: actorOf(last, facts) };
+  if (does(last, 'rollback')) return { ...stop, event: 'rolled back', by: actorOf(last, facts) };
+  if (does(last, 'suspend')) return { ...stop, event: 'hibernated', by: actorOf(last, facts) };
+  const backup = last.type === 'qmshutdown' && last.user === SYSTEM ? backupAt(last.start, facts) : undefined;
+  if (backup === undefined) return { ...stop, event: 'stopped', by: actorOf(last, facts) };
+  const isLeftOff = backup.state === 'running' ? guest.lock === 'backup' : backup.id !== undefined && !hasSucceeded(backup);
+  // Otherwise the backup will have started it again, and it went down later.
+  return isLeftOff ? { ...stop, event: 'stopped', by: { kind: 'backup' } } : { ...UNEXPLAINED, task: last, beside: 'backup' };
+}
+
+const UNEXPLAINED = { event: 'stopped', time: undefined, by: undefined, task: undefined } as const;
+
+/** Of the other nodes, only the recent tasks are known, and only if they answered. */
+function mayHaveRunUnseen(last: Task, later: readonly Task[], { guest, now }: PowerFacts): boolean {
+  const moves = later.filter((task) => does(task, 'migrate') && hasSucceeded(task));
+  const [newest] = moves;
+  if (newest === undefined) return false;
+  // A migration is listed on the node that the guest left.
+  const isReturnUnseen = newest.node === guest.node;
+  return does(last, 'start') || isReturnUnseen || moves.some(({ start = 0 }) => now - start >= RECENT);
+}
+
+function stopWithoutTask(earlierStart: Task | undefined, later: readonly Task[], { guest, boot = 0 }: PowerFacts): LastChange {
+  const change = { ...UNEXPLAINED, earlierStart };
+  const stopsFirst = (task: Task): boolean => does(task, 'reboot', 'rollback') || task.type === 'vzmigrate';
+  const attempt = later.find((task) => does(task, 'stop', 'shutdown') || (stopsFirst(task) && !hasSucceeded(task)));
+  if (attempt !== undefined) return { ...change, task: attempt, beside: 'failed shutdown' };
+  const isInBackup = guest.lock === 'backup' && later.some((task) => does(task, 'backup') && task.state === 'running');
+  if (isInBackup) return { ...change, beside: 'running backup' };
+  const hasBooted = earlierStart?.node === guest.node && boot > (earlierStart.start ?? 0) + TOLERANCE;
+  return { ...change, beside: hasBooted ? 'boot' : undefined };
+}
+
+/** No task tells when a guest went down by itself, but the journal does. */
+export function withStopTime(change: LastChange | undefined, time: number | undefined): LastChange | undefined {
+  if (change === undefined || change.time !== undefined) return change;
+  if (time === undefined || time <= (change.earlierStart?.start ?? 0)) return change;
+  const ranOn = change.beside === 'failed shutdown' && time > (change.task?.end ?? time) + SLOW_SHUTDOWN;
+  return ranOn ? { ...change, time, task: undefined, beside: undefined } : { ...change, time };
+}
+
+function backupAt(time: number | undefined, { guest, tasks, around }: PowerFacts): Task | undefined {
+  return [...tasks, ...around].find(
+    (task) => does(task, 'backup') && (task.id === undefined || taskVmid(task) === guest.vmid) && spans(task, time),
+  );
+}
+
+function actorOf(task: Task, { guest, tasks, around, boot = 0 }: PowerFacts): Actor {
+  const { user, node, start = 0 } = task;
+  const bulk = around.find(
+    (one) => does(one, 'start-all', 'stop-all', 'suspend-all', 'migrate-all') && one.user === user && spans(one, start),
+  );
+  if (user === SYSTEM && does(bulk, 'start-all') && start >= boot && (bulk?.start ?? 0) - boot < HOUR)
+    return { kind: 'boot', node };
+  if (user === SYSTEM && does(bulk, 'stop-all') && boot > start) return { kind: 'shutdown', node };
+  if (bulk !== undefined) return { kind: 'bulk action', user };
+  if (user !== SYSTEM || does(task, 'reboot', 'rollback', 'restore', 'suspend')) return { kind: 'user', user };
+  const request = requestBehind(task, tasks);
+  if (request !== undefined) return { kind: 'HA', user: request.user };
+  if (!isManaged(guest.haState)) return { kind: 'user', user };
+  const wasManaged = tasks.some((one) => isHaRequest(one) && (one.start ?? 0) <= start);
+  return wasManaged ? { kind: 'HA', user: undefined } : { kind: 'HA or root' };
+}
+
+function spans({ start, end = Number.POSITIVE_INFINITY }: Task, time: number | undefined, tolerance = 0): boolean {
+  return start !== undefined && time !== undefined && start - tolerance <= time && time <= end + tolerance;
+}
+
+/**
+ * Whether the guest is down without a task that stopped it, or was until HA or a boot brought it back. One that a user has started
+ * again was most likely shut down from inside.
+ */
+export function wentDownUnasked(change: LastChange | undefined): boolean {
+  if (change === undefined) return false;
+  const { event, by, earlierStart, beside } = change;
+  if (event === 'stopped') return by === undefined && beside !== 'failed shutdown' && beside !== 'running backup';
+  const isAutomatic = by?.kind === 'boot' || by?.kind === 'HA or root' || (by?.kind === 'HA' && by.user === undefined);
+  return earlierStart !== undefined && isAutomatic;
+}
+
+/**
+ * Like {@link wentDownUnasked}, for any end that the journal shows, whatever became of the guest later.
+ *
+ * @param facts with the tasks on the node that logged it. The start of that run may be older than all of them.
+ * @param readTo up to when the journal was read
+ */
+export function endedUnasked({ time, began, beganAgain }: GuestEnd, facts: PowerFacts, readTo = facts.now): boolean {
+  const { guest, tasks, around, now } = facts;
+  const isStart = (task: Task): boolean => does(task, 'start') && hasSucceeded(task);
+  const canEndRun = (task: Task): boolean => stopsGuest(task) || (does(task, 'start') && !isStart(task));
+  if (tasks.some((task) => canEndRun(task) && spans(task, time, HANDOVER))) return false;
+  if (around.some((task) => does(task, 'stop-all') && spans(task, time, HANDOVER))) return false;
+  // A backup starts a stopped VM for as long as it reads its disks, and in stop mode it restarts a running guest.
+  const backup = backupAt(time, facts);
+  if (backup !== undefined && (spans(backup, began) || spans(backup, beganAgain, HANDOVER))) return false;
+  if (backup?.state === 'running' && guest.lock === 'backup') return false;
+  // It stops a container without a task, and may have started it again after the last line that was read.
+  const outlastsJournal = backup !== undefined && (backup.end ?? now - TOLERANCE) > readTo;
+  if (outlastsJournal && guest.type === 'lxc' && beganAgain === undefined) return false;
+  // A container that reboots from inside is started again at once, without a task.
+  const isBackAtOnce = beganAgain !== undefined && beganAgain - time <= TOLERANCE;
+  if (isBackAtOnce && !tasks.some((task) => does(task, 'start') && spans(task, beganAgain, HANDOVER))) return false;
+
+  const before = tasks.filter(({ start = 0 }) => start < Math.floor(time));
+  const start = before.find(isStart);
+  const later = start === undefined ? before : before.slice(0, before.indexOf(start));
+  return wentDownUnasked(withStopTime(stopWithoutTask(start, later, facts), time));
+}
+
+export function wentDownWithNode(change: LastChange | undefined): boolean {
+  return change?.by?.kind === 'shutdown' || change?.beside === 'boot';
+}
+
+export function actorText(actor: Actor): string {
+  switch (actor.kind) {
+    case 'user':
+      return actor.user ?? 'an unknown user';
+    case 'bulk action':
+      return `a bulk action of ${actor.user ?? 'an unknown user'}`;
+    case 'HA':
+      return actor.user === undefined ? 'HA' : `HA at the request of ${actor.user}`;
+    case 'HA or root':
+      return `HA or ${SYSTEM}`;
+    case 'backup':
+      return 'a backup in stop mode';
+    default:
+      return `the ${actor.kind} of ${actor.node}`;
+  }
+}
+
+/** The node's own tasks of that time weren't read, so a stop by root can be anyone's. */
+function stopperText({ user = 'an unknown user' }: Task): string {
+  return user === SYSTEM ? `${SYSTEM} (or a backup, HA or the node's shutdown)` : user;
+}
+
+/** @param isExplained whether the answer says elsewhere why the guest went down */
+export function describeLastChange(change: LastChange, guest: Guest, now: number, isExplained: boolean): string {
+  const { event, time, by, task, earlierStart, earlierStop, beside } = change;
+  const ago = (at = now): string => `${formatDuration(Math.max(0, now - at))} ago`;
+  if (by !== undefined) {
+    if (beside === 'reboot') return `it was shut down ${ago(time)} for a reboot by ${actorText(by)}, and didn't start again`;
+    const done = `it was ${event} ${ago(time)} by ${actorText(by)}`;
+    const isHaAlone = by.kind === 'HA' && by.user === undefined;
+    if (isHaAlone && event === 'migrated')
+      return `${done} with no request on record, as happens for failback, a rule or maintenance`;
+    if (earlierStop !== undefined) return `${done}, after ${stopperText(earlierStop)} had stopped it ${ago(earlierStop.start)}`;
+    if (earlierStart === undefined) return done;
+    const isHaRestart = isHaAlone && !isExplained;
+    return `${done}, after it had gone down without a task${isHaRestart ? ' (HA restarts a guest even after a shutdown from inside)' : ''}`;
+  }
+  if (event === 'started') {
+    if (beside === 'backup') return `it was started ${ago(time)} during a backup, as happens in stop mode`;
+    return `it was started ${ago(time)}, and no task shows by whom${guest.type === 'lxc' ? ' (a reboot from inside leaves none)' : ''}`;
+  }
+  if (beside === 'failed shutdown') return `it went down at some time after the ${task?.type} that began ${ago(task?.start)}`;
+  if (beside === 'running backup') return 'a backup is at work on it, which in stop mode shuts it down without a task';
+  if (beside === 'backup')
+    return `it was shut down ${ago(task?.start)} by ${SYSTEM}, or by a backup in stop mode, which would have started it again`;
+  const fact = `no task has stopped it${earlierStart === undefined ? '' : ` since its start ${ago(earlierStart.start)}`}`;
+  if (isExplained) return fact;
+  const when = time === undefined ? '' : ` ${ago(time)}`;
+  return beside === 'boot'
+    ? `${fact}, but ${guest.node} has booted since`
+    : `${fact}: it was shut down from inside, crashed or was killed${when}`;
+}

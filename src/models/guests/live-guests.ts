@@ -1,0 +1,71 @@
+/** Lays guests' live status over the inventory, which is only pvestatd's cache of it. */
+
+import { isOverdue } from '../../pve/api/metrics-age.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import { HALTED } from '../../pve/inventory/guest-state.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+
+/** Returns the guest as its node reports it now. */
+export function withLiveStatus(guest: Guest, live: GuestStatus): Guest {
+  if (live.status === 'unknown') return guest;
+  const status = stateOf(guest, live);
+  const ifRunning = (value: number | undefined) => (status === 'running' ? value : undefined);
+  return {
+    ...guest,
+    name: live.name ?? guest.name,
+    status,
+    template: live.template || guest.template,
+    lock: live.lock,
+    // Each API worker reports no CPU usage the first time it is asked, so the cache is the better source.
+    cpu: ifRunning(guest.cpu),
+    maxCpu: guest.maxCpu ?? live.cpus,
+    mem: ifRunning(live.mem),
+    maxMem: live.maxMem ?? guest.maxMem,
+    memHost: ifRunning(live.memHost),
+    balloon: live.balloon,
+    memSeen: live.memSeen,
+    swappedOut: live.swappedOut,
+    disk: ifRunning(live.disk),
+    maxDisk: live.maxDisk ?? guest.maxDisk,
+    uptime: ifRunning(live.uptime),
+    vitals: {
+      readAt: live.readAt,
+      wasRunning: guest.status === 'running' || guest.status === 'unknown',
+      isMonitorSilent: live.isGuessed && live.pid !== undefined,
+      reportedAt: live.reportedAt,
+      disksIdle: live.disksIdle,
+    },
+  };
+}
+
+/** Returns the inventory with these guests as they are now, and `reportedAgo` set on nodes whose cache they show to be stale. */
+export function withLiveGuests(inventory: Inventory, statuses: ReadonlyMap<number, GuestStatus>): Inventory {
+  const ages = new Map<string, number>();
+  const guests = inventory.guests.map((guest) => {
+    const live = statuses.get(guest.vmid);
+    if (live === undefined) return guest;
+    const age = ageOfCache(inventory, guest, live);
+    if (age === undefined) return withLiveStatus(guest, live);
+    ages.set(guest.node, age);
+    return { ...withLiveStatus(guest, live), cpu: undefined };
+  });
+  const nodes = inventory.nodes.map((node) => {
+    const reportedAgo = ages.get(node.node);
+    return reportedAgo === undefined ? node : { ...node, reportedAgo };
+  });
+  return { ...inventory, guests, nodes };
+}
+
+/** If QEMU doesn't answer, the API says "running" of any VM that has a process. Then the cache may know better. */
+function stateOf(guest: Guest, live: GuestStatus): string {
+  if (live.isGuessed && HALTED.has(guest.status)) return guest.status;
+  return live.qmpStatus ?? live.status;
+}
+
+/** In seconds; undefined unless the cache is stale. */
+export function ageOfCache({ readAt, clockAhead }: Inventory, guest: Guest, live: GuestStatus): number | undefined {
+  if (guest.uptime === undefined || live.uptime === undefined) return undefined;
+  const betweenReads = live.readAt - (readAt - clockAhead);
+  const age = live.uptime - guest.uptime - betweenReads;
+  return isOverdue(age) ? age : undefined;
+}

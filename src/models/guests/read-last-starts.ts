@@ -1,0 +1,75 @@
+/** Tells guests that someone stopped from those that are down although the last order was to start them. */
+
+import { capFor } from '../../api/call.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { readCauses } from '../../pve/tasks/read-causes.ts';
+import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does, stopsGuest } from '../../pve/tasks/task-types.ts';
+import { lastChangeOf, wentDownUnasked } from './last-change.ts';
+
+/** Maximum number of guests looked up in one call. Each costs up to two requests. */
+export const MAX_STOPPED = 8;
+const MAX_TASKS = 50;
+
+export interface LastStart {
+  readonly guest: Guest;
+  readonly task: Task;
+  /** Why the start failed. Undefined if it succeeded. */
+  readonly why: string | undefined;
+}
+
+/**
+ * Returns the start or reboot after which a stopped guest should be running.
+ *
+ * @param tasks the guest's tasks, newest first
+ */
+export function standingStart(guest: Guest, tasks: readonly Task[], now: number): Task | undefined {
+  const last = tasks.find((task) => does(task, 'start', 'create') || stopsGuest(task));
+  if (does(last, 'start') && last?.state === 'failed') return last;
+  // A backup job, which shuts a container down in stop mode, isn't among its tasks.
+  if (last?.state === 'running' || guest.lock === 'backup') return undefined;
+  const change = lastChangeOf({ guest, tasks, around: [], now, boot: undefined });
+  if (does(change?.task, 'reboot')) return change?.task;
+  return wentDownUnasked(change) ? change?.earlierStart : undefined;
+}
+
+/**
+ * Finds the stopped guests whose last order was to start.
+ *
+ * Source: GET /nodes/{node}/tasks?vmid=, and GET /nodes/{node}/tasks/{upid}/log for starts that failed.
+ */
+export async function readLastStarts(
+  call: Call,
+  inventory: Inventory,
+  stopped: readonly Guest[],
+): Promise<Reading<readonly LastStart[]>> {
+  const out = await fanOut(
+    call,
+    stopped.slice(0, capFor(call, MAX_STOPPED)),
+    ({ node, vmid }) => ({ node, vmid }),
+    ({ node, vmid }) => readTasks(call, inventory, { node, vmid, perNode: MAX_TASKS }),
+  );
+  const starts = out.results.flatMap(({ item: guest, data: { data } }) => {
+    const task = standingStart(guest, data.tasks, inventory.readAt);
+    return task === undefined ? [] : [{ guest, task }];
+  });
+  const tasks = starts.map(({ task }) => task).filter((task) => does(task, 'start') && task.state === 'failed');
+  const causes = await readCauses(call, tasks, inventory.guests);
+  return withGaps(
+    starts.map(({ guest, task }) => ({
+      guest,
+      task,
+      why: tasks.includes(task) ? (causes.data.get(task.upid) ?? task.status) : undefined,
+    })),
+    out.gaps,
+    ...out.results.map(({ data }) => data),
+    causes,
+    truncationGaps(
+      stopped.length > capFor(call, MAX_STOPPED),
+      `tasks were read for ${MAX_STOPPED} of ${stopped.length} stopped guests`,
+    ),
+  );
+}

@@ -1,0 +1,98 @@
+/** A fencing as one event, put together from the journals of HA's master and the fenced node, or else from the tasks. */
+
+import { shortList } from '../../answer/units.ts';
+import { ISOLATION, type IsolationStep, type Recovery } from '../../logs/cluster-log.ts';
+import type { NodeDigest } from '../../pve/logs/read-digest.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+
+export interface Fencing {
+  readonly node: string;
+  /** When it was first seen to be in trouble. */
+  readonly from: number;
+  /** When HA took it for fenced or, if that wasn't read, the first sign of it. */
+  readonly time: number;
+  /** False if only the tasks show it. */
+  readonly isLogged: boolean;
+  /** What the node itself logged just before. Undefined if its journal of that time wasn't read. */
+  readonly steps: readonly IsolationStep[] | undefined;
+  readonly recoveries: readonly Recovery[];
+}
+
+/** From the loss of a node to the start of its last guest elsewhere, at most. */
+export const FENCING_SPAN = 10 * MINUTE;
+/** HA takes a node for fenced about two minutes after its loss. */
+const LEAD_UP = 4 * MINUTE;
+const MAX_GUESTS = 8;
+
+/**
+ * Oldest first.
+ *
+ * @param takeovers those that HA is known to have started
+ */
+export function fencingsIn(digests: readonly NodeDigest[], takeovers: readonly Recovery[]): readonly Fencing[] {
+  const logged = digests.flatMap(({ cluster }) => cluster.recoveries);
+  const isLogged = ({ vmid, time }: Recovery): boolean =>
+    logged.some((one) => one.vmid === vmid && one.time <= time + MINUTE && time - one.time < FENCING_SPAN);
+  // If several nodes were lost together, the tasks don't tell which of them a guest came from.
+  const isAmbiguous = ({ vmid, from, time }: Recovery): boolean =>
+    takeovers.some((other) => other.vmid === vmid && other.time === time && other.from !== from);
+  const signs = [
+    ...digests.flatMap(({ cluster }) => cluster.fenced.map((one) => ({ ...one, isLogged: true, recoveries: [] }))),
+    ...logged.map((one) => ({ node: one.from, time: one.time, isLogged: true, recoveries: [one] })),
+    ...takeovers
+      .filter((one) => !isLogged(one) && !isAmbiguous(one))
+      .map((one) => ({ node: one.from, time: one.time, isLogged: false, recoveries: [one] })),
+  ].sort((a, b) => a.time - b.time);
+  const firsts: typeof signs = [];
+  const byFirst = groupBy(signs, (sign) => {
+    const first = firsts.findLast(({ node, time }) => node === sign.node && sign.time - time < FENCING_SPAN);
+    // Each time that HA takes a node for fenced is another fencing.
+    if (first !== undefined && sign.recoveries.length > 0) return first;
+    firsts.push(sign);
+    return sign;
+  });
+  return [...byFirst].map(([{ node, time }, all]) => ({
+    node,
+    time,
+    ...leadUpTo(
+      time,
+      digests.find((digest) => digest.node === node),
+    ),
+    isLogged: all.some((sign) => sign.isLogged),
+    recoveries: all.flatMap(({ recoveries }) => recoveries),
+  }));
+}
+
+function leadUpTo(time: number, digest: NodeDigest | undefined): Pick<Fencing, 'from' | 'steps'> {
+  const signs = digest?.cluster.isolation.filter((sign) => time - LEAD_UP <= sign.time && sign.time <= time) ?? [];
+  const isRead = signs.length > 0 || (digest !== undefined && Math.max(digest.from, digest.skippedUntil ?? 0) <= time - LEAD_UP);
+  const steps = ISOLATION.filter((step) => signs.some((sign) => sign.step === step));
+  return { from: signs[0]?.time ?? time - LEAD_UP, steps: isRead ? steps : undefined };
+}
+
+/** @param when such as `5 min ago` */
+export function fencingText({ node, isLogged, steps }: Fencing, when: string): string {
+  const fenced = isLogged ? `node ${node} was fenced ${when}` : `node ${node} was probably fenced ${when}, going by the tasks`;
+  if (steps === undefined) return `${fenced} (its journal of that time wasn't read)`;
+  if (steps.length === 0) return `${fenced}, and had logged no loss of links or quorum`;
+  const lost = [steps.includes('links') && 'corosync links', steps.includes('quorum') && 'quorum'].filter(Boolean);
+  const before = [
+    lost.length > 0 && `it lost ${lost.join(' and ')}`,
+    steps.includes('watchdog') && 'its watchdog expired',
+    steps.includes('shutdown') && 'it had been shut down cleanly',
+  ];
+  return `${fenced}, after ${before.filter(Boolean).join(', and ')}`;
+}
+
+/** Like {@link fencingText}, and where each guest went. */
+export function fencingStory(fencing: Fencing, when: string): readonly string[] {
+  const moves = [...groupBy(fencing.recoveries, ({ to }) => to)].map(
+    ([to, same]) =>
+      `${shortList(
+        same.map(({ vmid }) => vmid).sort((a, b) => a - b),
+        MAX_GUESTS,
+      )} to ${to}`,
+  );
+  return [fencingText(fencing, when), ...(moves.length === 0 ? [] : [`HA moved ${moves.join(' and ')}`])];
+}

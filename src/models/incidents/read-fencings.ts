@@ -1,0 +1,135 @@
+/** Reads the evidence of fencings. It sends no request unless a node was lost or a guest has turned up without a migration. */
+
+import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Recovery } from '../../logs/cluster-log.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type HaStatus, readHaStatus } from '../../pve/ha/read-ha.ts';
+import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { type NodeDigest, readLastDayDigests, readShortDigest } from '../../pve/logs/read-digest.ts';
+import { migrationBehind, type Takeover, takeoversIn } from '../../pve/tasks/guest-moves.ts';
+import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
+import { canBeOfHa, readRunByHa } from '../../pve/tasks/read-ha-tasks.ts';
+import { type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { DAY, MINUTE } from '../../util/time/durations.ts';
+import { FENCING_SPAN, type Fencing, fencingsIn } from './fencings.ts';
+
+/** The fenced node, the master, and a few that can have been the master then. */
+const MAX_JOURNALS = 5;
+const MAX_LOGS = 4;
+/** HA waits this long before it fences a node. What starts sooner, the node handed over as it shut down. */
+const FENCE_DELAY = MINUTE;
+
+/**
+ * The guests that HA started on another node without a migration. It does that only after a fencing.
+ *
+ * @param tasks of all nodes, newest first
+ */
+export async function readTakeovers(
+  call: Call,
+  inventory: Inventory,
+  tasks: readonly Task[],
+  since: number,
+): Promise<Reading<readonly Recovery[]>> {
+  const shown = takeoversIn(tasks);
+  const ofLost = await readTakeoversFromOffline(call, inventory, tasks);
+  const unseen = ofLost.data.filter(({ start }) => !shown.some((other) => other.start === start));
+  const all = [...shown, ...unseen]
+    .filter(({ time, start }) => time >= since && canBeOfHa(start))
+    .sort((a, b) => b.time - a.time);
+  // One log speaks for the guests that left a node together.
+  const batches = [
+    ...groupBy(all, ({ from, time }) => all.find((one) => one.from === from && one.time - time < FENCING_SPAN)).values(),
+  ];
+  const byHa = await readRunByHa(
+    call,
+    batches.slice(0, MAX_LOGS).map(([{ start }]) => start),
+  );
+  // If somebody moved a configuration and then asked HA for the start, that was no recovery.
+  const ofHa = batches.filter(([{ start }]) => byHa.data.get(start.upid) === true).flat();
+  return withGaps(
+    ofHa.filter(({ start }) => !wasRequested(start, tasks)),
+    ofLost,
+    byHa,
+  );
+}
+
+function wasRequested({ id, start = 0 }: Task, tasks: readonly Task[]): boolean {
+  const isShortlyBefore = ({ start: asked = 0 }: Task): boolean => asked <= start && start - asked < MINUTE;
+  return tasks.some((task) => does(task, 'ha-start') && task.id === id && isShortlyBefore(task));
+}
+
+/** The tasks of a node that hasn't come back can't be read, but its last heartbeat tells when it was lost. */
+async function readTakeoversFromOffline(
+  call: Call,
+  inventory: Inventory,
+  tasks: readonly Task[],
+): Promise<Reading<readonly Takeover[]>> {
+  const isUsed = inventory.guests.some(({ haState }) => isManaged(haState));
+  const hasLoss = isUsed && inventory.nodes.some(({ status }) => status === 'offline');
+  const status = hasLoss ? await readStatus(call) : NOT_ASKED;
+  const lost = status.data?.managers.filter(({ role, node }) => role === 'lrm' && !isOnline(inventory.nodes, node)) ?? [];
+  const takeovers = lost.flatMap(({ node: from, heartbeat = 0 }) => {
+    const after = tasks.filter(({ start = 0 }) => heartbeat + FENCE_DELAY < start && start - heartbeat < FENCING_SPAN);
+    return [...groupBy(after, taskVmid)].flatMap(([vmid, own]) => {
+      const start = own.at(-1);
+      if (vmid === undefined || start === undefined || !does(start, 'start') || migrationBehind(start, tasks) !== undefined)
+        return [];
+      // A guest that was already there has only been restarted.
+      const before = tasks.slice(tasks.indexOf(start) + 1).find((task) => task.id === start.id && does(task, 'start', 'migrate'));
+      const wasThere = does(before, 'start') && before?.node !== from;
+      return wasThere ? [] : [{ vmid, from, to: start.node, time: start.start ?? heartbeat, start }];
+    });
+  });
+  return withGaps(takeovers, status);
+}
+
+/**
+ * The last week's fencings, oldest first.
+ *
+ * Source: GET /nodes/{node}/journal, and one line of some tasks' logs.
+ *
+ * @param tasks of all nodes, newest first
+ * @param lost the nodes that may have been fenced, whatever the tasks show
+ */
+export async function readFencings(
+  call: Call,
+  inventory: Inventory,
+  tasks: readonly Task[],
+  lost: readonly string[],
+): Promise<Reading<readonly Fencing[]>> {
+  const now = inventory.readAt;
+  const takeovers = await readTakeovers(call, inventory, tasks, now - RECENT);
+  const suspects = [...takeovers.data.map(({ from }) => from), ...lost];
+  if (suspects.length === 0) return withGaps([], takeovers);
+  const status = await readStatus(call);
+  const masters = status.data?.managers.flatMap(({ role, node }) => (role === 'master' ? node : [])) ?? [];
+  const online = onlineNodes(inventory);
+  const nodes = unique([...masters, ...suspects, ...online].filter((node) => online.includes(node))).slice(0, MAX_JOURNALS);
+  const [newest] = takeovers.data;
+  const digests = await readJournals(call, nodes, newest === undefined || now - newest.time < DAY ? undefined : newest.time);
+  return withGaps(fencingsIn(digests.data, takeovers.data), takeovers, status, digests);
+}
+
+/** @param time undefined for the last day, which other parts of an answer read too */
+async function readStatus(call: Call): Promise<Reading<HaStatus | undefined>> {
+  const status = await attempt({}, () => readHaStatus(call));
+  return withGaps(status.data, deniedAsHidden(status, 'HA status'));
+}
+
+async function readJournals(
+  call: Call,
+  nodes: readonly string[],
+  time: number | undefined,
+): Promise<Reading<readonly NodeDigest[]>> {
+  if (time === undefined) return readLastDayDigests(call, nodes);
+  const period = { from: time - FENCING_SPAN, to: time + FENCING_SPAN };
+  const readings = await Promise.all(nodes.map((node) => readShortDigest(call, node, period)));
+  return withGaps(
+    readings.flatMap(({ data }) => data),
+    ...readings,
+  );
+}

@@ -1,0 +1,207 @@
+/** What something rests on, with the figures that the API gives for each part. Whether a part is in trouble, the health checks say. */
+
+import { formatBytes, inSentence, shareOf, shortList, wholePercent } from '../../answer/units.ts';
+import { placeName } from '../../pve/ceph-map/ceph-map.ts';
+import { isWithin, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { ThinPool, VolumeGroup } from '../../pve/nodes/read-lvm.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import type { ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { isOnRoot } from '../../pve/storage/file-systems.ts';
+import {
+  mergeStorages,
+  notableOptions,
+  type Storage,
+  type StorageDefinition,
+  storagesOf,
+} from '../../pve/storage/read-storage.ts';
+import { isWayOut, stackOf } from '../nodes/network-faults.ts';
+import { type DiskPool, devicesOf, poolUnder, type StorageMap } from '../storage-map/storage-map.ts';
+import type { Needs } from './needs.ts';
+
+export interface Dependency {
+  readonly kind: 'node' | 'storage' | 'ZFS pool' | 'volume group' | 'thin pool' | 'Ceph' | 'interface';
+  readonly name: string;
+  /** Undefined for what is the same on every node. */
+  readonly node: string | undefined;
+  /** For example, `available, 42% used`. */
+  readonly figures?: string | undefined;
+  /** Where it is and how it is set up, for example `nfs at nas:/vm, options=soft`. */
+  readonly settings?: string | undefined;
+  /** A scrub or a resilver is no fault, but it is why a pool is slow. */
+  readonly isBusy?: boolean;
+  /** True for a storage that its node can't use, and for a pool that a storage names but the node doesn't list. */
+  readonly isMissing?: boolean;
+  /** True for a storage on its node's root file system. */
+  readonly isOnRoot?: boolean;
+  /** The disks of a pool, as the pool names them, or the interfaces under a bridge. */
+  readonly devices?: readonly string[];
+  /** For a pool or file system of Ceph, the needed storage on it. Ceph as a whole has none. */
+  readonly storage?: string;
+}
+
+/** What is known about one node. Whatever is absent wasn't read. */
+export interface NodeParts {
+  readonly inventory: Inventory;
+  readonly definitions: readonly StorageDefinition[];
+  readonly zfs?: readonly ZfsPool[] | undefined;
+  readonly groups?: readonly VolumeGroup[] | undefined;
+  readonly thin?: readonly ThinPool[] | undefined;
+  readonly network?: NodeNetwork | undefined;
+}
+
+/** Each thing comes before what it rests on. */
+export function dependenciesOf(needs: Needs, parts: NodeParts): readonly Dependency[] {
+  const storages = neededStorages(needs, parts);
+  const definitions = parts.definitions.filter(({ storage }) => storages.some((one) => one.storage === storage));
+  const onNode = [
+    ...storages.map((storage) => storageOf(storage, needs, parts)),
+    ...storagesElsewhere(needs, parts),
+    ...thinPoolsUnder(definitions, needs, parts),
+    ...poolsUnder(definitions, needs, parts),
+    ...interfacesFor(needs, serversToReach(needs, parts), parts.network),
+    ...(needs.withoutNode === true ? [] : [nodeOf(needs.node, parts.inventory)]),
+  ];
+  return [...onNode.map((one) => ({ ...one, node: needs.node })), ...cephUnder(definitions)];
+}
+
+type OnNode = Omit<Dependency, 'node'>;
+
+/** The needed storages that the node has, as that node sees them. */
+export function neededStorages({ node, storages }: Needs, { inventory, definitions }: NodeParts): readonly Storage[] {
+  const rows = inventory.storages.filter((row) => row.node === node);
+  const here = storagesOf(node, mergeStorages({ ...inventory, storages: rows }, definitions));
+  if (storages === 'all') return here.filter(({ state }) => state !== 'disabled');
+  const bases = definitions.filter(({ storage }) => storages.includes(storage)).map(({ base }) => base);
+  return here.filter(({ storage }) => storages.includes(storage) || bases.includes(storage));
+}
+
+/** The servers whose route is shown: those of the storages that are away, and of those that it was asked for. */
+export function serversToReach(needs: Needs, parts: NodeParts): readonly string[] {
+  const away = neededStorages(needs, parts).filter(({ state }) => state === 'inactive');
+  const names = [...away.map(({ storage }) => storage), ...(needs.withWayTo ?? [])];
+  return [...new Set(parts.definitions.flatMap(({ storage, server }) => (names.includes(storage) ? (server ?? []) : [])))];
+}
+
+/** Which OSDs and nodes lie under a pool, Ceph's map says. The monitors are under all of it. */
+function cephUnder(definitions: readonly StorageDefinition[]): readonly Dependency[] {
+  const common = { kind: 'Ceph', node: undefined } as const;
+  const places = definitions.flatMap(({ storage, ceph }) =>
+    ceph === undefined ? [] : { ...common, name: placeName(ceph), storage },
+  );
+  return places.length === 0 ? [] : [...places, { ...common, name: 'cluster' }];
+}
+
+function joined(...parts: readonly (string | undefined | false)[]): string | undefined {
+  return parts.filter(Boolean).join(', ') || undefined;
+}
+
+function usedText(used: number | undefined, total: number | undefined, what = ''): string | undefined {
+  const share = shareOf(used, total);
+  return share === undefined ? undefined : `${what}${wholePercent(share)} used`;
+}
+
+function nodeOf(name: string, { nodes }: Inventory): OnNode {
+  const node = nodes.find((one) => one.node === name);
+  return { kind: 'node', name, figures: joined(node?.status, usedText(node?.mem, node?.maxMem, 'memory ')) };
+}
+
+function storageOf(storage: Storage, { withWayTo = [] }: Needs, { inventory, definitions }: NodeParts): OnNode {
+  const { storage: name, state, plugin, place, used, total } = storage;
+  const { options = [], server } = definitions.find((one) => one.storage === name) ?? {};
+  const location = place && `${plugin} at ${place}`;
+  const whileUp = withWayTo.includes(name) ? joined(server && location, notableOptions(options).join(' ')) : undefined;
+  return {
+    kind: 'storage',
+    name,
+    figures: joined(state, usedText(used, total)),
+    settings: state === 'inactive' ? joined(location, options.join(' ')) : whileUp,
+    isMissing: state === 'inactive' || state === 'disabled',
+    isOnRoot: isOnRoot(storage, inventory.nodes),
+  };
+}
+
+/** The target of a migration or a replication job can lack a storage of the guest. */
+function storagesElsewhere({ node, storages }: Needs, { definitions }: NodeParts): readonly OnNode[] {
+  const needed = storages === 'all' ? [] : definitions.filter(({ storage }) => storages.includes(storage));
+  return needed
+    .filter(({ nodes }) => nodes.length > 0 && !nodes.includes(node))
+    .map(({ storage }) => ({ kind: 'storage', name: storage, figures: 'restricted to other nodes', isMissing: true }));
+}
+
+const NOT_LISTED = { figures: 'not listed by the node', isMissing: true } as const;
+
+function thinPoolsUnder(definitions: readonly StorageDefinition[], needs: Needs, { thin }: NodeParts): readonly OnNode[] {
+  const named = definitions.flatMap(({ vgname, thinpool }) => (thinpool === undefined ? [] : `${vgname}/${thinpool}`));
+  const others = needs.storages === 'all' ? (thin ?? []).map(({ name }) => name) : [];
+  return [...new Set([...named, ...others])].map((name) => {
+    const pool = thin?.find((one) => one.name === name);
+    if (pool === undefined) return { kind: 'thin pool', name, ...(thin && NOT_LISTED) };
+    // An active pool always has some metadata.
+    if (!pool.used && !pool.metadataUsed)
+      return { kind: 'thin pool', name, figures: 'reports no usage, as an inactive pool does' };
+    const figures = joined(usedText(pool.used, pool.size, 'data '), usedText(pool.metadataUsed, pool.metadataSize, 'metadata '));
+    return { kind: 'thin pool', name, figures };
+  });
+}
+
+function poolsUnder(definitions: readonly StorageDefinition[], { node, storages }: Needs, parts: NodeParts): readonly OnNode[] {
+  const { zfs, groups } = parts;
+  const map: StorageMap = {
+    ...parts,
+    configs: [],
+    zfsPools: zfs && new Map([[node, zfs]]),
+    volumeGroups: groups && new Map([[node, groups]]),
+  };
+  const all = [
+    ...(groups ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
+    ...(zfs ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
+  ];
+  const pools = [...definitions.flatMap((one) => poolUnder(map, node, one) ?? []), ...(storages === 'all' ? all : [])];
+  return [...new Map(pools.map((pool) => [`${pool.kind} ${pool.name}`, pool])).values()].map((pool) => ({
+    ...pool,
+    ...(pool.kind === 'ZFS pool' ? zfsFigures(pool.name, zfs) : groupFigures(pool.name, groups)),
+    devices: devicesOf(map, node, pool),
+  }));
+}
+
+function zfsFigures(name: string, pools: NodeParts['zfs']): Pick<Dependency, 'figures' | 'isBusy' | 'isMissing'> {
+  const pool = pools?.find((one) => one.name === name);
+  if (pool === undefined) return { ...(pools && NOT_LISTED) };
+  const scan = /^(?:scrub|resilver) in progress/.exec(pool.detail?.scan ?? '')?.[0];
+  return { figures: joined(pool.health, scan, usedText(pool.used, pool.size)), isBusy: scan !== undefined };
+}
+
+function groupFigures(name: string, groups: NodeParts['groups']): Pick<Dependency, 'figures' | 'isMissing'> {
+  const group = groups?.find((one) => one.name === name);
+  if (group === undefined) return { ...(groups && NOT_LISTED) };
+  return {
+    figures: joined(`on ${shortList(group.devices)}`, group.free !== undefined && `${formatBytes(group.free)} unallocated`),
+  };
+}
+
+/** A bridge that isn't listed is left out: it may be a VNet, or be hidden. */
+function interfacesFor({ bridges = [] }: Needs, servers: readonly string[], network: NodeNetwork | undefined): readonly OnNode[] {
+  const all = network?.interfaces ?? [];
+  return all.flatMap((iface): readonly OnNode[] => {
+    const reached = servers.filter((server) => routeTo(server, all) === iface);
+    if (!bridges.includes(iface.name) && reached.length === 0) return [];
+    const near = reached.filter((server) => isWithin(server, iface.addresses));
+    const far = reached.filter((server) => !near.includes(server));
+    const settings = joined(
+      iface.mtu !== undefined && `MTU ${iface.mtu}`,
+      near.length > 0 && `in the subnet of ${inSentence(near)}`,
+      far.length > 0 && `reaches ${inSentence(far)} through its gateway`,
+    );
+    const figures = iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`;
+    return [
+      { kind: 'interface', name: iface.name, figures, settings, devices: stackOf(iface.name, all).map(({ name }) => name) },
+    ];
+  });
+}
+
+/** Names aren't resolved, and only the default route is known besides the node's own subnets. */
+function routeTo(server: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
+  const direct = interfaces.find(({ addresses }) => isWithin(server, addresses));
+  return direct ?? (parseIpRange(server)?.family === 4 ? interfaces.find(isWayOut) : undefined);
+}

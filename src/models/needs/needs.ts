@@ -1,0 +1,26 @@
+/** What something needs in order to work. */
+
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { snippetsOf } from '../storage-map/storage-map.ts';
+
+export interface Needs {
+  readonly node: string;
+  /** `all` includes the node's pools that hold no storage. */
+  readonly storages: readonly string[] | 'all';
+  readonly bridges?: readonly string[];
+  /** The storages whose settings and route are shown even if they can be reached. */
+  readonly withWayTo?: readonly string[];
+  /** Leaves out the node's own state: its memory, load, root file system, services and quorum. */
+  readonly withoutNode?: boolean;
+}
+
+export function needsOfGuest({ node }: Pick<Guest, 'node'>, config: GuestConfig | undefined) {
+  if (config === undefined) return { node, storages: [], bridges: [] } satisfies Needs;
+  const volumes = [...config.disks.filter(({ kind }) => kind !== 'unused'), ...snippetsOf(config)];
+  return {
+    node,
+    storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
+    bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
+  } satisfies Needs;
+}

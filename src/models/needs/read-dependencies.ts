@@ -1,0 +1,47 @@
+/** Reads what a guest, a task, a storage or a node rests on. It lists no storage, and wakes no disk. */
+
+import { attempt, attemptReading, deniedAsHidden, gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { type Call, impatient } from '../../pve/api/call.ts';
+import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { readThinPools, readVolumeGroups } from '../../pve/nodes/read-lvm.ts';
+import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { readZfsPools, type ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { type Dependency, dependenciesOf, type NodeParts, neededStorages, serversToReach } from './dependencies.ts';
+import type { Needs } from './needs.ts';
+
+export interface Dependencies {
+  readonly list: readonly Dependency[];
+  readonly parts: NodeParts;
+}
+
+/** A read that fails leaves its part out, and is among the gaps. */
+export async function readDependencies(call: Call, inventory: Inventory, needs: Needs): Promise<Reading<Dependencies>> {
+  const { node, storages, bridges = [] } = needs;
+  const defined = storages.length === 0 ? NOT_ASKED : await attemptReading(() => readStorageDefinitions(call));
+  const known = { inventory, definitions: defined.data ?? [] };
+  if (!isOnline(inventory.nodes, node)) return withGaps({ list: dependenciesOf(needs, known), parts: known }, defined);
+  const usesNetwork = bridges.length > 0 || serversToReach(needs, known).length > 0;
+  const [pools, network] = await Promise.all([
+    readPools(impatient(call), needs, known),
+    usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+  ]);
+  const parts = { ...known, ...pools.data, network: network.data };
+  return withGaps({ list: dependenciesOf(needs, parts), parts }, defined, pools, network);
+}
+
+async function readPools(call: Call, needs: Needs, known: NodeParts): Promise<Reading<Partial<NodeParts>>> {
+  const { node } = needs;
+  const plugins = new Set(neededStorages(needs, known).map(({ plugin }) => plugin));
+  const usesZfs = needs.storages === 'all' || plugins.has('zfspool') || plugins.has('dir');
+  const needed = (zfs: readonly ZfsPool[]): readonly ZfsPool[] => {
+    const pools = dependenciesOf(needs, { ...known, zfs }).filter(({ kind }) => kind === 'ZFS pool');
+    return zfs.filter(({ name }) => pools.some((pool) => pool.name === name));
+  };
+  const { data, ...gaps } = await gather({
+    zfs: usesZfs ? attemptReading(() => readZfsPools(call, node, needed), { node }) : NOT_ASKED,
+    thin: plugins.has('lvmthin') ? attempt({ node }, () => readThinPools(call, node)) : NOT_ASKED,
+    groups: plugins.has('lvmthin') || plugins.has('lvm') ? attempt({ node }, () => readVolumeGroups(call, node)) : NOT_ASKED,
+  });
+  return withGaps(data, deniedAsHidden(gaps, 'pools and disks'));
+}

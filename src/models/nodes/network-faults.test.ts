@@ -1,0 +1,76 @@
+import { expect, test } from 'vitest';
+import { parseInterfaces } from '../../pve/nodes/read-node-network.ts';
+import { networkFaults } from './network-faults.ts';
+
+const up = { active: 1, autostart: 1 };
+const nic = (iface: string, more = {}) => ({ iface, type: 'eth', active: 1, exists: 1, ...more });
+const bridge = (ports: string) => ({ iface: 'vmbr0', type: 'bridge', bridge_ports: ports, ...up });
+
+function faultsOf(...rows: readonly object[]) {
+  return networkFaults({ interfaces: parseInterfaces(rows), pending: undefined }).map(({ iface, kind, lost, isCutOff }) => [
+    iface.name,
+    kind,
+    lost.map(({ name, trouble }) => `${name} ${trouble}`),
+    isCutOff,
+  ]);
+}
+
+test.each([
+  ['still has its stanza', [{ iface: 'enp4s0', type: 'eth' }]],
+  ['has no stanza', []],
+])('a renamed NIC that %s cuts its bridge off', (_, rows) => {
+  expect(faultsOf(bridge('enp4s0'), nic('enp5s0', { active: 0 }), ...rows)).toEqual([
+    ['vmbr0', 'ports', ['enp4s0 missing'], true],
+  ]);
+});
+
+test('a lost member is reported at its bond, not at the bridge above it', () => {
+  const bond = { iface: 'bond0', type: 'bond', slaves: 'lan0 lan1', ...up };
+  expect(faultsOf(bridge('bond0'), bond, { iface: 'lan0', type: 'unknown' }, nic('lan1'))).toEqual([
+    ['bond0', 'members', ['lan0 missing'], false],
+  ]);
+});
+
+test('a NIC with an address is reported if it is gone', () => {
+  expect(faultsOf({ iface: 'eno2', type: 'eth', autostart: 1, cidr: '10.0.5.1/24' })).toEqual([['eno2', 'missing', [], true]]);
+});
+
+test('a NIC that is configured under an alternative name is not down', () => {
+  expect(faultsOf(bridge('enx0a'), nic('enx0a', { active: undefined, altnames: ['eno1'] }))).toEqual([]);
+  expect(faultsOf(bridge('enx0a'), nic('eno1', { altnames: ['enx0a'] }))).toEqual([]);
+});
+
+test('a bond of Open vSwitch is judged by its members, because it is never active', () => {
+  const ovs = [
+    { iface: 'vmbr0', type: 'OVSBridge', ovs_ports: 'bond0 mgmt', ...up },
+    { iface: 'mgmt', type: 'OVSIntPort', ...up },
+    { iface: 'bond0', type: 'OVSBond', ovs_bonds: 'eno1 eno2', autostart: 1 },
+  ];
+  expect(faultsOf(...ovs, nic('eno1'), nic('eno2'))).toEqual([]);
+  expect(faultsOf(...ovs, nic('eno1'))).toEqual([['bond0', 'members', ['eno2 missing'], false]]);
+});
+
+test.each([
+  ['+\tbond-slaves lan0 lan1', []],
+  ['+\tmtu 9000', ['bond0']],
+])('with the unapplied change %j, an inactive bond member is a fault of %j', (diff, faulty) => {
+  const bond = { iface: 'bond0', type: 'bond', slaves: 'lan0 lan1', ...up };
+  const interfaces = parseInterfaces([bond, nic('lan0'), nic('lan1', { active: 0 })]);
+  expect(networkFaults({ interfaces, pending: { added: 1, removed: 0, diff } }).map(({ iface }) => iface.name)).toEqual(faulty);
+});
+
+test.each([
+  [true, []],
+  [false, ['wlp7s0']],
+])('with hidden bridges (%s), idle Wi-Fi beside no other way out is a fault of %j', (hidesBridges, faulty) => {
+  const interfaces = parseInterfaces([nic('eno1'), { iface: 'wlp7s0', type: 'unknown', method: 'dhcp', autostart: 1 }]);
+  expect(networkFaults({ interfaces, pending: undefined, hidesBridges }).map(({ iface }) => iface.name)).toEqual(faulty);
+});
+
+test.each([
+  ['has a fixed address', nic('eno2', { active: 0, autostart: 1, cidr: '10.0.5.1/24' }), 'down'],
+  ['was renamed', { iface: 'eno2', type: 'eth', method: 'dhcp', autostart: 1 }, 'missing'],
+])('hidden bridges are no excuse for a NIC that %s', (_, row, kind) => {
+  const faults = networkFaults({ interfaces: parseInterfaces([nic('eno1'), row]), pending: undefined, hidesBridges: true });
+  expect(faults.map((fault) => [fault.iface.name, fault.kind])).toEqual([['eno2', kind]]);
+});

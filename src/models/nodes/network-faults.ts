@@ -1,0 +1,149 @@
+/** What is wrong with one node's network. The API shows no carrier, so a pulled cable or a dead switch port can't be seen. */
+
+import { shortList } from '../../answer/units.ts';
+import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+
+/** `missing`: the node has no NIC of that name, often because it was renamed. `down`: it isn't switched on. */
+type Trouble = 'missing' | 'down';
+
+export interface LostNic {
+  readonly name: string;
+  readonly trouble: Trouble;
+}
+
+export interface NetworkFault {
+  readonly iface: NodeInterface;
+  /** `members` and `ports`: a bond or a bridge lost some of its NICs. */
+  readonly kind: Trouble | 'members' | 'ports';
+  readonly lost: readonly LostNic[];
+  /** Whether the interface has no way out of the node left. */
+  readonly isCutOff: boolean;
+}
+
+/** Names that only NICs get. The API lists every NIC that exists, but no interface defined in another file. */
+const NIC_NAME = /^(?:eth\d+|en[a-z]\w+|nic\d+)$/;
+/** A missing NIC with a name of the administrator's choice has the type `unknown`. */
+const NIC_TYPES: ReadonlySet<string> = new Set(['eth', 'OVSPort', 'unknown']);
+
+export function isBridge({ type }: NodeInterface): boolean {
+  return type === 'bridge' || type === 'OVSBridge';
+}
+
+/** The API doesn't list an address that comes from DHCP. */
+export function hasAddresses({ addresses, method }: NodeInterface): boolean {
+  return addresses.length > 0 || method === 'dhcp';
+}
+
+/** A command that sets a default route for IPv4, as some providers and policy routing need it. */
+const DEFAULT_ROUTE = /\broute (?:add|replace) default (?:via|gw) \d+\./;
+
+/** Whether IPv4 traffic for other networks can leave through this interface. */
+export function isWayOut({ method, gateways, options }: NodeInterface): boolean {
+  return (
+    method === 'dhcp' || gateways.some((gateway) => !gateway.includes(':')) || options.some((line) => DEFAULT_ROUTE.test(line))
+  );
+}
+
+function isBond({ type }: NodeInterface): boolean {
+  return type === 'bond' || type === 'OVSBond';
+}
+
+/** Returns at most one fault per interface. A lost NIC is reported at the bond or bridge that uses it. */
+export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
+  const { interfaces, pending } = network;
+  // The list shows the edited configuration, in which a new interface is inactive until the changes are applied.
+  const unapplied = new Set([...(pending?.diff ?? '').matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name));
+  const edited = new Set((pending?.diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/)));
+  const troubleOf = (name: string): Trouble | undefined => {
+    const trouble = nicTrouble(name, interfaces);
+    return trouble === 'down' && edited.has(name) ? undefined : trouble;
+  };
+  return interfaces.flatMap((iface): NetworkFault[] => {
+    if (!iface.autostart && !iface.active) return [];
+    const uplinks = iface.ports.filter((port) => named(port, interfaces)?.type !== 'OVSIntPort');
+    const lost = uplinks.flatMap((name) => {
+      const trouble = troubleOf(name);
+      return trouble === undefined ? [] : [{ name, trouble }];
+    });
+    if (lost.length > 0)
+      return [{ iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff: lost.length === uplinks.length }];
+    if (iface.active || unapplied.has(iface.name)) return [];
+    // A bond of Open vSwitch has no device in the kernel, so it is never active.
+    if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
+    if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return [];
+    const kind = NIC_TYPES.has(iface.type) ? troubleOf(iface.name) : 'down';
+    return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
+  });
+}
+
+/** Wi-Fi or a second NIC that would take an address by DHCP, while the node has another way out. A renamed NIC is not one. */
+function isSpareUplink({ type, exists, addresses }: NodeInterface, { interfaces, hidesBridges }: NodeNetwork): boolean {
+  // Where the API doesn't recognise Wi-Fi as a NIC, it doesn't say whether it exists.
+  const isIdleNic = type === 'unknown' || (type === 'eth' && exists === true);
+  if (!isIdleNic || addresses.length > 0) return false;
+  // The way out is usually a bridge, which the token may not see.
+  return hidesBridges === true || interfaces.some((other) => other.active && isWayOut(other));
+}
+
+function named(name: string, interfaces: readonly NodeInterface[]): NodeInterface | undefined {
+  return interfaces.find((i) => i.name === name) ?? interfaces.find((i) => i.altNames.includes(name));
+}
+
+/** Judges a NIC, or the NIC below a VLAN such as `eno1.50`. */
+function nicTrouble(port: string, interfaces: readonly NodeInterface[]): Trouble | undefined {
+  const name = port.replace(/\.\d+$/, '');
+  const nic = named(name, interfaces);
+  if (nic === undefined) return NIC_NAME.test(name) ? 'missing' : undefined;
+  if (nic.active || !NIC_TYPES.has(nic.type)) return undefined;
+  if (nic.exists !== true) return 'missing';
+  // A NIC that is configured under one of its alternative names is never reported as active.
+  return nic.altNames.length > 0 ? undefined : 'down';
+}
+
+/**
+ * Describes a fault without naming its interface, e.g. `member nic0 doesn't exist; left: nic1`.
+ *
+ * @param shown the lost NICs to name
+ */
+export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: readonly LostNic[] = lost): string {
+  const words = { missing: "doesn't exist", down: 'is down' };
+  if (kind === 'missing' || kind === 'down') return words[kind];
+  const part = kind === 'members' ? 'member' : 'port';
+  const left = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
+  const gone = shortList(shown.map(({ name, trouble }) => `${part} ${name} ${words[trouble]}`));
+  return `${gone}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(left)}`}`;
+}
+
+/** NICs that the node has but doesn't use. A missing NIC may be among them under a new name. */
+export function unusedNics({ interfaces }: NodeNetwork): readonly string[] {
+  const used = new Set(interfaces.flatMap((i) => i.ports));
+  return interfaces.flatMap((i) => (i.type === 'eth' && i.exists === true && !i.active && !used.has(i.name) ? [i.name] : []));
+}
+
+/** Returns an interface and all that lies below it, e.g. a bridge, its bond and the bond's NICs. */
+export function stackOf(name: string, interfaces: readonly NodeInterface[]): readonly NodeInterface[] {
+  const stack = new Set<NodeInterface>();
+  const descend = (to: string): void => {
+    const iface = named(to, interfaces) ?? named(to.replace(/\.\d+$/, ''), interfaces);
+    if (iface === undefined || stack.has(iface)) return;
+    stack.add(iface);
+    for (const lower of [...iface.ports, iface.vlanDevice, iface.bridge]) if (lower !== undefined) descend(lower);
+  };
+  descend(name);
+  return [...stack];
+}
+
+/** Whether an interface leads out of its node. A bridge without ports is a separate network on each node. */
+export function leavesNode(name: string, interfaces: readonly NodeInterface[]): boolean {
+  return stackOf(name, interfaces).some(({ type }) => type === 'eth' || type === 'OVSPort' || type === 'OVSBond');
+}
+
+/** Returns the interfaces that compete for the default route, if there are several for IPv4 or for IPv6. */
+export function rivalGateways({ interfaces }: NodeNetwork): readonly { readonly name: string; readonly gateway: string }[] {
+  const routes = interfaces
+    .filter((i) => (i.active || i.autostart) && !i.options.some((line) => /^(?:vrf|metric)\b/.test(line)))
+    .flatMap(({ name, gateways, vrf }) => gateways.map((gateway) => ({ name, gateway, vrf, isV6: gateway.includes(':') })));
+  return routes.filter(({ name, vrf, isV6 }) =>
+    routes.some((other) => other.name !== name && other.vrf === vrf && other.isV6 === isV6),
+  );
+}

@@ -1,0 +1,102 @@
+/** Compares the addresses of the nodes with each other and with those that the cluster expects. */
+
+import { type IpRange, parseIpRange, relationOf } from '../../pve/inventory/ip-ranges.ts';
+import type { Member } from '../../pve/inventory/read-cluster-status.ts';
+import type { NodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { leavesNode, stackOf } from './network-faults.ts';
+
+/** A static address on an interface that leads out of its node. */
+export interface NodeAddress {
+  readonly node: string;
+  readonly iface: string;
+  /** Without the prefix length. */
+  readonly address: string;
+  readonly subnet: IpRange;
+  readonly mtu: number;
+}
+
+const DEFAULT_MTU = 1_500;
+
+function addressesOf(node: string, { interfaces }: NodeNetwork): readonly NodeAddress[] {
+  return interfaces
+    .filter(({ name, active, autostart }) => (active || autostart) && leavesNode(name, interfaces))
+    .flatMap(({ name, addresses }) => {
+      const mtu = stackOf(name, interfaces).find((i) => i.mtu !== undefined)?.mtu ?? DEFAULT_MTU;
+      return addresses.flatMap((cidr) => {
+        const subnet = parseIpRange(cidr);
+        return subnet === undefined || /^fe80:/i.test(cidr) ? [] : [{ node, iface: name, address: bare(cidr), subnet, mtu }];
+      });
+    });
+}
+
+function bare(cidr: string): string {
+  return cidr.replace(/\/.*/, '');
+}
+
+/** Whether the node's configuration has an address; undefined if it could come from something that the list doesn't show. */
+export function hasAddress({ interfaces, pending, hidesBridges }: NodeNetwork, address: string): boolean | undefined {
+  const wanted = parseIpRange(address);
+  if (wanted === undefined) return undefined;
+  if (interfaces.some((i) => i.addresses.some((cidr) => parseIpRange(bare(cidr))?.low === wanted.low))) return true;
+  const isDynamic = interfaces.some((i) => /dhcp|auto/.test((wanted.family === 4 ? i.method : i.method6) ?? ''));
+  const isScripted = interfaces.some((i) => i.options.some((line) => line.includes(address)));
+  return pending !== undefined || hidesBridges === true || isDynamic || isScripted ? undefined : false;
+}
+
+/**
+ * Lists the addresses of the nodes whose list describes their running network. A node answers at the address that the cluster has
+ * for it, so a list without that address is edited or incomplete.
+ */
+export function runningAddresses(networks: ReadonlyMap<string, NodeNetwork>, members: readonly Member[]): readonly NodeAddress[] {
+  return members.flatMap(({ node, ip }) => {
+    const network = networks.get(node);
+    const isRunning = network !== undefined && network.pending === undefined && hasAddress(network, ip ?? '') === true;
+    return isRunning ? addressesOf(node, network) : [];
+  });
+}
+
+/** Returns the groups of nodes that have the same address. */
+export function duplicateAddresses(addresses: readonly NodeAddress[]) {
+  return [...groupBy(addresses, (a) => a.address).values()].filter((same) => same.some((a) => a.node !== same[0].node));
+}
+
+/** Returns the subnets in which the nodes have different MTUs. */
+export function mixedMtus(addresses: readonly NodeAddress[]) {
+  return [...groupBy(addresses, ({ subnet }) => `${subnet.low}-${subnet.high}`).values()].filter((subnet) =>
+    subnet.some((a) => subnet.some((b) => a.node !== b.node && a.mtu !== b.mtu)),
+  );
+}
+
+/** Returns the address that a node has in the subnet of `address`. */
+export function neighbourOf(address: string, node: string, addresses: readonly NodeAddress[]): NodeAddress | undefined {
+  const wanted = parseIpRange(address);
+  return wanted && addresses.find((a) => a.node === node && relationOf(wanted, a.subnet) === 'inside');
+}
+
+/** Returns the groups of a node's interfaces that have addresses in one subnet. */
+export function sharedSubnets(node: string, network: NodeNetwork): readonly (readonly NodeAddress[])[] {
+  const own = addressesOf(node, network).filter(({ subnet }) => subnet.family === 4 && subnet.low !== subnet.high);
+  const vrfs = new Map(network.interfaces.map(({ name, vrf }) => [name, vrf]));
+  return [...groupBy(own, ({ iface, subnet }) => `${vrfs.get(iface)} ${subnet.low}-${subnet.high}`).values()].filter((same) =>
+    same.some(({ iface }) => iface !== same[0].iface),
+  );
+}
+
+const PRIVATE = /^(?:10|192\.168|172\.(?:1[6-9]|2\d|3[01]))\./;
+
+/**
+ * Returns the gateways that are outside the subnets of their interface. Hosting providers do that on purpose, with a public gateway
+ * or an address without a subnet.
+ */
+export function strayGateways({ interfaces }: NodeNetwork) {
+  return interfaces.flatMap(({ name, addresses, gateways, options }) => {
+    const subnets = addresses.flatMap((cidr) => parseIpRange(cidr) ?? []).filter(({ family }) => family === 4);
+    if (subnets.length === 0 || subnets.some(({ low, high }) => low === high)) return [];
+    return gateways.flatMap((gateway) => {
+      const wanted = PRIVATE.test(gateway) ? parseIpRange(gateway) : undefined;
+      if (wanted === undefined || options.some((line) => line.includes(gateway))) return [];
+      return subnets.some((subnet) => relationOf(wanted, subnet) === 'inside') ? [] : [{ name, gateway, addresses }];
+    });
+  });
+}

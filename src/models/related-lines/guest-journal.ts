@@ -1,0 +1,86 @@
+/** What the last day of its node's journal says about one guest. */
+
+import type { Digest, LineGroup } from '../../logs/digest.ts';
+import { complaintsIn } from '../../logs/digest-lines.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import type { Period } from '../../util/time/period.ts';
+import type { GuestLines } from './guest-lines.ts';
+import { cameIn, distinctLines, echoes, failedStartsSince, isOfUnknownVm, linesAtTheTime, linesOfBoot } from './node-lines.ts';
+
+const BEFORE_STOP_SECONDS = 30;
+
+/** Each list has its most telling line first. */
+export type GuestJournal = Readonly<ReturnType<typeof guestJournalIn>>;
+
+export interface GuestPast {
+  readonly guest: Pick<Guest, 'vmid' | 'type' | 'status'>;
+  /** Earlier lines with its id are about another guest. */
+  readonly since: number;
+  /** Its tasks on this node. */
+  readonly tasks: readonly Task[];
+  /** When it was in trouble, going by anything but the journal. */
+  readonly troubles: readonly Period[];
+  /** Whether it last went down without a task. */
+  readonly isUnasked: boolean;
+  /** Whether it went down with its node, and is set to start with it. */
+  readonly isDueAtBoot: boolean;
+}
+
+export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPast) {
+  const { guest, since, tasks } = past;
+  const own = complaintsIn(about.own).filter(({ last }) => last > since);
+  // What every day has concerns a guest only if it is in trouble.
+  const below = complaintsIn(about.below).filter(({ category }) => category !== 'chronic' || past.troubles.length > 0);
+  const stoppedAt = digest.guestStops.get(guest.vmid);
+  const change = digest.settingChanges.get(guest.vmid);
+  const boot = digest.boots.at(-1);
+
+  const onsets = own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
+  const times = [...past.troubles, ...timeOfStop(stoppedAt, past), ...onsets];
+  const then = linesAtTheTime(about.ofNode, times).filter((group) => !echoes(group, tasks));
+  const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
+  const ofAnyVmThen = ofAnyVm.filter((group) => times.some((time) => cameIn(group, time)));
+  const ofBoot = boot === undefined ? [] : linesOfBootThatHoldsIt(digest, boot.time, past);
+  const ofNode = distinctLines([...own, ...below, ...ofBoot, ...then, ...ofAnyVmThen]).filter(
+    (group) => ![...own, ...below].includes(group),
+  );
+  return {
+    /** The complaints about the guest itself, its storages and the devices that it was given, without its tasks' statuses. */
+    own: own.filter((group) => !echoes(group, tasks)),
+    /** The complaints about the pools, disks and links under those. */
+    below,
+    /** What went wrong in the boot since which it hasn't started. These lines name nothing of the guest. */
+    ofBoot: ofNode.filter((group) => ofBoot.includes(group)),
+    /** What its node logged while the guest was in trouble. These lines name nothing of the guest, and needn't be the cause. */
+    nearby: ofNode.filter((group) => !ofBoot.includes(group)),
+    /** The complaints that ordinary days have too. */
+    chronic: about.chronic.filter(({ last }) => last > since),
+    /** The last line that itself says that the guest was killed or crashed. */
+    end: own.filter((group) => endsIt(group, guest)).toSorted((a, b) => b.last - a.last)[0],
+    settingChange: change !== undefined && change.time > since ? change : undefined,
+    /** Its node's last boot, if no shutdown came before it. */
+    crash: boot?.after === 'abrupt' ? boot : undefined,
+  };
+}
+
+/** Whether a line shows that the guest has trouble. A task's outcome says that better than its lines; a daily warning is no news. */
+export function isSymptom({ level, isOfTask, isOld }: LineGroup): boolean {
+  return !isOfTask && (isOld === true ? level === 'error' : level !== 'info');
+}
+
+function timeOfStop(stoppedAt: number | undefined, { isUnasked }: GuestPast): readonly Period[] {
+  return isUnasked && stoppedAt !== undefined ? [{ from: stoppedAt - BEFORE_STOP_SECONDS, to: stoppedAt }] : [];
+}
+
+function linesOfBootThatHoldsIt(digest: Digest, boot: number, { guest, tasks, isDueAtBoot }: GuestPast): readonly LineGroup[] {
+  const starts = guest.status === 'stopped' ? failedStartsSince(boot, tasks) : undefined;
+  if (starts === undefined) return [];
+  return starts.length > 0 || isDueAtBoot ? linesOfBoot(digest, boot, starts) : [];
+}
+
+/** A VM is one process. A container outlives the loss of one of its own. */
+function endsIt(group: LineGroup, { vmid, type }: GuestPast['guest']): boolean {
+  return type === 'qemu' && group.vmids.includes(vmid) && faultTypeOf(group)?.course === 'fatal';
+}

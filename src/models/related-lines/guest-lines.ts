@@ -1,0 +1,83 @@
+/** The one judge of which lines of a node's journal concern a guest. */
+
+import type { Digest, LineGroup } from '../../logs/digest.ts';
+import { troubleIn } from '../../logs/digest-lines.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
+import { isTransient } from '../../logs/tone.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import {
+  addressPatterns,
+  anyOf,
+  exactly,
+  type HostNames,
+  identityPatterns,
+  type Need,
+  needPatterns,
+  usedPatterns,
+} from './guest-patterns.ts';
+
+/** A daily start or backup brings a few complaints on a healthy guest too. */
+const MIN_CHRONIC_LINES = 10;
+
+/** The more of it is known, the more lines are found. */
+export interface LoggedGuest extends Omit<HostNames, 'usbPorts'> {
+  readonly vmid: number;
+  readonly config?: GuestConfig | undefined;
+  readonly addresses?: readonly string[] | undefined;
+  /** A VM's process. Before its start, the same id was another's. */
+  readonly process?: { readonly pid: number; readonly since: number } | undefined;
+  readonly needs?: readonly Need[] | undefined;
+  /** The interfaces under its bridges, and the servers of its storages. */
+  readonly links?: readonly string[] | undefined;
+}
+
+/** Each list has its most telling line first. */
+export type GuestLines = Readonly<ReturnType<typeof linesAboutGuest>>;
+
+export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
+  const relationOf = judgeOf(guest, { ...guest, usbPorts: digest.usbPorts });
+  const linesThatAre = (relation: Relation) => digest.linesAbout((group) => relationOf(group) === relation);
+  const { news, chronic } = linesThatAre('own');
+  const named = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
+  return {
+    /** The news about the guest itself, its storages and the devices that it was given. */
+    own: [...new Set([...troubleIn(named), ...named])],
+    /** The news about what those stand on. */
+    below: linesThatAre('below').news,
+    /** The rest of the node's news, without that of other guests, of tasks and of requests. */
+    ofNode: linesThatAre('node').news,
+    /** The frequent complaints about the guest itself that ordinary days have too. */
+    chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
+  };
+}
+
+type Relation = 'own' | 'below' | 'node' | 'other';
+
+function judgeOf(guest: LoggedGuest, host: HostNames): (group: LineGroup) => Relation {
+  const { vmid, config, addresses = [], needs = [], links = [] } = guest;
+  const identity = anyOf(identityPatterns(config));
+  const address = anyOf(addressPatterns(config, addresses));
+  const used = anyOf(config === undefined ? [] : usedPatterns(config, host));
+  const below = anyOf([...needs.flatMap((need) => needPatterns(need, host)), ...links.map(exactly)]);
+  return (group) => {
+    // A long example has lost its middle.
+    const text = [group.example ?? '', ...group.names].join('\n');
+    if (group.isOfTask && group.vmids.length > 0) return group.vmids.includes(vmid) ? 'own' : 'other';
+    if (group.vmids.includes(vmid) || isOfProcess(group, guest) || identity.test(text)) return 'own';
+    if (address.test(text) && !isOfClient(group)) return 'own';
+    // The node's want of memory is every guest's matter, whichever it kills.
+    if (group.vmids.length > 0) return faultTypeOf(group)?.part === 'memory' ? 'node' : 'other';
+    if (used.test(text)) return 'own';
+    if (below.test(text)) return 'below';
+    return group.isOfTask || group.isProvoked ? 'other' : 'node';
+  };
+}
+
+/** A guest that is a proxy, or sends mail, or mounts a share, is its node's client all day. Only an error says that it was refused. */
+function isOfClient({ level, example = '' }: LineGroup): boolean {
+  return level !== 'error' && /(?:connect from|request from|with client|rhost=)/.test(example);
+}
+
+function isOfProcess(group: LineGroup, { process }: LoggedGuest): boolean {
+  return process !== undefined && group.process === process.pid && group.last >= process.since;
+}

@@ -1,0 +1,172 @@
+/** The words by which a node's journal points at a guest without giving its id. */
+
+import { propertiesOf } from '../../api/lenient.ts';
+import { type ClaimedDevice, claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
+import type { MappingEntry } from '../../pve/nodes/read-mappings.ts';
+import { escapedForPattern } from '../../pve/tasks/involved.ts';
+import type { Dependency } from '../needs/dependencies.ts';
+
+/** The source of a pattern. */
+export type Pattern = string;
+
+export type Need = Pick<Dependency, 'kind' | 'name' | 'devices'>;
+
+/** What tells how a node calls the things that a configuration names otherwise. */
+export interface HostNames {
+  /** By `vendor:product`. */
+  readonly usbPorts: ReadonlyMap<string, string>;
+  /** Those of this node. */
+  readonly mappings?: readonly MappingEntry[] | undefined;
+  readonly disks?: readonly Disk[] | undefined;
+}
+
+/** `vmbr1` is not in `vmbr10`, nor `10.0.0.1` in `10.0.0.12`. */
+export function exactly(name: string): Pattern {
+  return String.raw`(?<![\w.-])${escapedForPattern(name)}(?![\w-]|\.\w)`;
+}
+
+export function anyOf(patterns: readonly Pattern[]): RegExp {
+  return new RegExp(patterns.length === 0 ? '(?!)' : patterns.join('|'), 'i');
+}
+
+/** What no other guest has. */
+export function identityPatterns(config: GuestConfig | undefined): readonly Pattern[] {
+  const { nics = [], disks = [] } = config ?? {};
+  const macs = nics.flatMap(({ mac }) => mac ?? []);
+  const volumes = disks.filter(({ kind, storage }) => kind !== 'cdrom' && storage !== undefined).map(({ volume }) => volume);
+  return [...macs, ...volumes].map(exactly);
+}
+
+/** @param reported the addresses that the guest reports */
+export function addressPatterns(config: GuestConfig | undefined, reported: readonly string[]): readonly Pattern[] {
+  const settings = config?.nics.flatMap(({ ip, ip6 }) => [ip ?? '', ip6 ?? '']) ?? [];
+  const configured = settings.filter((address) => address.includes('/'));
+  return [...configured, ...reported].map((address) => addressPattern(address.replace(/\/.*/, '')));
+}
+
+function addressPattern(ip: string): Pattern {
+  return ip.includes(':') ? String.raw`(?<![\w:])${escapedForPattern(ip)}(?![\w:])` : exactly(ip);
+}
+
+/** Its storages, and the node's devices and folders that it was given. */
+export function usedPatterns(config: GuestConfig, host: HostNames): readonly Pattern[] {
+  const storages = config.disks.filter(({ kind }) => kind !== 'unused').flatMap(({ storage }) => storage ?? []);
+  return [
+    ...storages.map(storagePattern),
+    ...claimedDevices(config).flatMap((claim) =>
+      placesOf(claim, host).flatMap((place) => devicePatterns(claim.key, place, host)),
+    ),
+    ...hostPaths(config).flatMap(({ device }) => pathPatterns(device, host)),
+  ];
+}
+
+/** A storage can be called `backup` or `data`, so its name alone means nothing. */
+export function storagePattern(storage: string): Pattern {
+  return `(?:storage '|/mnt/pve/|mnt-pve-)${escapedForPattern(storage)}(?![\\w-]|\\.(?!mount)\\w)`;
+}
+
+function placesOf({ device, mapping }: ClaimedDevice, { mappings = [] }: HostNames): readonly string[] {
+  if (mapping !== undefined) return mappings.filter(({ id }) => id === mapping).flatMap(({ path, ids }) => path ?? ids ?? []);
+  const properties = propertiesOf(device, 'host');
+  return [properties.get('path') ?? properties.get('host') ?? ''];
+}
+
+function devicePatterns(key: string, place: string, host: HostNames): readonly Pattern[] {
+  if (place.startsWith('/')) return pathPatterns(place, host);
+  if (key.startsWith('hostpci')) return place.split(';').flatMap(pciPatterns);
+  if (!key.startsWith('usb')) return [];
+  const id = place.toLowerCase().replaceAll('0x', '');
+  return usbPatterns(host.usbPorts.get(id) ?? id);
+}
+
+/** A hub is passed through with all that is behind it. */
+function usbPatterns(port: string): readonly Pattern[] {
+  const [, hub, socket] = /^(\d+|\d+-[\d.]+)[-.](\d+)$/.exec(port) ?? [];
+  if (hub === undefined) return [];
+  const ofHub = hub.includes('-') ? hub : `usb${hub}`;
+  return [String.raw`\busb ${escapedForPattern(port)}(?![\d-])`, exactly(`${ofHub}-port${socket}`)];
+}
+
+function pciPatterns(address: string): readonly Pattern[] {
+  const [, domain = '0000', bus, slot = '', func] =
+    /^(?:([\da-f]{4,}):)?([\da-f]{2}):([\da-f]{2})(?:\.(\d))?$/i.exec(address) ?? [];
+  if (bus === undefined) return [];
+  const own = `${bus}:${slot}\\.${func ?? '\\d'}`;
+  const physical = physicalPatterns(bus, slot, Number(func ?? 0));
+  // The IOMMU leaves out the domain, and Nvidia's driver the function.
+  return [`(?:${domain}:|\\[)(?:${[own, ...physical].join('|')})`, `PCI:${domain}:${bus}:${slot}\\)`];
+}
+
+/** A card's first functions are its ports. */
+const MAX_PORTS = 4;
+
+/** A virtual function stops with its physical one, which is the first on its card. */
+function physicalPatterns(bus: string, slot: string, func: number): readonly Pattern[] {
+  // The chipset's slots hold unrelated devices, but for the CPU's graphics.
+  if (bus === '00') return slot === '02' ? ['00:02\\.0'] : [];
+  const isPort = slot === '00' && func < MAX_PORTS;
+  return isPort ? [] : [`${bus}:00\\.0`];
+}
+
+/** The kernel speaks of a device file's driver, and seldom of the file. */
+const DRIVERS: readonly (readonly [file: RegExp, driver: Pattern])[] = [
+  [/^\/dev\/(?:dri|kfd)\b/, String.raw`\b(?:i915|amdgpu|nouveau)\b|\[drm[\]:]`],
+  [/^\/dev\/nvidia/, String.raw`\b(?:NVRM|nvidia)\b`],
+  [/^\/dev\/apex/, String.raw`\b(?:apex|gasket)\b`],
+  [/^\/dev\/serial\b/, String.raw`\btty(?:USB|ACM)\d`],
+];
+
+function pathPatterns(path: string, host: HostNames): readonly Pattern[] {
+  if (!path.startsWith('/dev/')) return folderPatterns(path);
+  const driver = DRIVERS.find(([file]) => file.test(path));
+  if (driver !== undefined) return [driver[1]];
+  const bus = /^\/dev\/bus\/usb\/0*(\d+)/.exec(path)?.[1];
+  if (bus !== undefined) return [String.raw`\busb ${bus}-\d`];
+  const tty = /^\/dev\/(tty\w+)$/.exec(path)?.[1];
+  return tty === undefined ? diskPatterns(path, host) : [exactly(tty)];
+}
+
+/** A folder can lie below the mount that fails, and systemd names a mount after its path. */
+function folderPatterns(path: string): readonly Pattern[] {
+  const parts = path.split('/').filter((part) => part !== '');
+  if (parts.length === 0) return [];
+  const units = parts.map((_, at) => parts.slice(0, at + 1).map((part) => part.replaceAll('-', '\\x2d')));
+  const folder = `/${parts.join('/')}`;
+  // What lies below such a folder is mostly another mount, which a bind mount leaves out.
+  const holdsMounts = parts.length === 1 || folder === '/mnt/pve';
+  const end = holdsMounts ? String.raw`(?![\w-]|[./]\w)` : String.raw`(?![\w-]|\.\w)`;
+  return [`(?<![\\w/])${escapedForPattern(folder)}${end}`, ...units.map((unit) => exactly(`${unit.join('-')}.mount`))];
+}
+
+/** Whether only the node's list of disks tells what the kernel calls this one. */
+export function isNamedById(device: string): boolean {
+  return device.startsWith('/dev/disk/');
+}
+
+function diskPatterns(device: string, { disks = [] }: HostNames): readonly Pattern[] {
+  const path = diskNamed(device, disks)?.path ?? device;
+  const [, scsi, controller] = /^(?:\/dev\/)?(?:(sd[a-z]+)\d*$|(nvme\d+)n\d)/.exec(path) ?? [];
+  if (scsi !== undefined) return [String.raw`\b${scsi}\d*\b`];
+  return controller === undefined ? [] : [String.raw`\b${controller}(?:n\d+(?:p\d+)?)?\b`];
+}
+
+/** The pools, disks and Ceph cluster under a guest's storages. */
+export function needPatterns({ kind, name, devices = [] }: Need, host: HostNames): readonly Pattern[] {
+  const ofDisks = devices.flatMap((device) => diskPatterns(device, host));
+  switch (kind) {
+    case 'storage':
+      return [storagePattern(name)];
+    case 'ZFS pool':
+      return [`(?:pool[= ]'?|import '|zfs-import@)${escapedForPattern(name)}(?![\\w-])`, ...ofDisks];
+    case 'volume group':
+      return ofDisks;
+    case 'thin pool':
+      return [exactly(name), exactly(`${name.replaceAll('-', '--').replace('/', '-')}-tpool`)];
+    case 'Ceph':
+      return ['^(?:libceph|rbd): '];
+    default:
+      return [];
+  }
+}

@@ -1,0 +1,78 @@
+/** The lines of a node that name nothing of a guest, but came when it was in trouble. They needn't be the cause. */
+
+import type { Digest, LineGroup } from '../../logs/digest.ts';
+import { beginsOrEndsIn, troubleIn } from '../../logs/digest-lines.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { MINUTE } from '../../util/time/durations.ts';
+import { lengthOf, type Period, widened } from '../../util/time/period.ts';
+
+/** A hang is logged minutes after it began, and a guest takes some time to feel a fault. */
+const AROUND_FAULT = 10 * MINUTE;
+/** In a longer time, a node complains of something or other. */
+const MAX_MOMENT = 5 * MINUTE;
+export const BOOT_SECONDS = 5 * MINUTE;
+/** Enough of a task's status to know it again in a line that was shortened. */
+const ECHO_CHARS = 40;
+
+/** Of the lines between a group's first and last, only the number is known. */
+export function cameIn(group: LineGroup, period: Period): boolean {
+  if (beginsOrEndsIn(group, period)) return true;
+  const spansIt = group.first < period.from && period.to < group.last;
+  return spansIt && (group.last - group.first) / group.count <= lengthOf(period);
+}
+
+/** The unmistakable faults around these times, and then other trouble that began or ended in a short one. */
+export function linesAtTheTime(ofNode: readonly LineGroup[], times: readonly Period[]): readonly LineGroup[] {
+  const around = times.map((time) => widened(time, AROUND_FAULT));
+  const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT);
+  const faults = ofNode.filter((group) => isSeriousFault(group) && around.some((time) => cameIn(group, time)));
+  const others = troubleIn(ofNode).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
+  return [...new Set([...faults, ...others])];
+}
+
+function isSeriousFault({ fault, level }: LineGroup): boolean {
+  return fault !== undefined && level === 'error';
+}
+
+/** The kernel names a virtual CPU by its thread, and the API doesn't tell whose thread that is. */
+export function isOfUnknownVm({ program, vmids, example = '' }: LineGroup): boolean {
+  return program === 'kernel' && vmids.length === 0 && /\bCPU \d+\/KVM\b/.test(example);
+}
+
+/** The worker of a task that fails writes its status to the journal too. */
+export function echoes({ example }: LineGroup, tasks: readonly Pick<Task, 'status'>[]): boolean {
+  return example !== undefined && tasks.some(({ status }) => status?.slice(0, ECHO_CHARS) === example.slice(0, ECHO_CHARS));
+}
+
+/**
+ * A guest's starts since its node's boot. Undefined if one of them didn't fail.
+ *
+ * @param tasks the guest's on that node
+ */
+export function failedStartsSince(boot: number, tasks: readonly Task[]): readonly Task[] | undefined {
+  const starts = tasks.filter((task) => does(task, 'start') && (task.start ?? 0) >= boot);
+  return starts.every(({ state }) => state === 'failed') ? starts : undefined;
+}
+
+/** What went wrong in a boot. First come the units that the errors of the failed starts name. */
+export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[]): readonly LineGroup[] {
+  const errorWords = new Set(starts.flatMap(({ status = '' }) => status.toLowerCase().split(/[^a-z\d]+/)));
+  const isNamed = ({ example = '' }: LineGroup): boolean => wordsOfUnitsIn(example).some((word) => errorWords.has(word));
+  const isOfBoot = (group: LineGroup): boolean =>
+    group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !echoes(group, starts);
+  const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
+  const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
+  return troubleIn([...named.news, ...others.news]);
+}
+
+function wordsOfUnitsIn(line: string): readonly string[] {
+  const units = line.toLowerCase().match(/[\w@-]+(?=\.(?:service|socket|mount)\b)/g) ?? [];
+  return units.flatMap((unit) => unit.split(/[-@_]/)).filter((word) => word !== 'systemd' && word !== 'pve');
+}
+
+/** Lists that were folded apart can each have the same line. */
+export function distinctLines(lines: readonly LineGroup[]): readonly LineGroup[] {
+  return [...groupBy(lines, ({ program, example }) => `${program} ${example}`).values()].map(([first]) => first);
+}

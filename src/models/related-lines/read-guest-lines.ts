@@ -1,0 +1,97 @@
+/** The lines of a node's journal that concern one guest. */
+
+import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { Digest } from '../../logs/digest.ts';
+import { troubleIn } from '../../logs/digest-lines.ts';
+import { type Call, impatient } from '../../pve/api/call.ts';
+import { claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { GuestNetwork } from '../../pve/guests/read-guest-network.ts';
+import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { readDisks } from '../../pve/nodes/read-disks.ts';
+import { readMappings } from '../../pve/nodes/read-mappings.ts';
+import { readNodeNetwork } from '../../pve/nodes/read-node-network.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { stackOf } from '../nodes/network-faults.ts';
+import { type GuestJournal, type GuestPast, guestJournalIn } from './guest-journal.ts';
+import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
+import { isNamedById, type Need } from './guest-patterns.ts';
+
+/** The uptime is counted in whole seconds, by another clock. */
+const START_TOLERANCE = 60;
+const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
+
+interface GuestFacts {
+  readonly guest: Guest;
+  readonly config: GuestConfig | undefined;
+  readonly live: GuestStatus | undefined;
+  readonly network: GuestNetwork | undefined;
+  readonly needs: readonly Need[];
+}
+
+export async function readGuestLines(
+  call: Call,
+  digest: Digest,
+  known: GuestFacts,
+  past: GuestPast,
+): Promise<Reading<GuestJournal>> {
+  const subject = await readLoggedGuest(call, digest, known);
+  return withGaps(guestJournalIn(digest, linesAboutGuest(digest, subject.data), past), subject);
+}
+
+/**
+ * Reads what it takes to recognise a guest in the journal. Mappings and disks are read only if the kernel has complained of
+ * something that the guest may know by another name.
+ *
+ * Source: GET /cluster/mapping/*, /nodes/{node}/disks/list?skipsmart=1.
+ */
+export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFacts): Promise<Reading<LoggedGuest>> {
+  const { guest, config, live, network, needs } = known;
+  const complaints = troubleIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
+  const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
+  const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
+  const hasDiskById = [...ownDisks, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
+  const namesDisk = troubleIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
+  const { data, ...gaps } = await gather({
+    mappings: hiddenAs(
+      'resource mappings',
+      isMapped && complaints.some(({ program }) => program === 'kernel') ? attemptReading(() => readMappings(call)) : NOT_ASKED,
+    ),
+    disks: hiddenAs(
+      'pools and disks',
+      hasDiskById && namesDisk ? attempt({ node: guest.node }, () => readDisks(impatient(call), guest.node, false)) : NOT_ASKED,
+    ),
+    links: readLinks(call, known),
+  });
+  const { mappings, disks, links } = data;
+  const since = call.now() / 1000 - (live?.uptime ?? 0) - START_TOLERANCE;
+  return withGaps(
+    {
+      vmid: guest.vmid,
+      config,
+      // Other guests have the same addresses on their inner bridges.
+      addresses: network?.addresses.filter(({ nic }) => nic !== undefined).map(({ address }) => address),
+      process: guest.type === 'qemu' && live?.pid !== undefined ? { pid: live.pid, since } : undefined,
+      needs,
+      links,
+      mappings: mappings?.filter(({ node }) => node === guest.node),
+      disks,
+    },
+    gaps,
+  );
+}
+
+async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {
+  const bridges = config?.nics.flatMap(({ bridge }) => bridge ?? []) ?? [];
+  const storages = needs.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
+  const [network, definitions] = await Promise.all([
+    bridges.length > 0 ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+    storages.length > 0 ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
+  ]);
+  const interfaces = bridges.flatMap((bridge) => stackOf(bridge, network.data?.interfaces ?? []));
+  const routes = needs.filter(({ kind }) => kind === 'interface');
+  const used = definitions.data?.filter(({ storage }) => storages.includes(storage)) ?? [];
+  const servers = used.flatMap(({ server }) => server ?? []);
+  return withGaps([...bridges, ...[...interfaces, ...routes].map(({ name }) => name), ...servers], network, definitions);
+}

@@ -1,0 +1,79 @@
+/** The last day's few journal lines about storages, pools, disks, links or services that are in trouble. */
+
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { LineGroup } from '../../logs/digest.ts';
+import { complaintsIn, lineText } from '../../logs/digest-lines.ts';
+import { faultTypeOf } from '../../logs/faults.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type NodeDigest, readLastDayDigests } from '../../pve/logs/read-digest.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { anyOf, exactly } from './guest-patterns.ts';
+
+const MAX_NODES = 2;
+const MAX_LINES = 5;
+/** How the kernel's lines about USB, disks and file systems begin. */
+const OF_DISKS = /^(?:usb|uas|xhci|sd |scsi|ata\d|nvme|mpt\dsas|megaraid|md\/|device-mapper|EXT4-fs|XFS|BTRFS|JBD2)/;
+
+/** A line that fits any of these is picked. */
+interface Topic {
+  /** Of storages, pools, servers, nodes or units. */
+  readonly names?: readonly string[];
+  readonly programs?: readonly string[];
+  /** All trouble with these, because a device that has gone can't be told by its name. */
+  readonly hardware?: 'disk' | 'network';
+}
+
+export interface PickedLine {
+  readonly node: string;
+  readonly group: LineGroup;
+}
+
+/**
+ * Returns the lines in the order of time. Errors of every day count too: the trouble may be old.
+ *
+ * @param nodes the most important first
+ * @param topics likewise
+ */
+export async function readLinesAbout(
+  call: Call,
+  nodes: readonly string[],
+  ...topics: readonly Topic[]
+): Promise<Reading<readonly PickedLine[]>> {
+  const digests = await readLastDayDigests(call, [...new Set(nodes)].slice(0, MAX_NODES));
+  const lines = pickLines(digests.data, (digest) =>
+    topics
+      .map((topic) => digest.linesAbout((group) => isAbout(group, topic)))
+      .flatMap(({ news, chronic }) => [...news, ...chronic]),
+  );
+  return withGaps(lines, digests);
+}
+
+/** @param pick gives a node's lines, most telling first */
+export function pickLines(
+  digests: readonly NodeDigest[],
+  pick: (digest: NodeDigest) => readonly LineGroup[],
+): readonly PickedLine[] {
+  const found = digests.flatMap((digest) =>
+    complaintsIn(pick(digest)).map((group, rank) => ({ node: digest.node, group, rank })),
+  );
+  // What both nodes have logged stands once.
+  const distinct = [...groupBy(found, ({ group }) => `${group.program} ${group.example}`).values()].map(([first]) => first);
+  return distinct
+    .sort((a, b) => a.rank - b.rank)
+    .slice(0, MAX_LINES)
+    .sort((a, b) => a.group.first - b.group.first);
+}
+
+/** Undefined if there are no lines. */
+export function pickedText(lines: readonly PickedLine[], nowMs: number): string | undefined {
+  const texts = lines.map(({ node, group }) => `${node}, ${lineText(group, nowMs)}`);
+  return texts.length === 0 ? undefined : texts.join('\n');
+}
+
+export function isAbout(group: LineGroup, { names = [], programs = [], hardware }: Topic): boolean {
+  const { program, category, example = '' } = group;
+  if (programs.includes(program) || anyOf(names.map(exactly)).test(example)) return true;
+  if (hardware !== undefined && faultTypeOf(group)?.part === hardware) return true;
+  // A disk that drops off its bus needn't log an unmistakable fault, and the line that says why never is one.
+  return hardware === 'disk' && program === 'kernel' && category !== 'chronic' && OF_DISKS.test(example);
+}

@@ -1,0 +1,37 @@
+/** Asks VMs what is mounted on the disks that their backups leave out. */
+
+import { capFor } from '../../api/call.ts';
+import { fanOut } from '../../api/fan-out.ts';
+import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { agentPrivilege, canQueryAgent, type FileSystem, readFileSystems, sparesAgents } from '../../pve/guests/read-agent.ts';
+import { agentEnabled } from '../../pve/guests/read-guest-config.ts';
+import type { StorageMap } from './storage-map.ts';
+
+/** Maximum number of VMs asked in one call. */
+export const MAX_EXCLUDING_VMS = 12;
+
+/**
+ * Returns the file systems by vmid, for those of the guests that exclude a disk and have an agent.
+ *
+ * Source: GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo.
+ */
+export async function readExcludedFileSystems(
+  call: Call,
+  guests: StorageMap['configs'],
+): Promise<Reading<ReadonlyMap<number, readonly FileSystem[]>>> {
+  const vms = guests
+    .filter(({ config }) => config.disks.some(({ backup }) => backup === false))
+    .filter(({ guest, config }) => canQueryAgent(guest, agentEnabled(config.values.get('agent'))))
+    .map(({ guest }) => guest);
+  const mayAsk = vms.length > 0 && !sparesAgents(call) && (await agentPrivilege(call)).held !== false;
+  const asked = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
+  const { results, gaps } = await fanOut(
+    call,
+    asked,
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => readFileSystems(call, guest),
+  );
+  const cut = truncationGaps(asked.length < vms.length, `${asked.length} of ${vms.length} VMs were asked for their file systems`);
+  return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, cut);
+}

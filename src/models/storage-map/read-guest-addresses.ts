@@ -1,0 +1,67 @@
+/** Asks guests for the addresses that their configurations don't show, to find those that serve a storage. */
+
+import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { agentPrivilege, canQueryAgent, sparesAgents } from '../../pve/guests/read-agent.ts';
+import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import { readContainerAddresses, readVmAddresses } from '../../pve/guests/read-guest-network.ts';
+import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { GuestAddresses, StorageMap } from './storage-map.ts';
+import { unplacedStorages } from './storage-servers.ts';
+
+/** Maximum number of guests asked in one call. */
+export const MAX_ASKED_GUESTS = 20;
+/** A silent agent holds one of the node's three workers for seconds. */
+const MAX_FAILURES = 2;
+
+/** Whether a guest runs, and may have an address that its configuration doesn't show. */
+export function mayHideAddress(guest: Guest, { nics }: GuestConfig): boolean {
+  if (guest.status !== 'running') return false;
+  return guest.type === 'qemu' || nics.some(({ ip = '' }) => !ip.includes('/'));
+}
+
+/**
+ * Asks one guest after the other, those with the most disk space first, until the server of every storage in the map is known.
+ * Sends no request if it is known already, or if the settings spare guests.
+ *
+ * Source: GET .../agent/network-get-interfaces, .../lxc/{vmid}/interfaces.
+ */
+export async function readGuestAddresses(
+  call: Call,
+  map: StorageMap,
+  candidates: StorageMap['configs'],
+): Promise<Reading<GuestAddresses>> {
+  const guestAddresses = new Map<number, readonly string[]>();
+  const definitions = map.definitions.filter(({ server = '' }) => parseIpRange(server) !== undefined);
+  const isSettled = (): boolean => unplacedStorages({ ...map, definitions, guestAddresses }).length === 0;
+  if (isSettled() || sparesAgents(call)) return withGaps(guestAddresses);
+
+  const askable = await askableAmong(call, candidates);
+  const failures: Gaps[] = [];
+  for (const [asked, { guest, config }] of askable.entries()) {
+    if (isSettled()) break;
+    if (asked === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
+      const cut = truncationGaps(true, `${asked} of ${askable.length} guests were asked for their addresses`);
+      return withGaps(guestAddresses, ...failures, cut);
+    }
+    const live = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);
+    const ips = live.data?.interfaces.flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
+    if (ips === undefined) failures.push(live);
+    else guestAddresses.set(guest.vmid, ips);
+  }
+  return withGaps(guestAddresses, ...failures);
+}
+
+async function askableAmong(call: Call, candidates: StorageMap['configs']): Promise<StorageMap['configs']> {
+  const { held } = await agentPrivilege(call);
+  const hasAgent = (guest: Guest, { values }: GuestConfig): boolean =>
+    held !== false && canQueryAgent(guest, agentEnabled(values.get('agent')));
+  return candidates
+    .filter(({ guest, config }) => mayHideAddress(guest, config) && (guest.type === 'lxc' || hasAgent(guest, config)))
+    .sort((a, b) => bytesOf(b.config) - bytesOf(a.config));
+}
+
+function bytesOf({ disks }: GuestConfig): number {
+  return disks.reduce((sum, { size = 0 }) => sum + size, 0);
+}

@@ -1,0 +1,52 @@
+import { fanOut } from '../../api/fan-out.ts';
+import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
+import { type DiskSection, type NodeDisks, readNodeDisks } from '../../pve/nodes/read-node-disks.ts';
+import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import type { StorageMap } from './storage-map.ts';
+
+const POOL_SECTIONS: readonly DiskSection[] = ['lvm', 'zfs'];
+
+/**
+ * Completes the map above the disks of some nodes. It asks no disk for its health, lists no storage and enters no guest. The
+ * programs that list the pools have just run for the list of disks.
+ *
+ * @param guests those whose configurations to read, sorted by vmid
+ */
+export async function readStorageMap(
+  call: Call,
+  inventory: Inventory,
+  nodes: readonly NodeDisks[],
+  guests: readonly Guest[],
+): Promise<Reading<StorageMap>> {
+  const [definitions, pools, scan, seen] = await Promise.all([
+    attemptReading(() => readStorageDefinitions(call)),
+    fanOut(
+      call,
+      nodes,
+      ({ node }) => ({ node }),
+      (known) => readPools(call, known),
+    ),
+    scanGuestConfigs(call, guests, { current: true }),
+    guestCoverage(call),
+  ]);
+  const readings = pools.results.map(({ data }) => data);
+  const map = {
+    inventory,
+    definitions: definitions.data ?? [],
+    configs: scan.configs,
+    zfsPools: new Map(readings.map(({ data }) => [data.node, data.zfs ?? []])),
+    volumeGroups: new Map(readings.map(({ data }) => [data.node, data.groups ?? []])),
+  };
+  return withGaps(map, definitions, pools.gaps, ...readings, scan.gaps, unreadGuestGaps(scan.stoppedAfter, guests), seen);
+}
+
+/** Adds the pools that haven't been asked for yet. */
+async function readPools(call: Call, known: NodeDisks): Promise<Reading<NodeDisks>> {
+  const missing = POOL_SECTIONS.filter((section) => !known.asked.has(section));
+  const { data, ...gaps } = await readNodeDisks(call, known.node, new Set(missing), false);
+  return withGaps({ ...known, zfs: known.zfs ?? data.zfs, groups: known.groups ?? data.groups }, gaps);
+}

@@ -1,0 +1,231 @@
+/**
+ * What rests on what: a disk carries ZFS pools or volume groups, these carry storages, and storages carry guests. Only what the API
+ * shows is linked, so an empty result doesn't mean that nothing is there: a directory mounted by UUID, for one, names no disk.
+ */
+
+import type { ConfigScan } from '../../pve/guests/config-scan.ts';
+import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
+import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
+import type { Guest, Inventory, StorageRow } from '../../pve/inventory/read-inventory.ts';
+import { type Disk, diskNamed } from '../../pve/nodes/read-disks.ts';
+import type { VolumeGroup } from '../../pve/nodes/read-lvm.ts';
+import type { ZfsDevice, ZfsPool } from '../../pve/nodes/read-zfs.ts';
+import { isSameFileSystem, liesOnRoot } from '../../pve/storage/file-systems.ts';
+import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
+import { zfsPoolOf } from '../storage/storage-health.ts';
+
+/** The IP addresses that running guests report, by vmid. */
+export type GuestAddresses = ReadonlyMap<number, readonly string[]>;
+
+/** Whatever is absent wasn't read. Pools, groups and addresses are by node. */
+export interface StorageMap {
+  readonly inventory: Pick<Inventory, 'nodes' | 'guests' | 'storages'>;
+  readonly definitions: readonly StorageDefinition[];
+  readonly configs: ConfigScan['configs'];
+  readonly zfsPools?: ReadonlyMap<string, readonly ZfsPool[]> | undefined;
+  readonly volumeGroups?: ReadonlyMap<string, readonly VolumeGroup[]> | undefined;
+  readonly addresses?: ReadonlyMap<string, readonly string[]> | undefined;
+  readonly guestAddresses?: GuestAddresses | undefined;
+}
+
+export interface DiskPool {
+  readonly kind: 'ZFS pool' | 'volume group';
+  readonly name: string;
+}
+
+/** A guest, with those of its volumes and settings that rest on something. */
+export interface GuestUse {
+  readonly guest: Guest;
+  readonly config: GuestConfig;
+  readonly disks: readonly GuestDisk[];
+  /** The settings that name a snippet: `hookscript`, `cicustom`. */
+  readonly snippets: readonly string[];
+}
+
+/** What rests on a disk or a pool. */
+export interface Load {
+  readonly pools: readonly DiskPool[];
+  readonly storages: readonly string[];
+  readonly guests: readonly GuestUse[];
+  /** The number of guests on the node whose configuration wasn't read. */
+  readonly unreadGuests: number;
+}
+
+/** Where the installer puts the root file system. */
+export const ROOT_ZFS_POOL = 'rpool';
+const SYSTEM_POOLS: readonly DiskPool[] = [
+  { kind: 'ZFS pool', name: ROOT_ZFS_POOL },
+  { kind: 'volume group', name: 'pve' },
+];
+const DEFAULT_DIRECTORY = '/var/lib/vz';
+/** Headings of a ZFS pool whose devices hold nothing of their own. */
+const WITHOUT_DATA: ReadonlySet<string> = new Set(['cache', 'spares']);
+
+export function loadOnDisk(map: StorageMap, node: string, disk: Disk): Load {
+  const isThisDisk = (device: string) => diskNamed(device, [disk]) !== undefined;
+  const pools = poolsOf(map, node).filter((pool) => devicesOf(map, node, pool).some(isThisDisk));
+  return loadOn(map, node, pools, ({ volume }) => isDevice(volume) && isThisDisk(volume));
+}
+
+/** For a device that isn't listed as a disk, such as the array `md0`. */
+export function loadOnDevice(map: StorageMap, node: string, name: string): Load {
+  const isThisDevice = (device: string) => device.replace(/^\/dev\/|p\d+$/g, '') === name;
+  const pools = poolsOf(map, node).filter((pool) => devicesOf(map, node, pool).some(isThisDevice));
+  return loadOn(map, node, pools, ({ volume }) => isDevice(volume) && isThisDevice(volume));
+}
+
+/** A storage in a directory of one node. The API doesn't name the device of its file system. */
+export interface Directory {
+  readonly storage: string;
+  readonly pool: DiskPool | undefined;
+  readonly isOnSystemDisk: boolean;
+}
+
+export function directoriesOn(map: StorageMap, node: string): readonly Directory[] {
+  const local = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.shared !== true);
+  return local
+    .filter(({ plugin }) => plugin === 'dir' || plugin === 'btrfs')
+    .map((d) => ({ storage: d.storage, pool: poolUnder(map, node, d), isOnSystemDisk: isOnSystemDisk(map, node, d) }));
+}
+
+export function loadOnPool(map: StorageMap, node: string, pool: DiskPool): Load {
+  return loadOn(map, node, [pool], () => false);
+}
+
+function loadOn(map: StorageMap, node: string, pools: readonly DiskPool[], isPassedThrough: (disk: GuestDisk) => boolean): Load {
+  const isAmong = (pool: DiskPool | undefined) => pools.some((other) => isSamePool(other, pool));
+  const storages = map.definitions.filter((d) => isOnNode(d, node) && isAmong(poolUnder(map, node, d))).map((d) => d.storage);
+  const configs = map.configs.filter(({ guest }) => guest.node === node);
+  const rests = (disk: GuestDisk) => isPassedThrough(disk) || isAmong(footingOf(map, node, disk).pool);
+  const unreadGuests = map.inventory.guests.filter((guest) => guest.node === node).length - configs.length;
+  return { pools, storages, guests: usesOf(configs, rests, storages), unreadGuests };
+}
+
+/** The guests that have a volume, a bind mount or a snippet on one of these storages. */
+export function guestsOnStorages(
+  { configs, definitions }: Pick<StorageMap, 'configs' | 'definitions'>,
+  storages: readonly string[],
+): readonly GuestUse[] {
+  return usesOf(configs, (disk) => storages.includes(storageUnder(disk, definitions) ?? ''), storages);
+}
+
+function usesOf(configs: StorageMap['configs'], rests: (disk: GuestDisk) => boolean, storages: readonly string[]): GuestUse[] {
+  return configs.flatMap(({ guest, config }) => {
+    const disks = config.disks.filter(rests);
+    const snippets = new Set(snippetsOf(config).flatMap(({ key, storage }) => (storages.includes(storage) ? [key] : [])));
+    return disks.length === 0 && snippets.size === 0 ? [] : [{ guest, config, disks, snippets: [...snippets] }];
+  });
+}
+
+/** The storages that hold a guest's hook script and cloud-init snippets. */
+export function snippetsOf({ values }: GuestConfig): readonly { readonly key: string; readonly storage: string }[] {
+  return ['hookscript', 'cicustom']
+    .filter((key) => values.has(key))
+    .flatMap((key) =>
+      [...(values.get(key) ?? '').matchAll(/(?:^|[=,])([A-Za-z][\w.-]*):/g)].map(([, storage = '']) => ({ key, storage })),
+    );
+}
+
+/** What a guest's volume rests on. */
+export interface Footing {
+  readonly storage: string | undefined;
+  readonly pool: DiskPool | undefined;
+  /** As ZFS, LVM or the guest's configuration name them; `diskNamed` finds their disks. */
+  readonly devices: readonly string[];
+}
+
+export function footingOf(map: StorageMap, node: string, disk: GuestDisk): Footing {
+  if (isDevice(disk.volume)) return { storage: undefined, pool: undefined, devices: [disk.volume] };
+  const storage = storageUnder(disk, map.definitions);
+  const definition = map.definitions.find((d) => d.storage === storage);
+  const pool = definition === undefined ? poolAt(map, node, disk.volume) : poolUnder(map, node, definition);
+  return { storage, pool, devices: pool === undefined ? [] : devicesOf(map, node, pool) };
+}
+
+/** The storage of a volume, or the one whose directory holds a host path. */
+function storageUnder({ storage, volume }: GuestDisk, definitions: readonly StorageDefinition[]): string | undefined {
+  return storage ?? storageAt(`${volume}/`, definitions)?.storage;
+}
+
+/** The pool that holds a storage on one node. */
+export function poolUnder(map: StorageMap, node: string, definition: StorageDefinition): DiskPool | undefined {
+  const { plugin, path = '' } = definition;
+  if (plugin !== 'dir') return namedPool(definition);
+  const mounted = poolAt(map, node, path);
+  if (mounted !== undefined || !isOnSystemDisk(map, node, definition)) return mounted;
+  const [system, another] = poolsOf(map, node).filter(isSystemPool);
+  return another === undefined ? system : undefined;
+}
+
+/** The pool that a storage's definition names. */
+export function namedPool({ plugin, place, vgname }: StorageDefinition): DiskPool | undefined {
+  if (vgname !== undefined) return { kind: 'volume group', name: vgname };
+  const name = zfsPoolOf({ plugin, place });
+  return name === undefined ? undefined : { kind: 'ZFS pool', name };
+}
+
+/** Whether two storages lie on the same disks of a node. False if either is unknown. */
+export function sharesDisk(map: StorageMap, node: string, a: string | undefined, b: string | undefined): boolean {
+  const [first, second] = [a, b].map((id) => map.definitions.find(({ storage }) => storage === id));
+  if (first === undefined || second === undefined) return false;
+  if (first === second) return true;
+  const pool = poolUnder(map, node, first);
+  if (pool !== undefined) return isSamePool(pool, poolUnder(map, node, second));
+  const [one, other] = [first, second].map((definition) => reportOf(map, node, definition));
+  return one?.shared === false && other?.shared === false && isSameFileSystem(one, other);
+}
+
+export function isOnNode({ enabled, nodes }: StorageDefinition, node: string): boolean {
+  return enabled && (nodes.length === 0 || nodes.includes(node));
+}
+
+function isOnSystemDisk(map: StorageMap, node: string, definition: StorageDefinition): boolean {
+  // On ZFS, the installer gives this directory a dataset of its own, beside the root file system.
+  if (definition.path === DEFAULT_DIRECTORY) return definition.mountPoint === undefined;
+  const report = reportOf(map, node, definition);
+  return report !== undefined && liesOnRoot(definition, report, map.inventory.nodes);
+}
+
+function reportOf({ inventory }: StorageMap, node: string, { storage }: StorageDefinition): StorageRow | undefined {
+  return inventory.storages.find((row) => row.node === node && row.storage === storage);
+}
+
+/** A ZFS pool is mounted under its name. */
+function poolAt(map: StorageMap, node: string, path: string): DiskPool | undefined {
+  return poolsOf(map, node).find(({ kind, name }) => kind === 'ZFS pool' && `${path}/`.startsWith(`/${name}/`));
+}
+
+/** The pools that a node lists, and those that its working storages name: a token may see the storages only. */
+function poolsOf(map: StorageMap, node: string): readonly DiskPool[] {
+  const working = map.definitions.filter((d) => isOnNode(d, node) && reportOf(map, node, d)?.status !== 'inactive');
+  const all = [
+    ...(map.zfsPools?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'ZFS pool', name })),
+    ...(map.volumeGroups?.get(node) ?? []).map(({ name }): DiskPool => ({ kind: 'volume group', name })),
+    ...working.flatMap((definition) => namedPool(definition) ?? []),
+  ];
+  return all.filter((pool) => pool === all.find((other) => isSamePool(other, pool)));
+}
+
+export function devicesOf({ zfsPools, volumeGroups }: StorageMap, node: string, pool: DiskPool): readonly string[] {
+  if (pool.kind === 'volume group') return volumeGroups?.get(node)?.find(({ name }) => name === pool.name)?.devices ?? [];
+  const tree = zfsPools?.get(node)?.find(({ name }) => name === pool.name)?.detail?.tree ?? [];
+  // A pool can itself be called `cache`, but only a heading has no state.
+  const withData = tree.filter(({ name, state }) => state !== undefined || !WITHOUT_DATA.has(name));
+  return withData.flatMap(({ children }) => children.flatMap(leavesOf));
+}
+
+function leavesOf({ name, children }: ZfsDevice): readonly string[] {
+  return children.length === 0 ? [name] : children.flatMap(leavesOf);
+}
+
+function isDevice(volume: string): boolean {
+  return volume.startsWith('/dev/');
+}
+
+export function isSystemPool(pool: DiskPool): boolean {
+  return SYSTEM_POOLS.some((system) => isSamePool(system, pool));
+}
+
+function isSamePool(a: DiskPool, b: DiskPool | undefined): boolean {
+  return a.kind === b?.kind && a.name === b.name;
+}

@@ -1,0 +1,85 @@
+/** Finds the node or guest that serves a storage over the network. */
+
+import { parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import type { Member } from '../../pve/inventory/read-cluster-status.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { NodeInterface } from '../../pve/nodes/read-node-network.ts';
+import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { isOnNode, type StorageMap } from './storage-map.ts';
+
+export interface ServedStorage {
+  readonly storage: string;
+  /** The server, as the storage's definition names it. */
+  readonly host: string;
+  /** The node that serves it, or that hosts `guest`. */
+  readonly node: string;
+  readonly guest: Guest | undefined;
+  /** False if only the name matches, since names aren't resolved. */
+  readonly isCertain: boolean;
+}
+
+const LOOPBACK = /^(?:localhost|127\.[\d.]+|::1)$/;
+
+/** The enabled storages whose server is known to be inside the cluster. */
+export function servedStorages(map: StorageMap): readonly ServedStorage[] {
+  return map.definitions.flatMap((definition) => {
+    const { storage, enabled, server: host } = definition;
+    if (!enabled || host === undefined) return [];
+    const server = findServer(map, definition, host.toLowerCase());
+    return server === undefined ? [] : [{ storage, host, ...server }];
+  });
+}
+
+/** The enabled storages whose server isn't known to be inside the cluster. */
+export function unplacedStorages(map: StorageMap): readonly StorageDefinition[] {
+  const placed = new Set(servedStorages(map).map(({ storage }) => storage));
+  return map.definitions.filter(({ storage, server, enabled }) => enabled && server !== undefined && !placed.has(storage));
+}
+
+type Server = Pick<ServedStorage, 'node' | 'guest' | 'isCertain'>;
+
+function findServer(map: StorageMap, definition: StorageDefinition, host: string): Server | undefined {
+  const nodes = map.inventory.nodes.map(({ node }) => node);
+  if (LOOPBACK.test(host)) {
+    // With several nodes, each would have a server of its own.
+    const [node, another] = nodes.filter((name) => isOnNode(definition, name));
+    return node === undefined || another !== undefined ? undefined : { node, guest: undefined, isCertain: true };
+  }
+  const isAddress = parseIpRange(host) !== undefined;
+  const names = [host, host.split('.')[0]];
+  const hasName = (name: string | undefined) => name !== undefined && names.includes(name.toLowerCase());
+  const isHost = (address: string | undefined) => isSameAddress(address, host);
+  const node = nodes.find((name) => (isAddress ? map.addresses?.get(name)?.some(isHost) : hasName(name)));
+  if (node !== undefined) return { node, guest: undefined, isCertain: isAddress || node.toLowerCase() === host };
+  const guests = isAddress
+    ? map.configs.filter((one) => addressesOf(one, map).some(isHost)).map(({ guest }) => guest)
+    : map.inventory.guests.filter(({ name }) => hasName(name));
+  const guest = servingGuest(map, definition, guests);
+  return guest && { node: guest.node, guest, isCertain: isAddress };
+}
+
+function addressesOf({ guest, config }: StorageMap['configs'][number], { guestAddresses }: StorageMap) {
+  return [...config.nics.flatMap(({ ip, ip6 }) => [ip, ip6]), ...(guestAddresses?.get(guest.vmid) ?? [])];
+}
+
+/** A storage that works isn't served by a guest that is off, such as a copy of its server. */
+function servingGuest({ inventory }: StorageMap, { storage }: StorageDefinition, guests: readonly Guest[]): Guest | undefined {
+  const works = inventory.storages.some((row) => row.storage === storage && row.status === 'available');
+  const running = guests.find(({ status }) => status !== 'stopped');
+  return works ? running : (running ?? guests.find(({ template }) => !template));
+}
+
+function isSameAddress(configured: string | undefined, host: string): boolean {
+  const [own, wanted] = [configured?.split('/')[0] ?? '', host].map(parseIpRange);
+  return own !== undefined && own.family === wanted?.family && own.low === wanted.low;
+}
+
+/** The addresses of each node: those of its interfaces, and the one that the cluster has for it. */
+export function addressesByNode(
+  members: readonly Member[] = [],
+  interfaces: ReadonlyMap<string, readonly NodeInterface[]> = new Map(),
+): ReadonlyMap<string, readonly string[]> {
+  const addresses = new Map([...interfaces].map(([node, list]) => [node, list.flatMap((entry) => entry.addresses)]));
+  for (const { node, ip } of members) if (ip !== undefined) addresses.set(node, [ip, ...(addresses.get(node) ?? [])]);
+  return addresses;
+}

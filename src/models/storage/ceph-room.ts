@@ -1,0 +1,79 @@
+/** How much a pool can still take. Ceph's own figure counts the weight of OSDs that are out, and can be twice too high. */
+
+import { byDomain, type CephMap, osdsUnder, ruleOf } from '../../pve/ceph-map/ceph-map.ts';
+import type { CephOsd, CephPool } from '../../pve/ceph-map/parse-ceph.ts';
+
+/** Ceph's default ratios. The API doesn't show a cluster's own. */
+export const NEAR_FULL = 0.85;
+export const FULL = 0.95;
+
+/** By default, Ceph's balancer leaves an OSD with up to this many PGs of a pool too many. */
+const TOLERATED_GROUPS = 5;
+
+export interface Room {
+  /** Of a guest's data. */
+  readonly bytes: number;
+  /** The OSD that reaches the limit first. */
+  readonly osd: number;
+}
+
+/**
+ * Undefined if the pool's rule or OSDs weren't read.
+ *
+ * @param limit the share to which an OSD may fill
+ * @param spread `uneven` for a promise: each OSD may then hold more of the pool than its weight says
+ */
+export function roomIn(map: CephMap, pool: CephPool, limit: number, spread: 'even' | 'uneven' = 'even'): Room | undefined {
+  const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && weightOf([osd]) > 0);
+  const { size: pieces, minSize = 0 } = pool;
+  if (ruleOf(map, pool) === undefined || osds === undefined || pieces === undefined) return undefined;
+  // The API doesn't show k. It is at least 2, and min_size is k or k + 1.
+  const pieceSize = pool.type === 'erasure' ? 1 / Math.max(2, minSize - 1) : 1;
+  const domains = byDomain(map, pool, osds);
+  const most = Math.ceil(pieces / domains.length);
+  const rooms = domains.flatMap((domain) => {
+    // With no domain to spare, each gets its pieces whatever its size.
+    const held = domains.length <= pieces ? most : Math.min(1, (pieces * weightOf(domain)) / weightOf(osds));
+    return domain.flatMap((osd) => {
+      const due = (held * weightOf([osd])) / weightOf(domain);
+      const share = pieceSize * (spread === 'even' ? due : withChance(due, pool));
+      if (osd.size === undefined || osd.used === undefined) return [];
+      return [{ osd: osd.id, bytes: Math.floor(Math.max(0, limit * osd.size - osd.used) / share) }];
+    });
+  });
+  return rooms.sort((a, b) => a.bytes - b.bytes)[0];
+}
+
+/**
+ * The share of a pool's PGs that chance can give an OSD: two standard deviations above its due. The API doesn't show where they
+ * are, and with few PGs, an OSD can get half as many again.
+ */
+function withChance(due: number, { groups }: CephPool): number {
+  if (!groups || due >= 1) return due;
+  const deviation = Math.sqrt(groups * due * (1 - due));
+  return Math.min(1, due + Math.min(2 * deviation, TOLERATED_GROUPS) / groups);
+}
+
+function weightOf(osds: readonly CephOsd[]): number {
+  return osds.reduce((sum, { weight = 0, reweight = 1 }) => sum + weight * reweight, 0);
+}
+
+/** An OSD whose data has only the other OSDs of its node to go to, and how full those would then be. */
+export interface Takeover {
+  readonly osd: CephOsd;
+  readonly share: number;
+}
+
+/** The worst one. With as many copies as nodes, Ceph restores a lost copy on the node that lost it. */
+export function tightestTakeover(map: CephMap): Takeover | undefined {
+  const takeovers = (map.pools ?? []).flatMap((pool) => {
+    const osds = osdsUnder(map, pool)?.filter((osd) => osd.in !== false && osd.size !== undefined) ?? [];
+    const hosts = byDomain(map, pool, osds);
+    if (ruleOf(map, pool)?.domain !== 'host' || hosts.length > (pool.size ?? 0)) return [];
+    return hosts.flatMap((own) => {
+      const sumOf = (key: 'size' | 'used'): number => own.reduce((sum, osd) => sum + (osd[key] ?? 0), 0);
+      return own.length < 2 ? [] : own.map((osd) => ({ osd, share: sumOf('used') / (sumOf('size') - (osd.size ?? 0)) }));
+    });
+  });
+  return takeovers.sort((a, b) => b.share - a.share)[0];
+}

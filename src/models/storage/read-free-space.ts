@@ -1,0 +1,28 @@
+import { type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { type LiveState, readVerifiedState } from '../../pve/storage/read-space.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+import { FULL, roomIn } from './ceph-room.ts';
+import { readCephStorages } from './ceph-storages.ts';
+
+/** The free space that every answer uses: what the node reports, and on Ceph no more than the OSDs can still take. */
+export async function readFreeSpace(
+  call: Call,
+  storages: readonly Storage[],
+  inventory: Inventory,
+): Promise<Reading<LiveState & { readonly map: CephMap | undefined }>> {
+  const enabled = storages.filter(({ state }) => state !== 'disabled');
+  const [live, ceph] = await Promise.all([
+    readVerifiedState(call, enabled, inventory),
+    readCephStorages(call, inventory, enabled),
+  ]);
+  const { map } = ceph.data;
+  const limitOf = (storage: Storage): number | undefined => {
+    const pool = map && dataPoolOf(map, storage.ceph);
+    return map && pool && roomIn(map, pool, FULL)?.bytes;
+  };
+  const free = new Map([...live.data.free].map(([storage, bytes]) => [storage, Math.min(bytes, limitOf(storage) ?? bytes)]));
+  return withGaps({ ...live.data, free, map }, live, ceph);
+}

@@ -1,0 +1,56 @@
+/** The checks' verdict that a storage's writes fail, as models and tools get it. */
+
+import { shareOf } from '../../answer/units.ts';
+import type { Finding } from '../../findings/finding.ts';
+import type { Storage } from '../../pve/storage/read-storage.ts';
+
+/** The worst first. */
+const EXTENTS = ['all', 'some', 'maybe'] as const;
+/** What such a storage is called. A suspicion doesn't change its state. */
+export const STOPPED_STATES = { all: 'unwritable', some: 'impaired', maybe: undefined } as const;
+export const STOP_WORDS = { all: 'takes no writes', some: 'fails some writes', maybe: 'may take no writes' } as const;
+
+export interface WriteStop {
+  readonly storage: string;
+  readonly node: string;
+  readonly extent: (typeof EXTENTS)[number];
+  readonly cause: Finding;
+}
+
+/** A shared storage gets the worst that any of its nodes has. */
+export function stopOf(
+  { storage, nodes }: Pick<Storage, 'storage' | 'nodes'>,
+  stops: readonly WriteStop[] = [],
+): WriteStop | undefined {
+  const own = stops.filter((stop) => stop.storage === storage && nodes.includes(stop.node));
+  return own.sort((a, b) => EXTENTS.indexOf(a.extent) - EXTENTS.indexOf(b.extent))[0];
+}
+
+const ON_FILE_SYSTEM: readonly (string | undefined)[] = ['dir', 'nfs', 'cifs'];
+/** By default, ext4 reserves the last 5%. */
+const RESERVE_FROM = 0.95;
+
+/** Only its free space tells whether such a storage still takes writes. */
+function mayHaveOnlyReserve({ state, plugin, used, total, unreachableFrom }: Storage): boolean {
+  // Beside the nodes that can't reach it, the state has to say that the others can.
+  if (unreachableFrom.length > 0) return false;
+  return state === 'available' && ON_FILE_SYSTEM.includes(plugin) && (shareOf(used, total) ?? 0) >= RESERVE_FROM;
+}
+
+/** The state and the free bytes that a table shows for a storage. */
+export function stateAndRoom(
+  storage: Storage,
+  stops: readonly WriteStop[],
+  free: number | undefined,
+): { state: string; free: number | undefined } {
+  const stop = stopOf(storage, stops);
+  const stopped = stop && STOPPED_STATES[stop.extent];
+  if (stopped === undefined && free === undefined && mayHaveOnlyReserve(storage)) return { state: 'unknown', free };
+  return { state: stopped ?? storage.state, free: stopped === 'unwritable' ? 0 : free };
+}
+
+/** Follows the storage's name in a sentence. */
+export function stopText({ storage, extent, cause }: WriteStop): string {
+  const beneath = cause.on.storage === storage ? '' : `${cause.on.name}: `;
+  return `${STOP_WORDS[extent]} (${beneath}${cause.evidence})`;
+}
