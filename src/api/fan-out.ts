@@ -5,6 +5,7 @@ import { type Gaps, gapFrom, mergeGaps, NO_GAPS, type Reading, unreadGaps, type 
 
 export interface FanOut<K, T> {
   readonly results: readonly { readonly item: K; readonly data: T }[];
+  readonly byItem: ReadonlyMap<K, T>;
   /** Describes the data that is missing because items failed or were not read in time. */
   readonly gaps: Gaps;
   /** Items that were not read in time, in order. */
@@ -50,7 +51,8 @@ export async function fanOut<K, T>(
     else left.push(outcome.item);
   }
   if (left.length > 0) gaps.push(lateGaps(lateText(left.map(where), items.map(where))));
-  return { results, gaps: mergeGaps(NO_GAPS, ...gaps), left };
+  const byItem = new Map(results.map(({ item, data }) => [item, data]));
+  return { results, byItem, gaps: mergeGaps(NO_GAPS, ...gaps), left };
 }
 
 /** Marks data as incomplete because time ran out. */
@@ -89,12 +91,40 @@ export function eachNode<C extends CallContext, T>(
   );
 }
 
+/** {@link fanOut} over guests. */
+export function eachGuest<C extends CallContext, K extends { readonly node: string; readonly vmid: number }, T>(
+  call: C,
+  guests: readonly K[],
+  read: (call: C, guest: K) => Promise<T>,
+): Promise<FanOut<K, T>> {
+  return fanOut(
+    call,
+    guests,
+    ({ node, vmid }) => ({ node, vmid }),
+    (guest) => read(call, guest),
+  );
+}
+
+/** {@link fanOut} over things that a node holds, such as tasks. A failure is reported for that node. */
+export function eachOnItsNode<C extends CallContext, K extends { readonly node: string }, T>(
+  call: C,
+  items: readonly K[],
+  read: (call: C, item: K) => Promise<T>,
+): Promise<FanOut<K, T>> {
+  return fanOut(
+    call,
+    items,
+    ({ node }) => ({ node }),
+    (item) => read(call, item),
+  );
+}
+
 /** Like {@link eachNode}, as a `Reading` with the data of each node that answered. */
 export async function readByNode<C extends CallContext, T>(
   ...args: Parameters<typeof eachNode<C, T>>
 ): Promise<Reading<ReadonlyMap<string, T>>> {
-  const { results, gaps } = await eachNode(...args);
-  return { data: new Map(results.map(({ item, data }) => [item, data])), ...gaps };
+  const { byItem, gaps } = await eachNode(...args);
+  return { data: byItem, ...gaps };
 }
 
 /**

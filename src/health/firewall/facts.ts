@@ -101,7 +101,7 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
     vnets.length > capFor(call, MAX_VNETS),
     `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`,
   );
-  return { data: new Map(out.results.map((r) => [r.item, r.data])), ...mergeGaps(gaps, out.gaps, more) };
+  return { data: out.byItem, ...mergeGaps(gaps, out.gaps, more) };
 }
 
 /** Reads nothing while the firewall is off. */

@@ -136,12 +136,11 @@ export async function withDisks(
       histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
   );
   // If the request fails, the finding says that it can't tell whether the disk is in use.
-  const { results, left } = await eachNode(
+  const { byItem: disks, left } = await eachNode(
     call,
     troubled.map(({ node }) => node),
     (_, node) => readDisks(call, node, false),
   );
-  const disks = new Map(results.map(({ item, data }) => [item, data]));
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';
   return {
     data: new Map(

@@ -38,8 +38,7 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
   const comesFirst = (name: string): number => Number(name === focus || memberOf(name)?.local === true);
   const shown = configured.toSorted((a, b) => comesFirst(b.node) - comesFirst(a.node)).slice(0, MAX_ROWS);
   const asked = shown.map(({ node }) => node).filter((node) => isOnline(nodes, node));
-  const { results, gaps } = await eachNode(call, asked, readNodeNetwork);
-  const networks = new Map(results.map(({ item, data }) => [item, data]));
+  const { byItem: networks, gaps } = await eachNode(call, asked, readNodeNetwork);
   const rows = shown.map(({ node, links }) => ({
     node,
     corosync_links: [...links].sort(([a], [b]) => a - b).map(([link, address]) => `link${link} ${address}`),

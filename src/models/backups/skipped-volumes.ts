@@ -30,10 +30,10 @@ export async function readNodePatterns(
   jobs: readonly BackupJob[],
 ): Promise<Reading<NodePatterns>> {
   const storageOn = new Map(guests.flatMap((guest) => jobsOf(guest, jobs).map(({ storage }) => [guest.node, storage] as const)));
-  const { results, gaps } = await eachNode(call, [...storageOn.keys()], (_, node) =>
+  const { byItem, gaps } = await eachNode(call, [...storageOn.keys()], (_, node) =>
     readPatternsOf(call, node, storageOn.get(node)),
   );
-  return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps);
+  return withGaps(byItem, gaps);
 }
 
 /**

@@ -76,7 +76,7 @@ export async function readSets(call: Call, level: SetLevel, names: readonly stri
     async (name) => parseSetEntries((await getIpSet(call, level, name)).data),
   );
   return {
-    data: new Map(opened.results.map((r) => [r.item, r.data])),
+    data: opened.byItem,
     ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
   };
 }

@@ -1,5 +1,5 @@
 import { shortList } from '../../answer/units.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -32,11 +32,8 @@ export async function readHistoriesOf(
   const guests = candidates.filter(({ template }) => !template).sort(likeliestFirst);
   const budget = Math.min(MAX_GUESTS, Math.floor(MAX_POINTS / points));
   const [out, coverage] = await Promise.all([
-    fanOut(
-      call,
-      guests.slice(0, budget),
-      ({ node, vmid }) => ({ node, vmid }),
-      ({ node, vmid, type }) => readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe, cf),
+    eachGuest(call, guests.slice(0, budget), (_, { node, vmid, type }) =>
+      readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe, cf),
     ),
     guestCoverage(call),
   ]);

@@ -1,5 +1,5 @@
 import { shortList } from '../../answer/units.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { DiskKind } from '../../pve/guests/guest-disks.ts';
@@ -69,12 +69,7 @@ function choiceFor(growths: readonly Growth[], timeframe: Timeframe, points: num
 
 /** Whether guests have a disk on a storage. Those whose configuration wasn't read are left out. */
 async function readUsersOf(call: Call, storage: string, guests: readonly Guest[]): Promise<Reading<ReadonlyMap<Guest, boolean>>> {
-  const out = await fanOut(
-    call,
-    guests.slice(0, MAX_CONFIGS),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readGuestConfig(call, guest, { current: true }),
-  );
+  const out = await eachGuest(call, guests.slice(0, MAX_CONFIGS), (_, guest) => readGuestConfig(call, guest, { current: true }));
   const users = out.results.map(({ item, data }): [Guest, boolean] => [
     item,
     data.disks.some((disk) => disk.storage === storage && WRITTEN.includes(disk.kind)),

@@ -52,7 +52,7 @@ export async function readDatastores(call: ServerCall, only?: readonly string[])
     ({ datastore }) => ({ datastore }),
     ({ datastore }) => readNamespaces(call, datastore),
   );
-  const found = new Map(opened.results.map(({ item, data }) => [item, data]));
+  const found = opened.byItem;
   const datastores = listed.map((store): Datastore => {
     const known = { ...store, isSilent: false, namespaces: undefined };
     if (!isReadable(store) || found.has(store)) return { ...known, ...found.get(store)?.data };

@@ -39,8 +39,8 @@ async function readStatus(call: ServerCall, open: readonly string[]): Promise<Re
       throw thrown;
     }
   };
-  const { results, gaps } = await fanOut(call, open, (datastore) => ({ datastore }), read);
-  return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps);
+  const { byItem, gaps } = await fanOut(call, open, (datastore) => ({ datastore }), read);
+  return withGaps(byItem, gaps);
 }
 
 /** Whether a datastore keeps its backups in an S3 bucket. Its space is then that of the local cache. */

@@ -1,4 +1,4 @@
-import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { eachNode, eachOnItsNode } from '../../api/fan-out.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -106,12 +106,7 @@ async function readNewestLogs(call: Call, tasks: readonly Task[], most: number):
 }
 
 async function readLogs(call: Call, tasks: readonly Task[]): Promise<Reading<readonly BackupLog[]>> {
-  const { results, gaps } = await fanOut(
-    call,
-    tasks,
-    ({ node }) => ({ node }),
-    (task) => readBackupLog(call, task),
-  );
+  const { results, gaps } = await eachOnItsNode(call, tasks, readBackupLog);
   return withGaps(
     results.map(({ data }) => data),
     gaps,

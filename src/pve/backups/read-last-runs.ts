@@ -1,6 +1,6 @@
 /** The last run of each of a node's backup jobs and scripts, with what its log says. */
 
-import { type FanOut, fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -63,7 +63,11 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
   const lists = await Promise.all(nodes.map((node) => readBackupHistory(call, inventory, node)));
   const perNode = lists.map(({ data }) => recentOf(data.tasks, call.now() / 1000, vmids));
   const wanted = perNode.map(lastOfEachJob);
-  const out = await readLogs(call, wanted.flatMap((tasks) => tasks.slice(0, query.logs)).sort(newestTaskFirst));
+  const out = await eachOnItsNode(
+    call,
+    wanted.flatMap((tasks) => tasks.slice(0, query.logs)).sort(newestTaskFirst),
+    readBackupLog,
+  );
   const usual = out.results.map(({ data }) => data);
   const guests = inventory.guests.filter(({ vmid, template }) => !template && vmids?.includes(vmid) !== false);
   const beyond = wanted.map((tasks) => tasks.slice(query.logs));
@@ -77,15 +81,6 @@ export async function readLastRuns(call: Call, inventory: Inventory, query: Last
   return withGaps({ logs, byGuest, unsearched }, ...lists, out.gaps, ...further);
 }
 
-function readLogs(call: Call, tasks: readonly Task[]): Promise<FanOut<Task, BackupLog>> {
-  return fanOut(
-    call,
-    tasks,
-    ({ node }) => ({ node }),
-    (task) => readBackupLog(call, task),
-  );
-}
-
 /** Reads one log after the other, skipping those that can only hold guests that have been found. */
 async function readUntilFound(
   call: Call,
@@ -97,7 +92,7 @@ async function readUntilFound(
   let missing = guests;
   for (const task of tasks.toSorted(newestTaskFirst)) {
     if (!missing.some((guest) => mayHold(task, guest))) continue;
-    const out = await readLogs(call, [task]);
+    const out = await eachOnItsNode(call, [task], readBackupLog);
     logs.push(...out.results.map(({ data }) => data));
     gaps.push(out.gaps);
     missing = missingFrom(logs, missing);

@@ -1,4 +1,4 @@
-import { fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
@@ -40,11 +40,10 @@ export async function readWorkingJobs(
   // A weekly run would otherwise be crowded out by the nightly ones since.
   const distinct = [...groupBy(scheduled, ({ node }) => node).values()].flatMap(latestPerTimeOfDay);
   const chosen = new Set([...new Set([...distinct, ...scheduled])].slice(0, logs));
-  const out = await fanOut(
+  const out = await eachOnItsNode(
     call,
     scheduled.filter((task) => chosen.has(task)),
-    ({ node }) => ({ node }),
-    async (task) => jobOfRun(task, (await readTaskLogPage(call, task.node, task.upid)).lines, enabled),
+    async (_, task) => jobOfRun(task, (await readTaskLogPage(call, task.node, task.upid)).lines, enabled),
   );
   const working = wanted.filter((job) => {
     const runs = out.results.flatMap(({ item, data: ran }) => (ran === job ? [item] : []));

@@ -86,9 +86,8 @@ export async function readIpSets(call: Call, level: FirewallLevel): Promise<Read
     () => ({}),
     async ({ name }) => parseIpSetEntries((await getIpSet(call, level, name)).data),
   );
-  const entries = new Map(opened.results.map((r) => [r.item.name, r.data]));
   return {
-    data: names.map((n) => ({ ...n, entries: entries.get(n.name) })),
+    data: names.map((n) => ({ ...n, entries: opened.byItem.get(n) })),
     ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'IP sets')),
   };
 }
@@ -121,9 +120,8 @@ export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>)
     () => ({}),
     async ({ name }) => parseFirewallRules((await call.get('/cluster/firewall/groups/{group}', { group: name })).data),
   );
-  const rules = new Map(opened.results.map((r) => [r.item.name, r.data]));
   return {
-    data: names.map((n) => ({ ...n, rules: rules.get(n.name) })),
+    data: names.map((n) => ({ ...n, rules: opened.byItem.get(n) })),
     ...mergeGaps(opened.gaps, limitGaps(names.length, MAX_OPENED, 'security groups')),
   };
 }

@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import type { Call } from '../api/call.ts';
@@ -37,12 +37,8 @@ export async function readReplicationLogs(
   const readable = jobs.flatMap((r) =>
     r.job.source === undefined || r.state === undefined ? [] : [{ ...r, node: r.job.source }],
   );
-  const out = await fanOut(
-    call,
-    readable.slice(0, capFor(call, MAX_REPLICATION_LOGS)),
-    ({ node }) => ({ node }),
-    ({ node, job: { id } }) =>
-      readTail((start, limit) => call.get('/nodes/{node}/replication/{id}/log', { node, id }, { start, limit }), LOG_LINES),
+  const out = await eachOnItsNode(call, readable.slice(0, capFor(call, MAX_REPLICATION_LOGS)), (_, { node, job: { id } }) =>
+    readTail((start, limit) => call.get('/nodes/{node}/replication/{id}/log', { node, id }, { start, limit }), LOG_LINES),
   );
   const logs = out.results.map(({ item, data }) => {
     const lines = data.lines.toReversed();

@@ -1,6 +1,6 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { toApiError } from '../../api/errors.ts';
-import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { eachNode, eachOnItsNode } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, numberOf, type Raw, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
@@ -108,11 +108,10 @@ async function readStates(call: Call, nodes: readonly string[], jobs: readonly R
       return undefined;
     }),
   );
-  const singles = await fanOut(
+  const singles = await eachOnItsNode(
     call,
     lists.results.flatMap(({ item: node, data }) => (data === undefined ? guestsOn(node).map((vmid) => ({ node, vmid })) : [])),
-    ({ node }) => ({ node }),
-    ({ node, vmid }) => read(node, vmid),
+    (_, { node, vmid }) => read(node, vmid),
   );
   return withGaps(
     [...lists.results, ...singles.results].flatMap(({ data }) => data ?? []),

@@ -65,9 +65,8 @@ async function withHealthOf(
   );
   addToBacklog(call.backlog, 'disks', out.left.map(nameOf));
   const late = `time ran out for ${out.left.length} of the ${counted(disks.length, 'disk')} on ${node}`;
-  const checked = new Map(out.results.map(({ item, data }) => [item, data]));
   return withGaps(
-    disks.map((disk) => checked.get(disk) ?? { ...disk, smartSkipped: true, isLate: out.left.includes(disk) || undefined }),
+    disks.map((disk) => out.byItem.get(disk) ?? { ...disk, smartSkipped: true, isLate: out.left.includes(disk) || undefined }),
     out.left.length === 0 ? out.gaps : { ...out.gaps, why: [late] },
   );
 }

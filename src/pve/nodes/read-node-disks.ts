@@ -66,9 +66,8 @@ export async function withSmart(call: Call, node: string, disks: readonly Disk[]
     () => ({ node }),
     (disk) => readSmart(call, node, disk.path),
   );
-  const found = new Map(out.results.map(({ item, data }) => [item, data]));
   return withGaps(
-    disks.map((disk) => ({ ...disk, smart: disk.smart ?? found.get(disk) })),
+    disks.map((disk) => ({ ...disk, smart: disk.smart ?? out.byItem.get(disk) })),
     out.gaps,
   );
 }

@@ -46,9 +46,8 @@ export async function readZfsPools(
     () => ({ node }),
     (pool) => readZfsDetail(call, node, pool.name),
   );
-  const details = new Map(out.results.map(({ item, data }) => [item, data]));
   return withGaps(
-    pools.map((pool) => ({ ...pool, detail: details.get(pool) })),
+    pools.map((pool) => ({ ...pool, detail: out.byItem.get(pool) })),
     out.gaps,
     truncationGaps(
       wanted.length > capFor(call, MAX_DETAILS),

@@ -58,11 +58,10 @@ export async function readVerifiedState(
       throw thrown;
     }),
   );
-  const byNode = new Map(out.results.map(({ item, data }) => [item, data]));
   const free = new Map<Storage, number>();
   const silent: SilentStorage[] = [];
   for (const { storage, node } of places) {
-    const row = byNode.get(node)?.get(storage.storage);
+    const row = out.byItem.get(node)?.get(storage.storage);
     if (row?.free !== undefined) free.set(storage, row.free);
     if (row?.isInactive === true) silent.push({ node, how: 'inactive', suspects: [storage] });
   }

@@ -1,6 +1,6 @@
 /** Finds the boots that no shutdown preceded. A node runs the task `startall` when it boots, and `stopall` when it shuts down. */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
@@ -48,23 +48,18 @@ export async function readCrashes(
   const booted = inventory.nodes.flatMap(({ node, uptime = CRASH_SPAN }) =>
     names.includes(node) && uptime < CRASH_SPAN ? [{ node, boot: now - uptime }] : [],
   );
-  const out = await fanOut(
-    call,
-    booted,
-    ({ node }) => ({ node }),
-    async ({ node, boot }) => {
-      const reading = await readTasks(call, inventory, {
-        node,
-        since: now - 2 * CRASH_SPAN,
-        completeSince: now - CRASH_SPAN,
-        perNode: MAX_TASKS,
-      });
-      const { tasks, more } = reading.data;
-      const isCut = more && tasks.every(({ start = 0 }) => start >= boot);
-      const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
-      return withGaps(crashes, reading, truncationGaps(isCut, `the tasks of ${node} before its last boot were not read`));
-    },
-  );
+  const out = await eachOnItsNode(call, booted, async (_, { node, boot }) => {
+    const reading = await readTasks(call, inventory, {
+      node,
+      since: now - 2 * CRASH_SPAN,
+      completeSince: now - CRASH_SPAN,
+      perNode: MAX_TASKS,
+    });
+    const { tasks, more } = reading.data;
+    const isCut = more && tasks.every(({ start = 0 }) => start >= boot);
+    const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
+    return withGaps(crashes, reading, truncationGaps(isCut, `the tasks of ${node} before its last boot were not read`));
+  });
   const readings = out.results.map(({ data }) => data);
   return withGaps(new Map(out.results.map(({ item, data }) => [item.node, data.data])), out.gaps, ...readings);
 }

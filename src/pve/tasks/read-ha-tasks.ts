@@ -1,6 +1,6 @@
 /** HA runs its tasks as root, and a request to HA is a task of its own. This tells which are HA's, and what came of a request. */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
 import { MINUTE } from '../../util/time/durations.ts';
@@ -54,11 +54,8 @@ export function isLogOfHa([first]: readonly LogLine[]): boolean {
  * Source: GET /nodes/{node}/tasks/{upid}/log, one line of each.
  */
 export async function readRunByHa(call: Call, tasks: readonly Task[]): Promise<Reading<ReadonlyMap<string, boolean>>> {
-  const { results, gaps } = await fanOut(
-    call,
-    tasks.filter(canBeOfHa),
-    ({ node }) => ({ node }),
-    ({ node, upid }) => readTaskLogHead(call, node, upid, 1),
+  const { results, gaps } = await eachOnItsNode(call, tasks.filter(canBeOfHa), (_, { node, upid }) =>
+    readTaskLogHead(call, node, upid, 1),
   );
   return withGaps(new Map(results.flatMap(({ item, data }) => (data.gone ? [] : [[item.upid, isLogOfHa(data.lines)]]))), gaps);
 }

@@ -67,7 +67,7 @@ export const listUpdates = defineTool({
       eachNode(call, nodes, readNodeVersions),
       args.repositories === true ? eachNode(call, nodes, readRepositories) : undefined,
     ]);
-    const whole = new Map(updates.results.map((r) => [r.item, r.data]));
+    const whole = updates.byItem;
     // Every node has `pve-` packages installed, so if a node reports none, treat its versions as unknown.
     const known = versions.results
       .filter((r) => r.data.packages.some((p) => p.name.startsWith('pve-') && p.installed !== undefined))

@@ -55,7 +55,7 @@ export const listNodes = defineTool({
     const software = (['version', 'kernel'] as const).filter((name) => fields.names.includes(name));
     const statuses = await eachNode(call, software.length === 0 ? [] : onlineNodes(inventory), readNodeStatus);
     const rows = inventory.nodes.map((n) => {
-      const status = statuses.results.find(({ item }) => item === n.node)?.data;
+      const status = statuses.byItem.get(n.node);
       return {
         ...n,
         cpus: n.maxCpu,

@@ -1,5 +1,5 @@
 import { isoTime } from '../../answer/units.ts';
-import { fanOut, readByNode } from '../../api/fan-out.ts';
+import { eachOnItsNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
@@ -234,12 +234,7 @@ async function readAllMetrics(
       ? nodes.slice(0, MAX_METRICS).map((node) => ({ kind: 'node', node }))
       : [{ kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type }];
   const timeframe = finestTimeframe(await call.release(), query.from, call.now() / 1000);
-  const out = await fanOut(
-    call,
-    targets,
-    ({ node }) => ({ node }),
-    (target) => readHistory(call, target, timeframe),
-  );
+  const out = await eachOnItsNode(call, targets, (_, target) => readHistory(call, target, timeframe));
   const more = truncationGaps(
     guest === undefined && nodes.length > MAX_METRICS,
     `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
