@@ -109,6 +109,11 @@ test('gather returns the data of each read under its name, and the gaps of all',
   expect(gaps).toMatchObject({ coverage: 'partial', why: ['cut', 'unseen'], problems: [{ where: { node: 'pve1' } }] });
 });
 
+test('gather returns a result whole if its gaps are in a field', async () => {
+  const scan = { results: [1], gaps: gap('partial', 'late') };
+  expect(await gather({ scan })).toMatchObject({ data: { scan }, coverage: 'partial', why: ['late'] });
+});
+
 test('hiddenAs names what a denial hides, and keeps the data', async () => {
   const needs = { privilege: 'Sys.Audit', path: '/' };
   const read = Promise.resolve(withGaps([1], gapFrom(new ApiError('forbidden', 'denied', { needs }), {})));

@@ -100,13 +100,18 @@ export function withGaps<T>(data: T, ...gaps: readonly Gaps[]): Reading<T> {
   return { data, ...mergeGaps(...gaps) };
 }
 
-type Reads = Readonly<Record<string, Gaps | Promise<Gaps>>>;
-type DataOf<R> = R extends Reading<infer T> ? T : undefined;
+/** A result that has its gaps in a field, as that of a fan-out does, is its own data. */
+type Part = Gaps | { readonly gaps: Gaps };
+type Reads = Readonly<Record<string, Part | Promise<Part>>>;
+type DataOf<R> = R extends Reading<infer T> ? T : R extends Gaps ? undefined : R;
 type Gathered<R extends Reads> = { readonly [K in keyof R]: DataOf<Awaited<R[K]>> };
 
 /** Awaits named reads. Returns their data under the same names, with the gaps of all, so that none can be forgotten. */
 export async function gather<R extends Reads>(reads: R): Promise<Reading<Gathered<R>>> {
-  const readings: readonly (Gaps & { readonly data?: unknown })[] = await Promise.all(Object.values(reads));
+  const parts: readonly Part[] = await Promise.all(Object.values(reads));
+  const readings: readonly (Gaps & { readonly data?: unknown })[] = parts.map((part) =>
+    'coverage' in part ? part : withGaps(part, part.gaps),
+  );
   const data = Object.fromEntries(Object.keys(reads).map((name, i) => [name, readings[i]?.data]));
   // The cast is safe: `data` has the keys of `reads`.
   return withGaps(data as Gathered<R>, ...readings);

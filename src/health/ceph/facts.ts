@@ -1,6 +1,6 @@
 /** Facts about Ceph. */
 
-import { attempt, complete, mergeGaps, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { attempt, complete, gather, optional, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { poolRisks } from '../../models/placement/ceph-risks.ts';
 import { keepSilence, onOwnCeph, readGuestsForCeph } from '../../models/storage/ceph-storages.ts';
 import {
@@ -141,11 +141,11 @@ async function readCeph(context: ReadContext): Promise<Reading<CephFacts | 'abse
     const why = `only ${MAX_CEPH_NODES} of ${nodes.length} nodes were checked for Ceph, and Ceph storages may be hidden`;
     return { data: 'absent', ...unreadGaps(hidden && nodes.length > MAX_CEPH_NODES, why) };
   }
-  const [flags, versions] = await Promise.all([optional(() => readCephFlags(call)), optional(() => readCephVersions(call))]);
-  return {
-    data: { status: status.data.data, flags: flags.data, versions: versions.data },
-    ...mergeGaps(status, flags, versions),
-  };
+  const { data, ...gaps } = await gather({
+    flags: optional(() => readCephFlags(call)),
+    versions: optional(() => readCephVersions(call)),
+  });
+  return withGaps({ status: status.data.data, ...data }, status, gaps);
 }
 
 /**

@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../../pbs/api/call.ts';
 import { readLogs } from '../../pbs/tasks/read-task-log.ts';
 import { readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
@@ -18,14 +18,14 @@ const MAX_LOGS = 12;
 export async function readTroubles(call: ServerCall): Promise<Reading<readonly TroubledTask[]>> {
   const since = Math.floor(call.now() / 1000) - TROUBLE_DAYS * DAY;
   // The server drops a task that began before `since`, even if it is still running.
-  const [recent, running] = await Promise.all([
-    readTasks(call, { errors: true, since }, MAX_TASKS),
-    readTasks(call, { running: true }, MAX_TASKS),
-  ]);
-  const older = running.data.filter(({ status, start }) => status === undefined && start < since);
-  const tasks = [...new Map([...recent.data, ...older].map((task) => [task.upid, task])).values()];
+  const { data, ...gaps } = await gather({
+    recent: readTasks(call, { errors: true, since }, MAX_TASKS),
+    running: readTasks(call, { running: true }, MAX_TASKS),
+  });
+  const older = data.running.filter(({ status, start }) => status === undefined && start < since);
+  const tasks = [...new Map([...data.recent, ...older].map((task) => [task.upid, task])).values()];
   const long = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
   const logs = await readLogs(call, long.slice(0, capFor(call, MAX_LOGS)));
   const troubles = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
-  return withGaps(troubles, recent, running, logs);
+  return withGaps(troubles, gaps, logs);
 }

@@ -3,7 +3,7 @@
 import { counted } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
 import type { ErrorKind } from '../../api/errors.ts';
-import { complete, type Gaps, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { complete, type Gaps, gather, mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { covers } from '../../pbs/datastores/place.ts';
@@ -149,17 +149,17 @@ async function readParts(server: ServerSurvey, selection: Selection, now: number
     hostRead,
     onServer(call, () => judge([...verifyJobs, ...pruneJobs, ...syncJobs, ...tapeJobs].filter(concerns))),
     onServer(call, async (): Promise<Reading<readonly DatastoreReport[]>> => {
-      const [spaces, rows] = await Promise.all([readSpace(call, stores), readCollectionRows(call, stores)]);
+      const { data, ...gaps } = await gather({ spaces: readSpace(call, stores), rows: readCollectionRows(call, stores) });
       const collections = await judge(
-        stores.flatMap(({ datastore }) => collectionOf(datastore, rows.data, spaces.data.get(datastore), server.troubles) ?? []),
+        stores.flatMap(({ datastore }) => collectionOf(datastore, data.rows, data.spaces.get(datastore), server.troubles) ?? []),
       );
       const reports = stores.map((store) => ({
         ...store,
-        space: spaces.data.get(store.datastore),
-        isS3: isOnS3(store.datastore, rows.data),
+        space: data.spaces.get(store.datastore),
+        isS3: isOnS3(store.datastore, data.rows),
         collection: collections.data.find(({ job }) => job.datastore === store.datastore),
       }));
-      return withGaps(reports, spaces, rows, collections);
+      return withGaps(reports, gaps, collections);
     }),
   ]);
   return { server, host, jobs, datastores };

@@ -68,8 +68,8 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
   });
   const { datacenter, to, from } = parts;
   const ends = from === undefined ? [to] : [from, to];
-  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter, ends)]);
-  const rules = [...[...ends, ...vnets.data].flatMap((level) => level.rules ?? []), ...forwardRulesOf(routing.data)];
+  const { data: way, ...ofWay } = await gather({ vnets: readVnets(call, ends), routing: readRoutingOf(call, datacenter, ends) });
+  const rules = [...[...ends, ...way.vnets].flatMap((level) => level.rules ?? []), ...forwardRulesOf(way.routing)];
   const groups = await readUsedGroups(call, datacenter, rules);
   const all = withGroupRules(rules, groups.data);
   const { data: sets, ...unopened } = await gather({
@@ -88,8 +88,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
     datacenterOn: datacenter.on,
     groups: groups.data,
     names: namesOf(opened, undefined, toNetwork?.data),
-    vnets: vnets.data,
-    routing: routing.data,
+    ...way,
     to: { firewall: to, names: namesOf(opened, ofTarget, toNetwork?.data) },
     from:
       from === undefined || ofSource === undefined
@@ -97,7 +96,7 @@ export async function readPath(call: Call, target: Guest, source: Guest | undefi
         : { firewall: from, names: namesOf(opened, ofSource, fromNetwork?.data) },
   };
   const sides = [toNetwork, fromNetwork].map((reading) => reading ?? NO_GAPS);
-  return withGaps(data, gaps, vnets, routing, groups, unopened, ...sides);
+  return withGaps(data, gaps, ofWay, groups, unopened, ...sides);
 }
 
 /** The firewall of one node, with its interfaces. Parts that can't be read are `undefined`. */
@@ -128,21 +127,24 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
   const ends = from === undefined ? [] : [from];
   // A guest reaches its own node without being forwarded.
   const remote = ends.filter(({ guest }) => guest.node !== node);
-  const [vnets, routing] = await Promise.all([readVnets(call, ends), readRoutingOf(call, datacenter, remote)]);
-  const levels = [own, shared, ...ends, ...vnets.data];
-  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(routing.data)];
+  const { data: way, ...ofWay } = await gather({
+    vnets: readVnets(call, ends),
+    routing: readRoutingOf(call, datacenter, remote),
+  });
+  const levels = [own, shared, ...ends, ...way.vnets];
+  const rules = [...levels.flatMap((level) => level?.rules ?? []), ...forwardRulesOf(way.routing)];
   const groups = await readUsedGroups(call, datacenter, rules);
   const all = withGroupRules(rules, groups.data);
-  const [opened, ofSource] = await Promise.all([
-    openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
-    from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
-  ]);
+  const { data: sets, ...unopened } = await gather({
+    opened: openSets(call, datacenter.aliasesAndSets, { scope: 'cluster' }, [MANAGEMENT, 'blacklist', ...referredSets(all).dc]),
+    ofSource: from === undefined ? NOT_ASKED : openGuestSets(call, from, all),
+  });
   const data: NodePathReading = {
     datacenterOn: datacenter.on,
     groups: groups.data,
-    names: namesOf(opened.data, undefined, localNetwork),
-    vnets: vnets.data,
-    routing: { ...routing.data, routers: routing.data.routers.filter((router) => router.node !== node) },
+    names: namesOf(sets.opened, undefined, localNetwork),
+    vnets: way.vnets,
+    routing: { ...way.routing, routers: way.routing.routers.filter((router) => router.node !== node) },
     to: {
       node,
       interfaces: network?.interfaces ?? [],
@@ -150,9 +152,9 @@ export async function readNodePath(call: Call, node: string, source: Guest | und
       datacenter: shared,
       corosync: corosync ?? [],
     },
-    from: from && { firewall: from, names: namesOf(opened.data, ofSource.data, localNetwork) },
+    from: from && { firewall: from, names: namesOf(sets.opened, sets.ofSource, localNetwork) },
   };
-  return withGaps(data, gaps, vnets, routing, groups, opened, ofSource);
+  return withGaps(data, gaps, ofWay, groups, unopened);
 }
 
 async function readRoutingOf(call: Call, { on, visible }: Datacenter, ends: readonly GuestFirewall[]): Promise<Reading<Routing>> {
@@ -204,12 +206,12 @@ async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
       hidden,
     };
   }
-  const [options, aliasesAndSets] = await Promise.all([
-    attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
-    readAliasesAndSets(call, { scope: 'cluster' }),
-  ]);
-  const on = options.data === undefined ? undefined : levelEnabled('cluster', options.data);
-  return withGaps({ visible: true, on, aliasesAndSets: aliasesAndSets.data }, options, aliasesAndSets);
+  const { data, ...gaps } = await gather({
+    options: attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),
+    aliasesAndSets: readAliasesAndSets(call, { scope: 'cluster' }),
+  });
+  const on = data.options === undefined ? undefined : levelEnabled('cluster', data.options);
+  return withGaps({ visible: true, on, aliasesAndSets: data.aliasesAndSets }, gaps);
 }
 
 async function readGuestFirewall(call: Call, guest: Guest): Promise<Reading<GuestFirewall>> {

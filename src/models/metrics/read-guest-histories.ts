@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
@@ -31,16 +31,16 @@ export async function readHistoriesOf(
 ): Promise<Reading<readonly GuestHistory[]>> {
   const guests = candidates.filter(({ template }) => !template).sort(likeliestFirst);
   const budget = Math.min(MAX_GUESTS, Math.floor(MAX_POINTS / points));
-  const [out, coverage] = await Promise.all([
-    eachGuest(call, guests.slice(0, budget), (_, { node, vmid, type }) =>
+  const { data, ...gaps } = await gather({
+    read: eachGuest(call, guests.slice(0, budget), (_, { node, vmid, type }) =>
       readMetrics(call, { kind: 'guest', node, vmid, type }, timeframe, cf),
     ),
-    guestCoverage(call),
-  ]);
-  const left = [...out.left, ...guests.slice(budget)].map(({ vmid }) => vmid);
+    coverage: guestCoverage(call),
+  });
+  const left = [...data.read.left, ...guests.slice(budget)].map(({ vmid }) => vmid);
   const why = `${left.length} of ${guests.length} guests weren't compared with the rise: ${shortList(left, MAX_NAMED)}`;
-  const histories = out.results.map(({ item, data }) => ({ guest: item, points: data }));
-  return withGaps(histories, out.gaps, coverage, truncationGaps(left.length > 0, why));
+  const histories = data.read.results.map(({ item, data }) => ({ guest: item, points: data }));
+  return withGaps(histories, gaps, truncationGaps(left.length > 0, why));
 }
 
 /** The same for the guests that are on a node now. */

@@ -28,9 +28,9 @@ const USUAL_DAYS = 8 * DAY;
  */
 export async function readNodeHistory(call: Call, inventory: Inventory, node: string): Promise<Reading<readonly Explained[]>> {
   const target = { kind: 'node', node } as const;
-  const [day, week] = await Promise.all([readPoints(call, target, 'day'), readPoints(call, target, 'week')]);
-  const notable = await readNotable(call, inventory, node, notableIn(target, day.data, week.data));
-  return withGaps(notable.data.slice(0, MAX_LINES), day, week, notable);
+  const { data, ...gaps } = await gather({ day: readPoints(call, target, 'day'), week: readPoints(call, target, 'week') });
+  const notable = await readNotable(call, inventory, node, notableIn(target, data.day, data.week));
+  return withGaps(notable.data.slice(0, MAX_LINES), gaps, notable);
 }
 
 /**

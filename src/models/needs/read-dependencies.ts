@@ -22,12 +22,12 @@ export async function readDependencies(call: Call, inventory: Inventory, needs: 
   const known = { inventory, definitions: defined.data ?? [] };
   if (!isOnline(inventory.nodes, node)) return withGaps({ list: dependenciesOf(needs, known), parts: known }, defined);
   const usesNetwork = bridges.length > 0 || serversToReach(needs, known).length > 0;
-  const [pools, network] = await Promise.all([
-    readPools(impatient(call), needs, known),
-    usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
-  ]);
-  const parts = { ...known, ...pools.data, network: network.data };
-  return withGaps({ list: dependenciesOf(needs, parts), parts }, defined, pools, network);
+  const { data, ...gaps } = await gather({
+    pools: readPools(impatient(call), needs, known),
+    network: usesNetwork ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+  });
+  const parts = { ...known, ...data.pools, network: data.network };
+  return withGaps({ list: dependenciesOf(needs, parts), parts }, defined, gaps);
 }
 
 async function readPools(call: Call, needs: Needs, known: NodeParts): Promise<Reading<Partial<NodeParts>>> {

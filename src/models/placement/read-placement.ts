@@ -32,6 +32,7 @@ import { readZfsCaches } from '../../pve/nodes/read-zfs-caches.ts';
 import { readSdn } from '../../pve/sdn/read-sdn.ts';
 import { readFreeOn } from '../../pve/storage/read-space.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
+import { hasZfs } from '../nodes/node-memory.ts';
 import { readCephStorages } from '../storage/ceph-storages.ts';
 import { readGuestAddresses } from '../storage-map/read-guest-addresses.ts';
 import { possibleUsers, storagesServedFrom } from './lost-storages.ts';
@@ -101,8 +102,7 @@ export async function readPlacementOf(
 
 async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts> {
   const withZfs = inventory.nodes.filter(
-    ({ node, status, hasMetrics }) =>
-      status === 'online' && hasMetrics && inventory.storages.some((s) => s.node === node && s.plugin === 'zfspool'),
+    ({ node, status, hasMetrics }) => status === 'online' && hasMetrics && hasZfs(node, inventory.storages),
   );
   return gather({
     membership: readMembership(call),

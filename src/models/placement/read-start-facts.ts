@@ -177,18 +177,18 @@ export async function readDevicesInUse(
       claimedDevices(other.config).flatMap((device) => (isExclusive(device) ? [{ device, by: other.guest }] : [])),
     );
   if (held.length === 0) return withGaps([]);
-  const [pci, mappings] = await Promise.all([
-    attemptReading(async () => withGaps(await readPciDevices(call, guest.node))),
-    attemptReading(() => readMappings(call)),
-  ]);
-  const entries = (mappings.data ?? []).filter((m) => m.node === guest.node);
-  const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, pci.data ?? []);
+  const { data, ...gaps } = await gather({
+    pci: attemptReading(async () => withGaps(await readPciDevices(call, guest.node))),
+    mappings: attemptReading(() => readMappings(call)),
+  });
+  const entries = (data.mappings ?? []).filter((m) => m.node === guest.node);
+  const addresses = (claim: ClaimedDevice) => addressesOf(claim, entries, data.pci ?? []);
   const taken = wanted.flatMap((device) => {
     const own = addresses(device);
     const holder = held.find((other) => addresses(other.device).some((address) => own.includes(address)));
     return holder === undefined ? [] : [{ device, by: holder.by }];
   });
-  return withGaps(taken, pci, mappings);
+  return withGaps(taken, gaps);
 }
 
 function isExclusive({ key, device }: ClaimedDevice): boolean {

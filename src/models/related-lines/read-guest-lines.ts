@@ -85,13 +85,13 @@ export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFa
 async function readLinks(call: Call, { guest: { node }, config, needs }: GuestFacts): Promise<Reading<readonly string[]>> {
   const bridges = config?.nics.flatMap(({ bridge }) => bridge ?? []) ?? [];
   const storages = needs.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
-  const [network, definitions] = await Promise.all([
-    bridges.length > 0 ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
-    storages.length > 0 ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
-  ]);
-  const interfaces = bridges.flatMap((bridge) => stackOf(bridge, network.data?.interfaces ?? []));
+  const { data, ...gaps } = await gather({
+    network: bridges.length > 0 ? attemptReading(() => readNodeNetwork(call, node), { node }) : NOT_ASKED,
+    definitions: storages.length > 0 ? attemptReading(() => readStorageDefinitions(call)) : NOT_ASKED,
+  });
+  const interfaces = bridges.flatMap((bridge) => stackOf(bridge, data.network?.interfaces ?? []));
   const routes = needs.filter(({ kind }) => kind === 'interface');
-  const used = definitions.data?.filter(({ storage }) => storages.includes(storage)) ?? [];
+  const used = data.definitions?.filter(({ storage }) => storages.includes(storage)) ?? [];
   const servers = used.flatMap(({ server }) => server ?? []);
-  return withGaps([...bridges, ...[...interfaces, ...routes].map(({ name }) => name), ...servers], network, definitions);
+  return withGaps([...bridges, ...[...interfaces, ...routes].map(({ name }) => name), ...servers], gaps);
 }

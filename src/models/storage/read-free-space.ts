@@ -1,4 +1,4 @@
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type CephMap, dataPoolOf } from '../../pve/ceph-map/ceph-map.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -14,15 +14,15 @@ export async function readFreeSpace(
   inventory: Inventory,
 ): Promise<Reading<LiveState & { readonly map: CephMap | undefined }>> {
   const enabled = storages.filter(({ state }) => state !== 'disabled');
-  const [live, ceph] = await Promise.all([
-    readVerifiedState(call, enabled, inventory),
-    readCephStorages(call, inventory, enabled),
-  ]);
-  const { map } = ceph.data;
+  const { data, ...gaps } = await gather({
+    live: readVerifiedState(call, enabled, inventory),
+    ceph: readCephStorages(call, inventory, enabled),
+  });
+  const { map } = data.ceph;
   const limitOf = (storage: Storage): number | undefined => {
     const pool = map && dataPoolOf(map, storage.ceph);
     return map && pool && roomIn(map, pool, FULL)?.bytes;
   };
-  const free = new Map([...live.data.free].map(([storage, bytes]) => [storage, Math.min(bytes, limitOf(storage) ?? bytes)]));
-  return withGaps({ ...live.data, free, map }, live, ceph);
+  const free = new Map([...data.live.free].map(([storage, bytes]) => [storage, Math.min(bytes, limitOf(storage) ?? bytes)]));
+  return withGaps({ ...data.live, free, map }, gaps);
 }

@@ -1,7 +1,7 @@
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, isNotApplicable, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, gather, isNotApplicable, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { parseUpid } from '../api/upid.ts';
 import { type Datastore, isReadable } from '../datastores/read-datastores.ts';
@@ -20,14 +20,14 @@ export interface CollectionRows {
 
 export async function readCollectionRows(call: ServerCall, datastores: readonly Datastore[]): Promise<Reading<CollectionRows>> {
   const open = datastores.filter(isReadable).map(({ datastore }) => datastore);
-  const [status, config] = await Promise.all([
-    readStatus(call, open),
-    attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
-  ]);
+  const { data, ...gaps } = await gather({
+    status: readStatus(call, open),
+    config: attempt({}, async () => listOf((await call.get('/config/datastore', {})).data, 'the datastores')),
+  });
   const mayRun = datastores.filter((store) => isReadable(store) || store.state === 'unknown');
-  const unread = mayRun.map(({ datastore }) => datastore).filter((datastore) => !status.data.has(datastore));
-  const byName = new Map(config.data?.map((row) => [textOf(row['name']) ?? '', row]));
-  return withGaps({ status: status.data, unread, config: byName }, status, config);
+  const unread = mayRun.map(({ datastore }) => datastore).filter((datastore) => !data.status.has(datastore));
+  const byName = new Map(data.config?.map((row) => [textOf(row['name']) ?? '', row]));
+  return withGaps({ status: data.status, unread, config: byName }, gaps);
 }
 
 async function readStatus(call: ServerCall, open: readonly string[]): Promise<Reading<ReadonlyMap<string, Raw | undefined>>> {

@@ -1,5 +1,5 @@
 import { boolOf, byText, listOf, numberOf, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, mergeGaps, type Reading } from '../../api/reading.ts';
+import { attempt, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { type CephDaemon, parseCephDaemons, short } from '../ceph-map/parse-ceph.ts';
@@ -99,11 +99,11 @@ export type CephOsdDetail = Readonly<ReturnType<typeof parseCephOsdDetail>>;
  * Source: GET /nodes/{node}/ceph/osd/{osdid}/metadata, /lv-info (Sys.Audit on /).
  */
 export async function readCephOsdDetail(call: Call, node: string, osdid: number): Promise<Reading<CephOsdDetail>> {
-  const [metadata, volume] = await Promise.all([
-    attempt({ node }, async () => (await call.get('/nodes/{node}/ceph/osd/{osdid}/metadata', { node, osdid })).data),
-    attempt({ node }, async () => (await call.get('/nodes/{node}/ceph/osd/{osdid}/lv-info', { node, osdid })).data),
-  ]);
-  return { data: parseCephOsdDetail(metadata.data, volume.data), ...mergeGaps(metadata, volume) };
+  const { data, ...gaps } = await gather({
+    metadata: attempt({ node }, async () => (await call.get('/nodes/{node}/ceph/osd/{osdid}/metadata', { node, osdid })).data),
+    volume: attempt({ node }, async () => (await call.get('/nodes/{node}/ceph/osd/{osdid}/lv-info', { node, osdid })).data),
+  });
+  return { data: parseCephOsdDetail(data.metadata, data.volume), ...gaps };
 }
 
 export function parseCephOsdDetail(metadata: unknown, volume: unknown) {

@@ -3,7 +3,7 @@ import { oneLineOf } from '../../answer/shown-text.ts';
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { byText, listOf, numberOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, gather, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -64,9 +64,9 @@ export async function readGuestNetwork(
     guest.type === 'lxc'
       ? readContainerAddresses(call, guest)
       : configRead.then((config) => readVmAddresses(call, guest, config.data));
-  const [config, live] = await Promise.all([configRead, liveRead]);
-  const network = assembleNetwork(config.data?.nics, live.data);
-  return withGaps({ ...network, config: config.data }, config, live);
+  const { data, ...gaps } = await gather({ config: configRead, live: liveRead });
+  const network = assembleNetwork(data.config?.nics, data.live);
+  return withGaps({ ...network, config: data.config }, gaps);
 }
 
 /** Reads a running container's addresses. No agent is needed. */

@@ -1,6 +1,6 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { boolOf, byText, commaList, intOf, listOf, type Raw, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attempt, errorOf, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, errorOf, type Gaps, gather, isNotApplicable, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../api/call.ts';
 import { unknownSettings } from '../inventory/unknown-settings.ts';
@@ -102,25 +102,19 @@ export async function readHa(call: Call, which: 'all' | 'used' = 'used'): Promis
     if (resources?.every(({ group }) => group === undefined) === true) return [];
     return parseHaGroups((await call.get('/cluster/ha/groups', {})).data);
   };
-  const [status, rules, groups] = await Promise.all([
-    pendingStatus,
-    isPve9 ? readOrAbsent(async () => parseHaRules((await call.get('/cluster/ha/rules', {})).data)) : absent<readonly HaRule[]>(),
-    readOrAbsent(readGroups),
-  ]);
-  const gaps = mergeGaps(status, rules.gaps, groups.gaps);
+  const { data, ...gaps } = await gather({
+    status: pendingStatus,
+    rules: isPve9
+      ? readOrAbsent(async () => parseHaRules((await call.get('/cluster/ha/rules', {})).data))
+      : absent<readonly HaRule[]>(),
+    groups: readOrAbsent(readGroups),
+  });
+  const { status, rules, groups } = data;
   const [first] = gaps.problems;
-  if (status.data === undefined && rules.data === undefined && groups.data === undefined && first !== undefined) {
+  if (status === undefined && rules.data === undefined && groups.data === undefined && first !== undefined) {
     throw errorOf(first, 'HA status');
   }
-  return withGaps(
-    {
-      status: status.data,
-      rules: rules.data,
-      groups: groups.data,
-      placement: placementOf(isPve9, rules.data, groups),
-    },
-    gaps,
-  );
+  return withGaps({ status, rules: rules.data, groups: groups.data, placement: placementOf(isPve9, rules.data, groups) }, gaps);
 }
 
 /** Source: GET /cluster/ha/status/current (Sys.Audit on /). */

@@ -2,7 +2,7 @@ import { cleaned } from '../../answer/shown-text.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { within } from '../../api/call.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, deniedAsHidden, type Gaps, mergeGaps, type Reading } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, type Gaps, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import type { Call } from '../api/call.ts';
@@ -141,15 +141,14 @@ export interface Quorum {
  * Source: GET /cluster/config/nodes and GET /cluster/config/qdevice (Sys.Audit on /).
  */
 export async function readQuorum(call: Call, status: ClusterStatus): Promise<Reading<Quorum | undefined>> {
-  const [nodes, device] = await Promise.all([
-    attempt({}, () => readCorosyncNodes(call)),
-    attempt({}, async () => ({ found: parseQDevice((await call.get('/cluster/config/qdevice', {})).data) })),
-  ]);
-  const gaps = mergeGaps(nodes, device);
-  if (nodes.data === undefined) return { data: undefined, ...gaps };
-  if (device.data === undefined)
-    return { data: { nodes: nodes.data, qdevice: undefined, qdeviceUnread: true, votes: undefined }, ...gaps };
-  return { data: quorumOf(nodes.data, status, device.data.found), ...gaps };
+  const { data, ...gaps } = await gather({
+    nodes: attempt({}, () => readCorosyncNodes(call)),
+    device: attempt({}, async () => ({ found: parseQDevice((await call.get('/cluster/config/qdevice', {})).data) })),
+  });
+  if (data.nodes === undefined) return { data: undefined, ...gaps };
+  if (data.device === undefined)
+    return { data: { nodes: data.nodes, qdevice: undefined, qdeviceUnread: true, votes: undefined }, ...gaps };
+  return { data: quorumOf(data.nodes, status, data.device.found), ...gaps };
 }
 
 export async function readCorosyncNodes(call: Call): Promise<readonly CorosyncNode[]> {

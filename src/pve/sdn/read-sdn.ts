@@ -2,7 +2,7 @@ import { lineOf } from '../../answer/shown-text.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { byText, commaList, isRaw, listOf, type Raw, rawOf, rowsOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, isNotApplicable, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { attempt, type Gaps, gather, isNotApplicable, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { oneLine } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
@@ -58,26 +58,24 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
   const has = (section: SdnSection) => sections.has(section);
   const fabricsKnown = !has('fabrics') || atLeast(await call.release(), '9.0');
   const pending = { pending: 1 };
-  const [coverage, zones, vnets, controllers, ipams, dns, fabrics] = await Promise.all([
-    sdnCoverage(call, sections),
-    part(has('zones'), async () => parseSdnObjects((await call.get('/cluster/sdn/zones', {}, pending)).data, 'zone')),
-    part(has('vnets') || has('subnets'), async () =>
+  const { data, ...gaps } = await gather({
+    coverage: sdnCoverage(call, sections),
+    zones: part(has('zones'), async () => parseSdnObjects((await call.get('/cluster/sdn/zones', {}, pending)).data, 'zone')),
+    vnets: part(has('vnets') || has('subnets'), async () =>
       parseSdnObjects((await call.get('/cluster/sdn/vnets', {}, pending)).data, 'vnet'),
     ),
-    part(has('controllers'), async () =>
+    controllers: part(has('controllers'), async () =>
       parseSdnObjects((await call.get('/cluster/sdn/controllers', {}, pending)).data, 'controller'),
     ),
-    part(has('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
-    part(has('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
-    part(has('fabrics') && fabricsKnown, async () =>
+    ipams: part(has('ipams'), async () => parseSdnObjects((await call.get('/cluster/sdn/ipams', {})).data, 'ipam')),
+    dns: part(has('dns'), async () => parseSdnObjects((await call.get('/cluster/sdn/dns', {})).data, 'dns')),
+    fabrics: part(has('fabrics') && fabricsKnown, async () =>
       parseSdnFabrics((await call.get('/cluster/sdn/fabrics/all', {}, pending)).data),
     ),
-  ]);
-  const parts = [zones, vnets, controllers, ipams, dns, fabrics];
-  const asked = parts.filter((p) => p.asked);
-  if (asked.length > 0 && asked.every((p) => p.missing)) {
-    return { data: { installed: false, vnetsLeft: 0, fabricsKnown }, problems: [], coverage: 'complete', hidden: [] };
-  }
+  });
+  const asked = Object.values(data).filter((one) => one?.asked);
+  if (asked.length > 0 && asked.every((one) => one?.missing)) return withGaps({ installed: false, vnetsLeft: 0, fabricsKnown });
+  const { zones, vnets, controllers, ipams, dns, fabrics } = data;
   const subnets = has('subnets') ? await readSubnets(call, vnets.data ?? []) : undefined;
   return {
     data: {
@@ -92,7 +90,7 @@ export async function readSdn(call: Call, sections: ReadonlySet<SdnSection>): Pr
       dns: dns.data,
       fabrics: fabrics.data,
     },
-    ...mergeGaps(coverage, ...parts.map((p) => p.gaps), ...(subnets === undefined ? [] : [subnets.gaps])),
+    ...mergeGaps(gaps, subnets?.gaps ?? NO_GAPS),
   };
 }
 

@@ -1,5 +1,5 @@
 import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { type Gaps, gather, type Hidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
@@ -41,17 +41,14 @@ export async function readStorageContent(
   const wanted = content === undefined ? kinds : kinds.length > 0 && !kinds.includes(content) ? [] : [content];
   const others = wanted.filter((kind) => kind !== 'backup');
   const seen = await Promise.all(others.map((kind) => canSeeAny(call, query, kind)));
-  const [plain, backups] = await Promise.all([
-    seen.includes(true) ? readPlain(call, { node, storage }, content, vmid) : undefined,
-    wanted.includes('backup') ? readStorageBackups(call, query) : undefined,
-  ]);
+  const { data, ...gaps } = await gather({
+    plain: seen.includes(true) ? readPlain(call, { node, storage }, content, vmid) : NOT_ASKED,
+    backups: wanted.includes('backup') ? readStorageBackups(call, query) : NOT_ASKED,
+  });
   // The API returns ISO images and the like regardless of the vmid filter, although they don't belong to any guest.
-  const mine = (plain?.data ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
-  const volumes = [...mine, ...(backups?.data ?? []).map(backupVolume)];
-  return {
-    data: volumes.sort(byKind),
-    ...mergeGaps(plain ?? NO_GAPS, backups ?? NO_GAPS, await hiddenKinds(call, query, others)),
-  };
+  const mine = (data.plain ?? []).filter((v) => v.content !== 'backup' && (vmid === undefined || v.vmid === vmid));
+  const volumes = [...mine, ...(data.backups ?? []).map(backupVolume)];
+  return withGaps(volumes.sort(byKind), gaps, await hiddenKinds(call, query, others));
 }
 
 async function readPlain(

@@ -2,8 +2,8 @@ import { z } from 'zod';
 import { few } from '../../answer/news-first.ts';
 import { bool, deprecated, int, list, table, text } from '../../answer/spec.ts';
 import { counted, shortList } from '../../answer/units.ts';
-import { eachNode } from '../../api/fan-out.ts';
-import { deniedAsHidden, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { readByNode } from '../../api/fan-out.ts';
+import { gather, hiddenAs, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, offlineGaps, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
@@ -62,16 +62,19 @@ export const listUpdates = defineTool({
   async run(args, call) {
     const inventory = await readInventory(call);
     const nodes = args.node === undefined ? onlineNodes(inventory) : [requireOnlineNode(inventory, args.node)];
-    const [updates, versions, repositories] = await Promise.all([
-      eachNode(call, nodes, readUpdates),
-      eachNode(call, nodes, readNodeVersions),
-      args.repositories === true ? eachNode(call, nodes, readRepositories) : undefined,
-    ]);
-    const whole = updates.byItem;
+    const listsRead = hiddenAs('the list of updates', readByNode(call, nodes, readUpdates));
+    const { data, ...gaps } = await gather({
+      whole: listsRead,
+      versions: hiddenAs('package versions', readByNode(call, nodes, readNodeVersions)),
+      repositories:
+        args.repositories === true ? hiddenAs('package sources', readByNode(call, nodes, readRepositories)) : NOT_ASKED,
+    });
+    const { whole } = data;
+    const repositories = data.repositories && [...data.repositories];
     // Every node has `pve-` packages installed, so if a node reports none, treat its versions as unknown.
-    const known = versions.results
-      .filter((r) => r.data.packages.some((p) => p.name.startsWith('pve-') && p.installed !== undefined))
-      .map((r) => ({ node: r.item, versions: r.data }));
+    const known = [...data.versions]
+      .map(([node, versions]) => ({ node, versions }))
+      .filter(({ versions }) => versions.packages.some((p) => p.name.startsWith('pve-') && p.installed !== undefined));
     // If a node's update list is hidden, fall back to the core Proxmox packages, whose versions are still visible.
     const perNode = nodes.map((n) => ({
       node: n,
@@ -79,12 +82,12 @@ export const listUpdates = defineTool({
     }));
     const rows = updateRows(perNode);
     const drift = findDrift(known);
-    const lists = deniedAsHidden(updates.gaps, 'the list of updates');
+    const lists = await listsRead;
     const read = new Set([...whole.keys(), ...known.map((k) => k.node)]).size;
     const stale = await readFailedRefreshes(call, inventory, rows.length === 0 ? [...whole.keys()] : []);
     const waiting = known.filter((k) => kernelPending(k.versions.runningKernel, k.versions.newestKernel)).map((k) => k.node);
     const fixes = rows.filter(isDebianFix).length;
-    const warned = repositories?.results.filter((r) => r.data.remarks.length > 0).map((r) => r.item) ?? [];
+    const warned = repositories?.filter(([, { remarks }]) => remarks.length > 0).map(([node]) => node) ?? [];
     return {
       ...twoLines(
         [
@@ -119,16 +122,10 @@ export const listUpdates = defineTool({
                 package: d.name,
                 versions: [...d.versions].map(([version, on]) => `${version}: ${on.join(', ')}`),
               })),
-        repositories: repositories?.results.flatMap((r) => repositoryRows(r.item, r.data)),
-        remarks: repositories?.results.flatMap((r) => r.data.remarks.map(({ remark }) => ({ node: r.item, remark }))),
+        repositories: repositories?.flatMap(([node, sources]) => repositoryRows(node, sources)),
+        remarks: repositories?.flatMap(([node, { remarks }]) => remarks.map(({ remark }) => ({ node, remark }))),
       },
-      gaps: mergeGaps(
-        lists,
-        stale,
-        deniedAsHidden(versions.gaps, 'package versions'),
-        deniedAsHidden(repositories?.gaps ?? NO_GAPS, 'package sources'),
-        args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
-      ),
+      gaps: mergeGaps(gaps, stale, args.node === undefined ? offlineGaps(inventory) : NO_GAPS),
     };
   },
 });

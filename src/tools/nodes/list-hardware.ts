@@ -1,16 +1,20 @@
 import { z } from 'zod';
 import { bool, extra, int, list, number, table, text } from '../../answer/spec.ts';
 import { counted, inSentence } from '../../answer/units.ts';
-import { eachNode, fanOut } from '../../api/fan-out.ts';
+import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
-  deniedAsHidden,
   type Gaps,
+  gather,
+  hiddenAs,
   mergeGaps,
   NO_GAPS,
+  NOT_ASKED,
   type Reading,
+  unreadGaps,
   visiblePrefix,
+  withGaps,
 } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -108,36 +112,35 @@ export const listHardware = defineTool({
     const wanted = new Set<Section>(named.length === 0 ? usual : named);
     // These sections refer to PCI devices, so they need the list of devices, too.
     const needsPci = (['pci', 'mappings', 'mdev', 'guests'] as const).some((section) => wanted.has(section));
-    const [pci, usb, mappings, guests, emulated] = await Promise.all([
-      needsPci ? eachNode(call, nodes, readPciDevices) : undefined,
-      wanted.has('usb') || wanted.has('guests') ? readUsb(call, nodes) : undefined,
-      wanted.has('pci') || wanted.has('mappings') || wanted.has('guests') ? attemptReading(() => readMappings(call)) : undefined,
-      wanted.has('guests') ? readClaims(call, inventory, args.node) : undefined,
-      wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : undefined,
-    ]);
-    const devices = new Map(pci?.results.map((r) => [r.item, r.data]));
-    const entries = (mappings?.data ?? []).filter((m) => args.node === undefined || m.node === args.node);
+    const needsMappings = wanted.has('pci') || wanted.has('mappings') || wanted.has('guests');
+    const mappingsRead = needsMappings ? attemptReading(() => readMappings(call)) : NOT_ASKED;
+    const claimsRead = wanted.has('guests') ? readClaims(call, inventory, args.node) : undefined;
+    // For the guests' section, USB devices only supply names, so their gaps don't count.
+    const usbNames =
+      wanted.has('guests') && !wanted.has('usb') ? readUsb(call, nodes).then((usb) => withGaps(usb.data)) : NOT_ASKED;
+    const { data, ...unread } = await gather({
+      devices: hiddenAs('PCI devices', readByNode(call, needsPci ? nodes : [], readPciDevices)),
+      usb: wanted.has('usb') ? readUsb(call, nodes) : usbNames,
+      mappings: mappingsRead,
+      claims: claimsRead ?? NOT_ASKED,
+      emulated: wanted.has('emulated') ? eachNode(call, nodes, readEmulatedHardware) : NOT_ASKED,
+    });
+    const { devices, usb, emulated } = data;
+    const [mappings, guests] = await Promise.all([mappingsRead, claimsRead]);
+    const entries = (mappings.data ?? []).filter((m) => args.node === undefined || m.node === args.node);
     const hasMdev = wanted.has('mdev') && atLeast(await call.release(), '8.0');
     const mdev = hasMdev ? await readMdev(call, devices) : undefined;
     const rows = pciRows(devices, entries, args.query);
-    const gaps: Gaps = mergeGaps(
-      deniedAsHidden(pci?.gaps ?? NO_GAPS, 'PCI devices'),
-      wanted.has('usb') ? (usb ?? NO_GAPS) : NO_GAPS,
-      mappings ?? NO_GAPS,
-      guests ?? NO_GAPS,
-      emulated?.gaps ?? NO_GAPS,
-      mdev ?? NO_GAPS,
-      args.node === undefined ? offlineGaps(inventory) : NO_GAPS,
-    );
-    const held = guests && oncePerDevice(guests.data.claims.map((claim) => claimRow(claim, devices, usb?.data, mappings?.data)));
+    const gaps = mergeGaps(unread, mdev ?? NO_GAPS, args.node === undefined ? offlineGaps(inventory) : NO_GAPS);
+    const held = guests && oncePerDevice(guests.data.claims.map((claim) => claimRow(claim, devices, usb, mappings.data)));
     const matching = args.query === undefined ? '' : ` matching ${JSON.stringify(args.query)}`;
-    const visible = visiblePrefix(mappings ?? NO_GAPS);
+    const visible = visiblePrefix(mappings);
     const found = [
       wanted.has('pci') &&
         devices.size > 0 &&
         `${counted(rows.length, 'PCI device')}${matching} on ${counted(devices.size, 'node')}`,
-      wanted.has('usb') && usb?.data && counted(usb.data.length, 'USB device'),
-      wanted.has('mappings') && mappings?.data && counted(entries.length, `${visible}mapping entry`, `${visible}mapping entries`),
+      wanted.has('usb') && usb && counted(usb.length, 'USB device'),
+      wanted.has('mappings') && mappings.data && counted(entries.length, `${visible}mapping entry`, `${visible}mapping entries`),
       mdev && devices.size > 0 && counted(mdev.data.length, 'mediated device type'),
       emulated && `the CPU models and machine types of ${counted(emulated.results.length, 'node')}`,
     ].flatMap((part) => part || []);
@@ -148,7 +151,7 @@ export const listHardware = defineTool({
     const lines = twoLines([
       lost.length > 0 && `The mapped device is missing or different for ${inSentence(lost, 'and', 3)}`,
       wanted.has('pci') && devices.size === 0 && 'PCI devices could not be read',
-      wanted.has('mappings') && mappings?.data === undefined && 'Mappings could not be read',
+      wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',
       found.length > 0 && `Found ${inSentence(found)}`,
       wanted.has('pci') && iommuSentence(devices),
       guests && held && heldSentence(guests, held),
@@ -159,7 +162,7 @@ export const listHardware = defineTool({
       subline: lines.subline,
       sections: {
         pci: wanted.has('pci') && devices.size > 0 ? { rows, key: (row) => [row.node ?? '', row.address ?? ''] } : undefined,
-        usb: wanted.has('usb') ? usb?.data : undefined,
+        usb: wanted.has('usb') ? usb : undefined,
         mappings: mapped,
         mdev: mdev?.data,
         guest_devices: held,
@@ -173,7 +176,7 @@ export const listHardware = defineTool({
         ),
       },
       gaps,
-      said: wanted.has('mappings') && mappings?.data === undefined ? mappings : undefined,
+      said: wanted.has('mappings') && mappings.data === undefined ? mappings : undefined,
       asked: named.length > 0 ? gaps : undefined,
       next:
         wanted.has('guests') || entries.length === 0
@@ -304,15 +307,12 @@ interface Claims {
 /** Device assignments appear only in guest configurations, so this takes one request per guest. */
 async function readClaims(call: Call, inventory: Inventory, name: string | undefined): Promise<Reading<Claims>> {
   const [scan, coverage] = await Promise.all([scanGuestConfigs(call, claimants(inventory, name)), guestCoverage(call)]);
-  const unread: Gaps =
-    scan.stoppedAfter === undefined
-      ? NO_GAPS
-      : { ...NO_GAPS, coverage: 'partial', why: [`time ran out after guest ${scan.stoppedAfter}`] };
+  const late = unreadGaps(scan.stoppedAfter !== undefined, `time ran out after guest ${scan.stoppedAfter}`);
   const claims = scan.configs.flatMap(({ guest, config }) =>
     [...claimedDevices(config), ...hostPaths(config)].map((tie) => ({ guest, tie })),
   );
   const all = inventory.guests.filter((g) => name === undefined || g.node === name).length;
-  return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, unread) };
+  return { data: { claims, unread: all - scan.configs.length }, ...mergeGaps(scan.gaps, coverage, late) };
 }
 
 function heldSentence(claims: Reading<Claims>, held: readonly Pick<Guest, 'vmid' | 'name'>[]): string {

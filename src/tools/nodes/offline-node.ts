@@ -1,6 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import { brokenIn, type Outage } from '../../api/outage.ts';
-import { attempt, type Gaps, mergeGaps, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { attempt, type Gaps, gather, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { lostSourceNotes } from '../../health/ha/replication-states.ts';
 import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.ts';
 import { readNodeHistory } from '../../models/metrics/read-recent-history.ts';
@@ -18,32 +18,36 @@ import { historyText } from './read-node-past.ts';
 /** The answer for an offline node: its guests, any copies of them elsewhere, and what the others know of how it went. */
 export async function readOfflineAnswer(call: Call, inventory: Inventory, name: string, known: Node | undefined) {
   const seesMetrics = (await attempt({}, () => call.rights.has('Sys.Audit', `/nodes/${name}`))).data === true;
-  const [seen, lost, history, journal, corosync] = await Promise.all([
-    guestCoverage(call),
-    readLostGuests(call, inventory, name),
-    seesMetrics ? readNodeHistory(call, inventory, name) : withGaps([]),
-    readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
-    readCorosyncAddresses(call, inventory, name),
-  ]);
-  const managed = lost.data.filter(({ guest }) => isManaged(guest.haState)).length;
-  const jobs = lost.data.flatMap(({ replication = [] }) => replication);
-  const gone = lost.data.filter(isGone);
-  const unsure = lost.data.filter((one) => isWithoutCopy(one) && !isGone(one));
+  const offline = offlineGaps(inventory, new Set([name]));
+  // Errors from the offline node itself would only repeat that it is down.
+  const elsewhere = <R extends Gaps>(read: R): R => ({ ...read, problems: read.problems.filter((p) => p.where.node !== name) });
+  const seen = guestCoverage(call);
+  const lostRead = readLostGuests(call, inventory, name).then(elsewhere);
+  const historyRead = seesMetrics ? readNodeHistory(call, inventory, name).then(elsewhere) : withGaps([]);
+  const { data, ...gaps } = await gather({
+    offline,
+    seen,
+    lost: lostRead,
+    history: historyRead,
+    journal: readLinesAbout(call, onlineNodes(inventory).slice(0, 1), { names: [name], programs: ['corosync'] }),
+    corosync: readCorosyncAddresses(call, inventory, name),
+  });
+  const { lost, history, journal, corosync } = data;
+  const managed = lost.filter(({ guest }) => isManaged(guest.haState)).length;
+  const jobs = lost.flatMap(({ replication = [] }) => replication);
+  const gone = lost.filter(isGone);
+  const unsure = lost.filter((one) => isWithoutCopy(one) && !isGone(one));
   // If the token can't list disks, there may be copies that we can't see, so the headline says "no backup or replica" instead of
   // "no backup or copy".
-  const copy = lost.data.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
-  // Errors from the offline node itself would only repeat that it is down.
-  const elsewhere = (gaps: Gaps): Gaps => ({ ...gaps, problems: gaps.problems.filter(({ where }) => where.node !== name) });
-  const searched =
-    elsewhere(lost).problems.length === 0 && lost.hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
-  const offline = offlineGaps(inventory, new Set([name]));
-  const gaps = mergeGaps(offline, seen, elsewhere(lost), elsewhere(history), journal, corosync);
+  const copy = lost.some(({ disks }) => disks === undefined) ? 'replica' : 'copy';
+  const { problems, hidden } = await lostRead;
+  const searched = problems.length === 0 && hidden.length === 0 ? 'elsewhere' : 'on the storages that could be read';
   const opening = `Node ${name} is ${known ? stateText(known) : 'in an unknown state'}`;
-  const guests = `it has ${counted(lost.data.length, `${visiblePrefix(seen)}guest`)}, ${managed} managed by HA`;
+  const guests = `it has ${counted(lost.length, `${visiblePrefix(await seen)}guest`)}, ${managed} managed by HA`;
   return {
     broken: outagesBeside(inventory, name, gaps),
     notes: lostSourceNotes(jobs, inventory.nodes),
-    headline: firstLine(opening, [lost.data.length === 0 ? [] : [guests]]).headline,
+    headline: firstLine(opening, [lost.length === 0 ? [] : [guests]]).headline,
     subline: asSentences([
       gone.length === 0 ? undefined : `no backup or ${copy} of ${vmidsOf(gone)} was found ${searched}`,
       unsure.length === 0 ? undefined : `${vmidsOf(unsure)} may have a replica, but no backup was found`,
@@ -51,11 +55,10 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
     said: offline,
     sections: {
       status: { status: known?.status ?? 'unknown', responds: known?.responds },
-      corosync: corosync.data,
-      history: historyText(history.data, call.now()),
-      journal: pickedText(journal.data, call.now()),
-      guests_on_node:
-        lost.data.length === 0 ? undefined : lost.data.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
+      corosync,
+      history: historyText(history, call.now()),
+      journal: pickedText(journal, call.now()),
+      guests_on_node: lost.length === 0 ? undefined : lost.toSorted((a, b) => Number(isGone(b)) - Number(isGone(a))).map(lostRow),
     },
     gaps,
     next: seesMetrics ? [see('get_metrics', `node=${name} timeframe=week shows its metrics from before it went offline`)] : [],

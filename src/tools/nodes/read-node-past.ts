@@ -1,7 +1,7 @@
 /** What has happened to a node lately, going by its history and its journal. */
 
 import { formatAge } from '../../answer/units.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
 import { bootText, groupText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
 import { isCpuRise } from '../../models/metrics/cpu-rise.ts';
@@ -34,14 +34,17 @@ interface LastDayJournal {
 const COROSYNC = { programs: ['corosync'], names: ['corosync.service'] };
 
 export async function readNodePast(call: Call, inventory: Inventory, node: string): Promise<Reading<NodePast>> {
-  const [history, digests] = await Promise.all([readNodeHistory(call, inventory, node), readLastDayDigests(call, [node])]);
-  const [digest] = digests.data;
+  const { data, ...gaps } = await gather({
+    history: readNodeHistory(call, inventory, node),
+    digests: readLastDayDigests(call, [node]),
+  });
+  const [digest] = data.digests;
   const isOut = inventory.nodes.some((one) => one.node === node && isOutsider(one));
   // Once corosync is gone, the complaints of all that need it outnumber its own last lines.
   const ofCorosync = (group: LineGroup): number => (isOut && isAbout(group, COROSYNC) ? group.last : 0);
   const lines = troubleIn(digest?.news ?? []).toSorted((a, b) => ofCorosync(b) - ofCorosync(a));
   const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
-  return withGaps({ history: history.data, journal }, history, digests);
+  return withGaps({ history: data.history, journal }, gaps);
 }
 
 export function pastSections({ history, journal }: NodePast, nowMs: number) {

@@ -3,7 +3,7 @@
 import { bool, int, list, record, table, text, whole } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { propertiesOf } from '../../api/lenient.ts';
-import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, gather, type Reading, withGaps } from '../../api/reading.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { judgeTargets, storagesUsedBy } from '../../health/subject/judge-targets.ts';
 import { describeStall } from '../../models/placement/loss-text.ts';
@@ -80,41 +80,41 @@ export async function readReboot(
 ): Promise<Reading<RebootReport>> {
   const guests = inventory.guests.filter((guest) => guest.node === node && !guest.template);
   const running = guests.filter(isActive);
-  const [placement, seen, options, pending, tasks, network, checked] = await Promise.all([
-    readPlacementOf(call, inventory, node, inventory.nodes.length > 1 ? running : []),
-    guestCoverage(call),
-    attempt({}, () => readDatacenterOptions(call)),
-    fanOut(
+  const { data, ...gaps } = await gather({
+    model: readPlacementOf(call, inventory, node, inventory.nodes.length > 1 ? running : []),
+    seen: guestCoverage(call),
+    options: attempt({}, () => readDatacenterOptions(call)),
+    pending: fanOut(
       call,
       running,
       ({ vmid }) => ({ node, vmid }),
       (guest) => readPending(call, guest),
     ),
-    attempt({}, () => readClusterTasks(call)),
-    attempt({ node }, () => readNodeNetwork(call, node)),
-    checks,
-  ]);
-  const model = placement.data;
-  const named = propertiesOf(options.data?.values.get('ha')).get('shutdown_policy');
+    tasks: attempt({}, () => readClusterTasks(call)),
+    network: attempt({ node }, () => readNodeNetwork(call, node)),
+    checked: checks,
+  });
+  const { model, options, pending, tasks, network, checked } = data;
+  const named = propertiesOf(options?.values.get('ha')).get('shutdown_policy');
   // The options leave the policy out for a token that can't see HA, and HA takes a policy that it doesn't know for the default.
-  const policy = options.data === undefined || model.ha === undefined ? undefined : isPolicy(named) ? named : 'conditional';
+  const policy = options === undefined || model.ha === undefined ? undefined : isPolicy(named) ? named : 'conditional';
   const changes = new Map(pending.results.map(({ item, data }) => [item.vmid, data.changes]));
   const images = await readMissingImages(call, inventory, configuredGuests(model, guests));
   const used = storagesUsedBy(model, running);
   const storages = storagesOf(node, mergeStorages(inventory, model.facts.storages ?? [])).filter((s) => used.includes(s.storage));
   const others = model.online.map((host) => host.node).filter((name) => name !== node);
-  const [stops, judged] = await Promise.all([
-    readWriteStops(call, inventory, { storages, node }),
-    judgeTargets(call, model, running, others),
-  ]);
-  const writeStops = storages.flatMap((storage) => stopOf(storage, stops.data) ?? []);
+  const { data: verdicts, ...unchecked } = await gather({
+    stops: readWriteStops(call, inventory, { storages, node }),
+    judged: judgeTargets(call, model, running, others),
+  });
+  const writeStops = storages.flatMap((storage) => stopOf(storage, verdicts.stops) ?? []);
   const report = {
-    ...rebootOf({ model: judged.data, node, policy, pending: changes, lostImages: images.data, writeStops, ...checked.data }),
-    tasks: tasks.data?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
-    hasNetworkChanges: network.data?.data.pending !== undefined,
+    ...rebootOf({ model: verdicts.judged, node, policy, pending: changes, lostImages: images.data, writeStops, ...checked }),
+    tasks: tasks?.filter((task) => task.node === node && task.state === 'running' && !does(task, 'console')) ?? [],
+    hasNetworkChanges: network?.data.pending !== undefined,
     setPolicy: policy,
   };
-  return withGaps(report, placement, seen, options, pending.gaps, tasks, network, images, stops, judged, checked);
+  return withGaps(report, gaps, images, unchecked);
 }
 
 function isPolicy(name: string | undefined): name is ShutdownPolicy {

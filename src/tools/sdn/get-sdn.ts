@@ -52,6 +52,7 @@ export const getSdn = defineTool({
       addresses ? readIpam(call) : undefined,
     ]);
     const sdn = reading.data;
+    const read = mergeGaps(reading, ipam ?? NO_GAPS);
     if (!sdn.installed)
       return {
         headline: 'SDN is not installed on the node this server is connected to.',
@@ -61,14 +62,13 @@ export const getSdn = defineTool({
     const leases =
       ipam === undefined || (ipam.problems.length > 0 && ipam.data.entries.length === 0) ? undefined : ipam.data.entries;
     const parts = [sdn.zones, sdn.vnets, sdn.subnets, sdn.controllers, sdn.ipams, sdn.dns, sdn.fabrics, leases];
-    const [problem] = [reading, ipam].flatMap((part) => part?.problems ?? []);
-    const complete = [reading, ipam].every((part) => part === undefined || part.coverage === 'complete');
+    const [problem] = read.problems;
+    const complete = read.coverage === 'complete';
     if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
-    const allHidden =
-      [reading, ipam].some((part) => (part?.hidden.length ?? 0) > 0) && parts.every((p) => (p?.length ?? 0) === 0);
+    const allHidden = read.hidden.length > 0 && parts.every((p) => (p?.length ?? 0) === 0);
     return {
       ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : firstLines(sdn, complete, inventory?.data, leases?.length)),
-      asked: args.sections === undefined ? undefined : mergeGaps(reading, ipam ?? NO_GAPS),
+      asked: args.sections === undefined ? undefined : read,
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
         vnets:
@@ -113,8 +113,8 @@ export const getSdn = defineTool({
         addresses: leases?.map((entry) => addressRow(entry, inventory?.data)),
       },
       gaps: mergeGaps(
-        reading,
-        ...[inventory, ipam].filter((part) => part !== undefined),
+        read,
+        inventory ?? NO_GAPS,
         // Offline nodes only affect the zones section: each node reports its own zone status, whereas the configuration is
         // cluster-wide.
         ...(inventory?.data === undefined || !wanted.has('zones') ? [] : [offlineGaps(inventory.data)]),

@@ -2,7 +2,7 @@
 
 import { bool, bytes, detail, int, list, type RowOf, type SortKey, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes } from '../../answer/units.ts';
-import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { gather, NO_GAPS } from '../../api/reading.ts';
 import { isCopyOf } from '../../models/backups/copy.ts';
 import { REUSED } from '../../models/backups/orphans.ts';
 import { readCreationTimes } from '../../models/backups/read-creation-times.ts';
@@ -41,21 +41,21 @@ export async function volumeTable(call: Call, volumes: readonly PlacedVolume[], 
       .filter(({ content, vmid: of }) => of !== undefined && (content === 'images' || content === 'rootdir'))
       .map((v) => [v, { ...v, node: v.node ?? home }]),
   );
-  const [{ data: creationTimes, ...birthGaps }, uses] = await Promise.all([
-    readCreationTimes(call, inventory, owners, backups),
-    readVolumeUses(call, [...disks.values()], inventory),
-  ]);
+  const { data, ...gaps } = await gather({
+    creationTimes: readCreationTimes(call, inventory, owners, backups),
+    uses: readVolumeUses(call, [...disks.values()], inventory),
+  });
   const useOf = (v: PlacedVolume): VolumeUse => {
     const disk = disks.get(v);
-    return (disk === undefined ? undefined : uses.data.get(disk)) ?? { kind: 'unknown' };
+    return (disk === undefined ? undefined : data.uses.get(disk)) ?? { kind: 'unknown' };
   };
   const nameOf = ({ vmid: of, backup }: Volume): string | undefined => {
     const guest = guests.get(of ?? 0);
     if (guest === undefined) return of === undefined ? undefined : ABSENCE_LABELS[absence(of)];
-    return backup === undefined || isCopyOf(backup, guest, creationTimes) ? guest.name : REUSED;
+    return backup === undefined || isCopyOf(backup, guest, data.creationTimes) ? guest.name : REUSED;
   };
   return {
-    gaps: mergeGaps(birthGaps, uses),
+    gaps,
     orphans: volumes.filter((v) => isOrphan(useOf(v))),
     rows: volumes.map((v) => toRow(v, nameOf(v), useOf(v))),
     key: (row: RowOf<typeof volumeColumns>): SortKey => [row.content ?? '', -(row.time ?? 0), row.volid ?? '', row.node ?? ''],

@@ -129,23 +129,24 @@ export async function readTimelineSources(
   const explain = runs.map(({ last }) => last);
   const quote = guest && tasks.data?.tasks.find(isTroubled);
   const inPeriod = tasks.data?.tasks ?? [];
-  const [evidence, backups, origins, whereabouts, config, hangs] = await Promise.all([
-    readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
-    guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
-    readTaskOrigins(call, inventory, inPeriod, query),
-    readWhereabouts(call, inventory, query, { tasks: inPeriod, ha, crashes }),
+  const onNodes = guests.filter(({ node }) => nodes.includes(node));
+  const [{ data: details, ...gaps }, config] = await Promise.all([
+    gather({
+      tasks,
+      evidence: readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
+      jobBackups: guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
+      log,
+      origins: readTaskOrigins(call, inventory, inPeriod, query),
+      whereabouts: readWhereabouts(call, inventory, query, { tasks: inPeriod, ha, crashes }),
+      hangs: readHangs(call, inventory, onNodes, from),
+    }),
     guest === undefined ? NOT_ASKED : readConfig(call, guest, online),
-    readHangs(
-      call,
-      inventory,
-      guests.filter(({ node }) => nodes.includes(node)),
-      from,
-    ),
   ]);
-  const { digests, hosts, fencings, wasOn } = whereabouts.data;
+  const { evidence, whereabouts, ...parts } = details;
+  const { digests, hosts, fencings, wasOn } = whereabouts;
   const ofHosts = digests.filter(({ node }) => hosts.includes(node));
   const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
-  const scope = { ...query, guests, tasks: [...inPeriod, ...backups.data.map(({ task }) => task)] };
+  const scope = { ...query, guests, tasks: [...inPeriod, ...parts.jobBackups.map(({ task }) => task)] };
   const deaths = await readDeaths(call, inventory, scope, guest === undefined ? digests : ofHosts);
   const picked = digests.map((digest) => {
     if (guest === undefined) return digest;
@@ -158,26 +159,23 @@ export async function readTimelineSources(
   const configGaps = digests.length > 0 ? config : NO_GAPS;
   return {
     data: {
+      ...parts,
       tasks: tasks.data?.tasks,
       moreTasks: tasks.data?.more ?? false,
-      causes: evidence.data.causes,
-      excerpt: evidence.data.excerpt,
-      jobBackups: backups.data,
-      log: log.data,
+      causes: evidence.causes,
+      excerpt: evidence.excerpt,
       digests: picked,
       hosts,
       wasOn,
       fencings,
-      origins: origins.data,
       crashes,
       ha,
       replication: jobs,
       metrics,
       deaths: deaths.data,
-      hangs: hangs.data,
       updates: [...updates.values()].flat(),
     },
-    ...mergeGaps(tasks, evidence, backups, log, origins, whereabouts, configGaps, inFocus, deaths, hangs, others),
+    ...mergeGaps(gaps, configGaps, inFocus, deaths, others),
   };
 }
 
@@ -208,13 +206,13 @@ async function readJobBackups(
 }
 
 async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {
-  const [log, coverage] = await Promise.all([
-    attempt({}, async () => parseClusterLog((await call.get('/cluster/log', {}, { max: LOG_ENTRIES })).data)),
-    clusterLogCoverage(call),
-  ]);
-  const times = (log.data ?? []).flatMap(({ time }) => time ?? []);
+  const { data, ...gaps } = await gather({
+    log: attempt({}, async () => parseClusterLog((await call.get('/cluster/log', {}, { max: LOG_ENTRIES })).data)),
+    coverage: clusterLogCoverage(call),
+  });
+  const times = (data.log ?? []).flatMap(({ time }) => time ?? []);
   const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
-  return withGaps(log.data, log, coverage, truncationGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
+  return withGaps(data.log, gaps, truncationGaps(oldest > from, `the cluster log only goes back to ${isoTime(oldest)}`));
 }
 
 async function readConfig(call: Call, guest: Guest, online: readonly string[]): Promise<Reading<GuestConfig | undefined>> {

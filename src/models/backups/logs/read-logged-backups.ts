@@ -2,7 +2,7 @@
 
 import { sum } from '../../../answer/units.ts';
 import { capFor, withinUnlessReport } from '../../../api/call.ts';
-import { attemptPart, attemptReading, complete, type Gaps, type Reading, withGaps } from '../../../api/reading.ts';
+import { attemptPart, attemptReading, complete, type Gaps, gather, type Reading, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type BackupLog, MAX_BACKUP_LINES, readBackupLog } from '../../../pve/backups/read-backup-log.ts';
@@ -74,18 +74,18 @@ export async function readLoggedBackups(
   listed: readonly BackupCopy[],
   maxAge?: number,
 ): Promise<Reading<LoggedBackups>> {
-  const [jobs, definitions] = await Promise.all([
-    readVisibleJobs(call, inventory),
-    attemptReading(() => readStorageDefinitions(call)),
-  ]);
+  const { data, ...gaps } = await gather({
+    jobs: readVisibleJobs(call, inventory),
+    definitions: attemptReading(() => readStorageDefinitions(call)),
+  });
   const search: Search = {
     call,
     inventory,
     places,
     maxAge,
     now: call.now() / 1000,
-    jobs: jobs.data?.filter(({ enabled }) => enabled) ?? [],
-    definitions: definitions.data ?? [],
+    jobs: data.jobs?.filter(({ enabled }) => enabled) ?? [],
+    definitions: data.definitions ?? [],
     runs: new Map(),
     listedSince: new Map(inventory.nodes.map(({ node }) => [node, Number.POSITIVE_INFINITY])),
     tried: new Set(),
@@ -93,7 +93,7 @@ export async function readLoggedBackups(
     logs: [],
     copies: new Map(groupBy(listed, ({ vmid }) => vmid)),
     failing: new Set(),
-    gaps: [jobs, definitions],
+    gaps: [gaps],
   };
   await Promise.all([...groupBy(guests, ({ node }) => node)].map(([node, own]) => searchOwnNode(search, node, own)));
   const lacking = guests.filter((guest) => lateJobsOf(search, guest).length > 0 || newestOf(search, guest) === 0);
