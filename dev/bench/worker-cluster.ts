@@ -13,7 +13,7 @@ const WORKERS = 3;
 const LATENCY_MS = 20;
 const SMARTCTL_MS = 150;
 const OTHER_MS = 5;
-/** How long a request holds its worker. These are estimates, which docs/performance.md lists. */
+/** How long a request holds its worker. These are estimates, not measurements. */
 const WORK_MS: readonly (readonly [RegExp, number])[] = [
   [/\/disks\/list$/, 500],
   [/\/disks\/smart$/, SMARTCTL_MS],
