@@ -15,7 +15,7 @@ export async function newKey(kid: string) {
   };
 }
 
-/** Starts oidc-provider on loopback, with the settings that docs/oauth.md shows. */
+/** Starts oidc-provider on loopback, set up to issue access tokens as JWTs. */
 export async function startProvider(jwk: object) {
   const state = { isDown: false, requests: 0 };
   let handle: ReturnType<Provider['callback']>;
