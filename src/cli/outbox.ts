@@ -4,29 +4,35 @@
  */
 
 import { escapeHtml, unescapeHtml } from '../view/tree.ts';
-import type { Send, SendFailure } from './send-command.ts';
+import { type Message, savedLabel, shortened } from './message.ts';
+import { retrying, type Send, type SendFailure } from './send-command.ts';
 
 export interface Outbox {
   /** Oldest first. */
-  readonly unsent: readonly string[];
+  readonly unsent: readonly Message[];
   /** When a run last had a message, in seconds since the epoch. */
   readonly silentSince?: number | undefined;
 }
 
 export const EMPTY_OUTBOX: Outbox = { unsent: [] };
 
-const TAGS = /<meta name="mcp-proxmox-(unsent|silent-since)" content="([^"]*)">/g;
+/** A message's title follows it in a tag of its own, so that 0.6.0 can still read the message. */
+const TAGS = /<meta name="mcp-proxmox-(unsent|unsent-title|silent-since)" content="([^"]*)">/g;
 
 export function outboxIn(html: string): Outbox {
-  const tags = [...html.matchAll(TAGS)];
-  const valuesOf = (wanted: string): readonly string[] =>
-    tags.filter(([, name]) => name === wanted).map(([, , value = '']) => unescapeHtml(value));
-  return { unsent: valuesOf('unsent'), silentSince: valuesOf('silent-since').map(Number).find(Number.isFinite) };
+  const tags = [...html.matchAll(TAGS)].map(([, name, value = '']) => ({ name, value: unescapeHtml(value) }));
+  const unsent = tags.flatMap(({ name, value }, position) => {
+    if (name !== 'unsent') return [];
+    const next = tags[position + 1];
+    return { ...savedLabel(next?.name === 'unsent-title' ? next.value : ''), text: value };
+  });
+  const times = tags.filter(({ name }) => name === 'silent-since').map(({ value }) => Number(value));
+  return { unsent, silentSince: times.find(Number.isFinite) };
 }
 
 export function withOutbox(html: string, { unsent, silentSince }: Outbox): string {
   const tag = (name: string, value: string): string => `<meta name="mcp-proxmox-${name}" content="${escapeHtml(value)}">`;
-  const messages = unsent.map((message) => tag('unsent', message)).join('');
+  const messages = unsent.map(({ text, title }) => tag('unsent', text) + tag('unsent-title', title)).join('');
   const time = silentSince === undefined ? '' : tag('silent-since', String(silentSince));
   return html.replace(TAGS, '').replace('</head>', (end) => `${messages}${time}${end}`);
 }
@@ -35,13 +41,13 @@ export function withOutbox(html: string, { unsent, silentSince }: Outbox): strin
 const MAX_UNSENT = 20;
 
 /** @param dropped the message that stands for the oldest ones, if there are too many */
-export function withinLimit(unsent: readonly string[], dropped: string): readonly string[] {
+export function withinLimit(unsent: readonly Message[], dropped: Message): readonly Message[] {
   return unsent.length <= MAX_UNSENT ? unsent : [dropped, ...unsent.slice(1 - MAX_UNSENT)];
 }
 
 export interface Delivery {
   /** The messages that weren't delivered, by their positions. */
-  readonly failed: ReadonlyMap<number, string>;
+  readonly failed: ReadonlyMap<number, Message>;
   readonly failure: SendFailure | undefined;
 }
 
@@ -50,11 +56,13 @@ export interface Delivery {
  *
  * @param waiting the messages of earlier runs, which go before this run's `fresh` one
  */
-export async function deliver(waiting: readonly string[], fresh: string | undefined, send: Send): Promise<Delivery> {
-  const failed = new Map<number, string>();
+export async function deliver(waiting: readonly Message[], fresh: Message | undefined, send: Send): Promise<Delivery> {
+  const failed = new Map<number, Message>();
+  // Old messages that are always refused mustn't use up the fresh one's retries.
+  const sendWaiting = resend(retrying(send));
   let last: SendFailure | undefined;
   for (const [position, message] of (fresh === undefined ? waiting : [...waiting, fresh]).entries()) {
-    const attempt = position < waiting.length ? resend(send) : send;
+    const attempt = position < waiting.length ? sendWaiting : retrying(send);
     const failure: SendFailure | undefined = last?.hasHung === true ? last : await attempt(message);
     if (failure === undefined) continue;
     failed.set(position, message);
@@ -64,16 +72,18 @@ export async function deliver(waiting: readonly string[], fresh: string | undefi
 }
 
 /** Pushover takes 1,024 characters, Discord 2,000, and Telegram 4,096. */
-const SHORT_CHARS = 900;
+const SHORT_BYTES = 1_000;
 
-/** A service refuses a message that is too long for it on every run. The start, which has the worst news, can still arrive. */
+/** A service refuses a message that is too long for it on every run. Its worst news can still arrive. */
 function resend(send: Send): Send {
   return async (message) => {
     const failure = await send(message);
-    const isJson = message.startsWith('{');
-    if (failure === undefined || failure.hasHung || message.length <= SHORT_CHARS || isJson) return failure;
-    // Half of a command can do something else than all of it, so the cut is at the end of a line.
-    const start = message.slice(0, SHORT_CHARS).replace(/\n.*$/, '');
-    return send(`${start}\n\nThe whole message was refused, so this is only its start. See the report for all that is open.\n`);
+    if (failure === undefined || failure.hasHung) return failure;
+    const short = shortened(
+      message,
+      SHORT_BYTES,
+      'The whole message was refused, so this is only a part. See the report for all that is open.',
+    );
+    return short === message ? failure : send(short);
   };
 }

@@ -13,6 +13,7 @@ export interface ReportFlags extends ClusterFlags {
   readonly remind?: string | undefined;
   readonly failOn?: 'critical' | 'warning' | 'new' | 'never' | undefined;
   readonly send?: string | undefined;
+  readonly brief?: boolean | undefined;
   readonly test?: boolean | undefined;
   readonly heartbeat?: string | undefined;
 }
@@ -20,6 +21,7 @@ export interface ReportFlags extends ClusterFlags {
 export interface ReportPlan extends ReportFlags {
   /** True if only news is passed on, to a mail or a phone. */
   readonly isOnlyNews: boolean;
+  readonly isBrief: boolean;
   /** The earlier report, if this run continues it. A run that writes no page leaves no other trace either. */
   readonly series: string | undefined;
   /** In seconds. */
@@ -31,6 +33,7 @@ export interface ReportPlan extends ReportFlags {
 export function planOf(flags: ReportFlags): ReportPlan {
   const { out, previous, ifChanged, remind, failOn, send, test, heartbeat } = flags;
   const isOnlyNews = ifChanged === true || send !== undefined;
+  const isBrief = flags.brief === true && flags.json !== true;
   const series = out === undefined ? undefined : previous;
   const comparing = { '--if-changed': ifChanged === true, '--remind': remind !== undefined, '--fail-on new': failOn === 'new' };
   const [needsPrevious] = Object.entries(comparing).find(([, isGiven]) => isGiven) ?? [];
@@ -39,11 +42,14 @@ export function planOf(flags: ReportFlags): ReportPlan {
   // A shell runs an empty command with success, so every alarm would count as delivered.
   if (send?.trim() === '') refuse('--send', 'is empty', 'a command that reads the message from standard input');
   if (test === true && send === undefined) refuse('--test', 'needs a command to test', 'it with --send COMMAND');
+  if (isBrief && !isOnlyNews && out === undefined)
+    refuse('--brief', 'shortens the message, not the page', 'it with --out FILE or --send COMMAND');
   if (heartbeat !== undefined && (series === undefined || !isOnlyNews))
     refuse('--heartbeat', 'needs a report that can be silent', 'it with --out FILE --previous FILE, and --send or --if-changed');
   return {
     ...flags,
     isOnlyNews,
+    isBrief,
     series,
     remindAfter: periodIn('--remind', remind),
     heartbeatAfter: periodIn('--heartbeat', heartbeat),

@@ -1,9 +1,13 @@
 /** What `report` prints or sends: text whose first line can serve as a subject, or JSON. */
 
+import { resolve } from 'node:path';
 import { ConfigErrors } from '../config/config-error.ts';
+import { fromHome } from '../config/read-file.ts';
+import { withinBytes } from '../util/words/within-bytes.ts';
 import type { Failure } from '../view/answers.ts';
 import { toDo } from '../view/mail-alarms.ts';
 import type { Report } from '../view/report.ts';
+import { labelOf, type Message, shortened, sizeOf } from './message.ts';
 import { UnusableFile } from './replace-file.ts';
 import type { ReportPlan } from './report-flags.ts';
 
@@ -11,33 +15,62 @@ import type { ReportPlan } from './report-flags.ts';
 export const SILENCES: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'node-unreachable', 'timeout']);
 
 const UNNAMED = 'Proxmox VE';
+/** From 4,096 bytes on, ntfy refuses a message or turns it into an attachment. */
+const BRIEF_BYTES = 4_000;
+const MAX_PATH_BYTES = 300;
 
-export function summaryOf(report: Report, { json, out, isOnlyNews }: ReportPlan): string {
+export function summaryOf(report: Report, plan: ReportPlan, isPageWritten: boolean): Message {
+  return { ...labelOf(report.news.saved.cluster, report.occasion), text: summaryText(report, plan, isPageWritten) };
+}
+
+function summaryText(report: Report, plan: ReportPlan, isPageWritten: boolean): string {
+  const { json, out, isOnlyNews, isBrief } = plan;
   if (json === true) return jsonText(report.json());
-  // The file's name is of no use on a phone.
-  if (isOnlyNews) return `${report.text}\n`;
+  if (isBrief) {
+    const end = `\n${pageNote(plan, isPageWritten)}\n`;
+    // It leaves room for the note, so that a delayed message says no less.
+    return report.briefText((text) => sizeOf(withDelayNote(text + end, report)) < BRIEF_BYTES) + end;
+  }
+  if (isOnlyNews || !isPageWritten) return `${report.text}\n`;
   return out === undefined ? report.html : `${report.text}\n\n${out}\n`;
 }
 
-/** The summary as a later run sends it. JSON has its time already. */
-export function delayedSummaryOf(report: Report, plan: ReportPlan): string {
-  const summary = summaryOf(report, plan);
-  if (plan.json === true) return summary;
-  const [subject, ...rest] = summary.split('\n');
-  return [subject, '', report.delayNote, ...rest].join('\n');
+export function pageNote({ out }: ReportPlan, isPageWritten: boolean): string {
+  if (out === undefined) return 'For the full report, add --out FILE.';
+  if (!isPageWritten) return "The full report couldn't be saved.";
+  return `Full report: ${withinBytes(fromHome(resolve(out)), MAX_PATH_BYTES)}`;
 }
 
-export function unreadableMessage(name: string | undefined, { error, kind }: Failure, { json }: ReportPlan): string {
-  if (json === true) return jsonText({ cluster: name ?? null, error, kind });
+/** The summary as a later run sends it. JSON has its time already. */
+export function delayedSummaryOf(report: Report, plan: ReportPlan): Message {
+  const summary = summaryOf(report, plan, true);
+  return plan.json === true ? summary : { ...summary, text: withDelayNote(summary.text, report) };
+}
+
+function withDelayNote(text: string, { delayNote }: Report): string {
+  const [subject, ...rest] = text.split('\n');
+  return [subject, '', delayNote, ...rest].join('\n');
+}
+
+/** Applies `--brief` to what exists only as text: an error, or a message that was saved without the flag. */
+export function fitted(message: Message, { isBrief }: ReportPlan, whereToLook = 'Without --brief, you get all of it.'): Message {
+  return isBrief ? shortened(message, BRIEF_BYTES, `This message was shortened. ${whereToLook}`) : message;
+}
+
+export function unreadableMessage(name: string | undefined, { error, kind }: Failure, plan: ReportPlan): Message {
+  const label = labelOf(name, 'unreadable');
+  if (plan.json === true) return { ...label, text: jsonText({ cluster: name ?? null, error, kind }) };
   // The error's own advice is for a new installation, but one that is run every morning has worked before.
   const advice = SILENCES.has(kind) ? `${toDo('check that it is switched on and connected, and look at its console')}\n` : '';
-  return `${name ?? UNNAMED} can't be read, so there is no report.\n${advice}${error}\n`;
+  return fitted({ ...label, text: `${name ?? UNNAMED} can't be read, so there is no report.\n${advice}${error}\n` }, plan);
 }
 
-export function failedRunMessage(thrown: unknown, { json, cluster }: ReportPlan): string {
+export function failedRunMessage(thrown: unknown, plan: ReportPlan): Message {
+  const { json, cluster } = plan;
+  const label = labelOf(cluster, 'failed');
   const error = errorToSend(thrown);
-  if (json === true) return jsonText({ cluster: cluster ?? null, error });
-  return `${cluster ?? UNNAMED}: The report has failed\n\n${error}\n`;
+  if (json === true) return { ...label, text: jsonText({ cluster: cluster ?? null, error }) };
+  return fitted({ ...label, text: `${cluster ?? UNNAMED}: The report has failed\n\n${error}\n` }, plan);
 }
 
 /** Only our own errors are known to hold no secret. The page's path may name the user, and is left out. */
@@ -47,14 +80,18 @@ function errorToSend(thrown: unknown): string {
   return 'An unexpected error occurred. Run the report in a terminal to see it.';
 }
 
-export function droppedMessage(name: string | undefined, { json }: ReportPlan): string {
+export function droppedMessage(name: string | undefined, { json }: ReportPlan): Message {
   const error = "Too many messages couldn't be delivered, so the oldest were dropped. The report shows all that is open.";
-  return json === true ? jsonText({ cluster: name ?? null, error }) : `${name ?? UNNAMED}: ${error}\n`;
+  const text = json === true ? jsonText({ cluster: name ?? null, error }) : `${name ?? UNNAMED}: ${error}\n`;
+  return { ...labelOf(name, 'dropped'), text };
 }
 
-export function testMessage({ json, cluster }: ReportPlan): string {
-  if (json === true) return jsonText({ cluster: cluster ?? null, test: true });
-  return `${cluster ?? UNNAMED}: Test message from mcp-proxmox\n\nAlarms will reach you this way. This test has checked nothing on the cluster.\n`;
+export function testMessage(plan: ReportPlan): Message {
+  const { json, cluster } = plan;
+  const label = labelOf(cluster, 'test');
+  if (json === true) return { ...label, text: jsonText({ cluster: cluster ?? null, test: true }) };
+  const text = `${cluster ?? UNNAMED}: Test message from mcp-proxmox\n\nAlarms will reach you this way. This test has checked nothing on the cluster.\n`;
+  return fitted({ ...label, text }, plan);
 }
 
 function jsonText(data: object): string {

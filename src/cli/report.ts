@@ -23,13 +23,15 @@ import {
   delayedSummaryOf,
   droppedMessage,
   failedRunMessage,
+  fitted,
+  pageNote,
   SILENCES,
   summaryOf,
   testMessage,
   unreadableMessage,
 } from './report-messages.ts';
 import { lookUntilSettled } from './second-look.ts';
-import { type Send, type SendFailure, senderFor } from './send-command.ts';
+import { retrying, type Send, type SendFailure, senderFor } from './send-command.ts';
 import { exitCodeFor } from './shell/call.ts';
 import { type OneCluster, openOneCluster } from './view.ts';
 
@@ -48,6 +50,19 @@ interface Outcome {
   readonly code: ExitCode;
   /** For standard output. Undefined on a quiet morning. */
   readonly output: string | undefined;
+  readonly unwritten?: Unwritten | undefined;
+}
+
+/** Why the page couldn't be written. That fails the run, but only after its news has been passed on. */
+interface Unwritten {
+  readonly thrown: unknown;
+}
+
+function tryWriting(writing: Promise<void>): Promise<Unwritten | undefined> {
+  return writing.then(
+    () => undefined,
+    (thrown: unknown) => ({ thrown }),
+  );
 }
 
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
@@ -61,14 +76,14 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   try {
     const opened = await open(plan, notify);
     if (plan.send !== undefined) send = senderFor(plan.send, opened.secrets);
-    const { code, output } = await outcomeOf(opened, { plan, send, notify }).finally(opened.close);
-    if (output === undefined) return code;
-    process.stdout.write(output);
-    notices.forEach(printLine);
+    const { code, output, unwritten } = await outcomeOf(opened, { plan, send, notify }).finally(opened.close);
+    if (output !== undefined) process.stdout.write(output);
+    if (unwritten !== undefined) throw unwritten.thrown;
+    if (output !== undefined) notices.forEach(printLine);
     return code;
   } catch (thrown) {
     // Nobody reads what a scheduled job prints, and silence means that all is well.
-    const failure = await send?.(failedRunMessage(thrown, plan));
+    const failure = send && (await retrying(send)(failedRunMessage(thrown, plan)));
     if (failure !== undefined) notify(notDelivered(failure));
     notices.forEach(printLine);
     throw thrown;
@@ -131,35 +146,44 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
   const message = unreadableMessage(name, failure, plan);
   if (send === undefined) {
     // Someone who reads only standard output, through a pipe, must not take a failure for a quiet morning.
-    if (plan.isOnlyNews || plan.json === true) return { code, output: message };
+    if (plan.isOnlyNews || plan.json === true) return { code, output: message.text };
     printLine(failure.error);
     return { code, output: '' };
   }
-  const delivery = await deliver(outbox.unsent, message, send);
+  const delayed = outbox.unsent.map((each) => fitted(each, plan, pageNote(plan, true)));
+  const delivery = await deliver(delayed, message, send);
+  const outcome = afterDelivery(code, delivery, notify);
   const unsent = outbox.unsent.filter((_, position) => delivery.failed.has(position));
-  if (plan.series !== undefined && unsent.length < outbox.unsent.length) await updateOutbox(plan.series, { ...outbox, unsent });
-  return afterDelivery(code, delivery, notify);
+  if (plan.series === undefined || unsent.length === outbox.unsent.length) return outcome;
+  return { ...outcome, unwritten: await tryWriting(updateOutbox(plan.series, { ...outbox, unsent })) };
 }
 
 async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify }: Run): Promise<Outcome> {
-  const { out, series, failOn } = plan;
-  const message = !plan.isOnlyNews || report.isNews || report.isSignOfLife ? summaryOf(report, plan) : undefined;
-  const silentSince = message === undefined ? (outbox.silentSince ?? now()) : now();
-  const isToSend = send !== undefined && message !== undefined;
+  const { series, failOn } = plan;
+  const hasMessage = !plan.isOnlyNews || report.isNews || report.isSignOfLife;
+  const silentSince = hasMessage ? now() : (outbox.silentSince ?? now());
+  const isToSend = send !== undefined && hasMessage;
   const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
   const unsent = withinLimit(waiting, droppedMessage(report.news.saved.cluster, plan));
   // The message is saved before it is sent, so a run that is killed in between repeats it rather than loses it.
-  if (out !== undefined)
-    await writePage(out, series === undefined ? report.html : withOutbox(report.html, { unsent, silentSince }));
-  if (series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
-  const isPrinted = send === undefined && message !== undefined;
+  const unwritten = await savePage(report, { unsent, silentSince }, plan);
+  const isWritten = unwritten === undefined;
+  if (isWritten && series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
+  const message = hasMessage ? summaryOf(report, plan, isWritten) : undefined;
+  const isPrinted = send === undefined && hasMessage;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
-  if (send === undefined || unsent.length === 0) return { code, output: message };
-  const delivery = await deliver(isToSend ? unsent.slice(0, -1) : unsent, message, send);
+  if (send === undefined || unsent.length === 0) return { code, output: message?.text, unwritten };
+  const delayed = (isToSend ? unsent.slice(0, -1) : unsent).map((each) => fitted(each, plan, pageNote(plan, isWritten)));
+  const delivery = await deliver(delayed, message, send);
+  const outcome = afterDelivery(code, delivery, notify);
   const left = unsent.filter((_, position) => delivery.failed.has(position));
-  if (out !== undefined && series !== undefined && left.length < unsent.length)
-    await writePage(out, withOutbox(report.html, { unsent: left, silentSince: now() }));
-  return afterDelivery(code, delivery, notify);
+  if (!isWritten || series === undefined || left.length === unsent.length) return { ...outcome, unwritten };
+  return { ...outcome, unwritten: await savePage(report, { unsent: left, silentSince: now() }, plan) };
+}
+
+async function savePage({ html }: Report, outbox: Outbox, { out, series }: ReportPlan): Promise<Unwritten | undefined> {
+  if (out === undefined) return undefined;
+  return tryWriting(writePage(out, series === undefined ? html : withOutbox(html, outbox)));
 }
 
 /** What wasn't delivered is printed, because the scheduler may mail or log it. */
@@ -167,7 +191,7 @@ function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: No
   if (failure === undefined) return { code, output: '' };
   notify(notDelivered(failure));
   notify('the next run tries again');
-  return { code: EXIT.failed, output: [...failed.values()].join('\n') };
+  return { code: EXIT.failed, output: [...failed.values()].map(({ text }) => text).join('\n') };
 }
 
 function notDelivered({ what }: SendFailure): string {

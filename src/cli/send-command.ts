@@ -1,6 +1,6 @@
 /**
  * Runs the owner's command for `report --send`. The command may hold a key and may repeat it in its output, so neither is ever
- * saved, and only a test on a terminal shows its errors. The message goes only to its standard input.
+ * saved, and only a test on a terminal shows its errors. The message's text goes only to its standard input.
  */
 
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
@@ -11,6 +11,7 @@ import type { Secret } from '../redact/secret.ts';
 import { closeOnSignal } from '../server/close-on-signal.ts';
 import { abortAfter, systemClock } from '../util/time/clock.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
+import { type Message, withoutEscapes } from './message.ts';
 
 export interface SendFailure {
   /** Follows "the command". */
@@ -19,7 +20,7 @@ export interface SendFailure {
 }
 
 /** Resolves to undefined if the message was delivered. */
-export type Send = (message: string) => Promise<SendFailure | undefined>;
+export type Send = (message: Message) => Promise<SendFailure | undefined>;
 
 /** What the shell's own exit codes mean. */
 const SHELL_CODES: Readonly<Record<number, string>> = {
@@ -29,9 +30,10 @@ const SHELL_CODES: Readonly<Record<number, string>> = {
 
 /** @param secrets those of all configured servers, or undefined if they aren't known */
 export function senderFor(command: string, secrets: readonly Secret[] | undefined, showsErrors = false): Send {
-  return async (message) => {
+  return async ({ text, title, priority }) => {
+    const env = { ...withoutTokens(process.env, secrets), MCP_PROXMOX_TITLE: title, MCP_PROXMOX_PRIORITY: String(priority) };
     try {
-      return await feed(start(command, withoutTokens(process.env, secrets), showsErrors), withoutEscapes(message));
+      return await feed(start(command, env, showsErrors), withoutEscapes(text));
     } catch (thrown) {
       // Node's own error quotes the command.
       return { what: `couldn't be started (${codeOf(thrown) ?? 'no error code'})`, hasHung: false };
@@ -39,9 +41,17 @@ export function senderFor(command: string, secrets: readonly Secret[] | undefine
   };
 }
 
-/** Some `mail` programs run a line that begins with `~!`, and a line can begin with a name that the cluster gave. */
-function withoutEscapes(message: string): string {
-  return message.replace(/^~/gm, ' ~');
+/** All messages of the returned sender share its pauses. A command that has hung may have delivered, and isn't run again. */
+export function retrying(send: Send): Send {
+  const pauses = [...LIMIT_MS.beforeResend];
+  return async function attempt(message): ReturnType<Send> {
+    const failure = await send(message);
+    if (failure === undefined || failure.hasHung) return failure;
+    const pause = pauses.shift();
+    if (pause === undefined) return failure;
+    await systemClock.sleep(pause);
+    return attempt(message);
+  };
 }
 
 function start(command: string, env: Environment, showsErrors: boolean): ChildProcess {

@@ -42,7 +42,8 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--previous <file>', 'compare with an earlier report: what is new, worse or resolved')
     .option('--if-changed', 'with --previous: print nothing and exit with 0 unless something has changed')
     .option('--remind <age>', 'with --previous: announce critical findings again if they stay open this long, e.g. 7d')
-    .option('--send <command>', 'give the news to this command on standard input; if it fails, the next run sends it again')
+    .option('--send <command>', 'give the news to this command on standard input; if it fails, it is tried again')
+    .option('--brief', 'keep each message under 4,000 bytes, for a phone')
     .option('--test', 'with --send: send a test message, and change nothing')
     .option('--heartbeat <age>', 'with --previous: give a sign of life after this long without a message, e.g. 7d')
     .option('--json', 'print the summary and its changes as JSON')
@@ -57,7 +58,8 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--deep', 'allow 30 minutes instead of 5, for a very large or slow cluster')
     .addHelpText(
       'after',
-      '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',
+      '\nThe command of --send gets a title in MCP_PROXMOX_TITLE, and a priority from 2 to 5 in MCP_PROXMOX_PRIORITY.\n' +
+        '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',
     )
     .action(async (flags: ReportFlags) => {
       const { runReport } = await import('./report.ts');

@@ -104,7 +104,7 @@ export function readNamedFile(readFile: ReadFile, given: RawSetting, accepts: st
 }
 
 /** `report --send` passes an error on to a push service, which needn't learn the user's name. */
-function fromHome(path: string): string {
+export function fromHome(path: string): string {
   const home = homeFolder();
   return path.startsWith(`${home}${sep}`) ? `~${path.slice(home.length)}` : path;
 }

@@ -17,12 +17,21 @@ const MAX_DETAILS = 3;
 const BRIEF_FIGURES = 80;
 export const STILL_OPEN = 'Still open';
 
-export interface Alarm {
+/** One thing that the mail says. */
+export interface Item {
+  /** Undefined if it stands outside any list. */
+  readonly heading?: string;
+  /** Its first line, which names at most so many objects. */
+  line(objects: number): string;
+  readonly details: readonly string[];
+  readonly advice: readonly string[];
+}
+
+export interface Alarm extends Item {
   readonly heading: string;
   readonly severity: Severity;
   /** For the mail's first line. */
   readonly headline: string;
-  readonly lines: readonly string[];
   /** True if the mail may leave it to the report, because there can be many like it. */
   readonly mayBeLeftOut: boolean;
 }
@@ -56,15 +65,23 @@ function bySeverity(a: { readonly severity: Severity }, b: { readonly severity: 
 }
 
 function unanswered(outage: string, heading: string): Alarm {
-  const lines = [`- ${outage}`, toDo("check the node's console and network, and whether one of its storages hangs")];
-  return { heading, severity: 'critical', headline: outage, lines, mayBeLeftOut: false };
+  const advice = [toDo("check the node's console and network, and whether one of its storages hangs")];
+  return { heading, severity: 'critical', headline: outage, line: () => `- ${outage}`, details: [], advice, mayBeLeftOut: false };
 }
 
 function vanished(backups: readonly string[]): Alarm {
   const advice = 'unless you deleted them, find out who or what did before the next prune, sync or garbage collection';
   const headline = `Backups have vanished: ${backups[0]}`;
-  const lines = [`- Backups have vanished: ${shortList(backups, MAX_NAMED)}`, toDo(advice)];
-  return { heading: WORDS.new.heading, severity: 'critical', headline, lines, mayBeLeftOut: false };
+  const line = (most: number): string => `- Backups have vanished: ${shortList(backups, most)}`;
+  return {
+    heading: WORDS.new.heading,
+    severity: 'critical',
+    headline,
+    line,
+    details: [],
+    advice: [toDo(advice)],
+    mayBeLeftOut: false,
+  };
 }
 
 function problemsIn(listed: readonly Listed[]): readonly Alarm[] {
@@ -90,16 +107,15 @@ function alarmOf(problem: readonly [Listed, ...Listed[]]): Alarm {
   const grade = [severity, was && `was ${was}`, problemSeverity !== severity && `part of a known ${problemSeverity} problem`];
   // The figures say which faults they are.
   const hasFigures = severity !== 'info' && own.every(({ figures }) => figures);
-  const objects = hasFigures ? shortList(labelsOf(own), MAX_NAMED) : objectsText(own, MAX_NAMED);
-  const title = `- ${titleOf(own)}: ${objects} (${grade.filter(Boolean).join(', ')})`;
-  const details = [...figureLines(own), ...consequenceLines(others)].map(asDetail);
+  const objects = (most: number): string => (hasFigures ? shortList(labelsOf(own), most) : objectsText(own, most));
   const look = first.command === undefined ? [] : [`  Look: ${first.command}`];
   return {
     heading: kind === undefined ? STILL_OPEN : WORDS[kind].heading,
     severity,
     headline: sentenceFrom(own),
-    lines:
-      severity === 'info' ? [title] : [title, ...details, ...adviceLines([...own, ...others.filter(needsOwnAdvice)]), ...look],
+    line: (most) => `- ${titleOf(own)}: ${objects(most)} (${grade.filter(Boolean).join(', ')})`,
+    details: severity === 'info' ? [] : [...figureLines(own), ...consequenceLines(others)],
+    advice: severity === 'info' ? [] : [...adviceLines([...own, ...others.filter(needsOwnAdvice)]), ...look],
     mayBeLeftOut: severity === 'info' || (severity === 'warning' && (kind === undefined || UNCERTAIN.includes(kind))),
   };
 }
@@ -127,7 +143,7 @@ function consequenceLines(findings: readonly CurrentFinding[]): readonly string[
   return atMost(MAX_DETAILS, lines);
 }
 
-function atMost(most: number, lines: readonly string[]): readonly string[] {
+export function atMost(most: number, lines: readonly string[]): readonly string[] {
   return lines.length > most ? [...lines.slice(0, most), 'more in the report'] : lines;
 }
 

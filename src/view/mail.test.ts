@@ -5,7 +5,8 @@ import type { CurrentFinding } from '../findings/health-run.ts';
 import { newsOf, type SavedRun } from '../findings/news.ts';
 import { SEVERITIES } from '../findings/severity.ts';
 import { healthChecks } from '../health/all-checks.ts';
-import { mailOf } from './mail.ts';
+import { fullText, mailOf } from './mail.ts';
+import { briefText } from './mail-brief.ts';
 import type { ReportData } from './report.ts';
 
 let data: ReportData;
@@ -15,11 +16,14 @@ beforeAll(async () => {
   today = reportOf(data).news.saved;
 });
 
-function mailAfter(before: Partial<SavedRun> | undefined, now: Partial<SavedRun> = {}, remindAfter?: number): string {
+function mailFor(before: Partial<SavedRun> | undefined, now: Partial<SavedRun> = {}, remindAfter?: number) {
   const previous = before && { ...today, ...before };
   const news = newsOf({ ...today, ...now }, { previous, remindAfter }, { checks: healthChecks, nodeOf: ({ node }) => node });
   return mailOf('demo', data.replies, news, undefined);
 }
+
+const mailAfter = (...runs: Parameters<typeof mailFor>) => fullText(mailFor(...runs));
+const briefAfter = (...runs: Parameters<typeof mailFor>) => briefText(mailFor(...runs), (text) => Buffer.byteLength(text) < 4000);
 
 /** What a reader can count in a mail. */
 function countsIn(mail: string) {
@@ -30,7 +34,7 @@ function countsIn(mail: string) {
     const last = items.at(-1);
     if (line.startsWith('- ')) items.push({ heading, line, hasAdvice: false });
     else if (line.startsWith('  To do') && last !== undefined) last.hasAdvice = true;
-    else if (!line.startsWith('  ')) heading = line;
+    else if (/^\S/.test(line)) heading = line;
   }
   const under = (headings: RegExp) => items.filter((item) => headings.test(item.heading));
   const sum = (some: typeof items) => some.reduce((all, { line }) => all + Number(/^- (\d+) more in/.exec(line)?.[1] ?? 1), 0);
@@ -156,4 +160,55 @@ test("error counters that a reboot has reset are said to be so, and aren't resol
   const mail = mailAfter({ findings: [errors], asOf: today.asOf - 2 }, { findings: [TASK], resets });
   expect(mail).toContain('a reboot has reset the error counters');
   expect(mail).not.toMatch(/resolved/i);
+});
+
+test.each([
+  ['critical', undefined, [POOL]],
+  ['critical', [{ ...POOL, severity: 'warning' as const }], [POOL]],
+  ['reminder', [POOL], [POOL]],
+  ['warning', [], [TASK]],
+  ['status', [POOL], []],
+  ['status', undefined, []],
+])('occasion %#: %s', (occasion, before, findings) => {
+  expect(mailFor(before && { findings: before }, { findings }, 0).occasion).toBe(occasion);
+});
+
+const many = (length: number, name: string, like = POOL): CurrentFinding[] =>
+  Array.from({ length }, (_, n) => ({ ...like, check: `${name}${n}`, label: `${name}${n}`, remark: 'fix it, '.repeat(60) }));
+const namesIn = (text: string) => [...text.matchAll(/^- .*: (\w+) \(/gm)].map(([, name]) => name);
+const labels = (findings: readonly CurrentFinding[]) => findings.map(({ label }) => label);
+
+test('a brief mail explains three alarms, names the others, and puts news before reminders', () => {
+  const [old, warnings, fresh] = [many(2, 'old'), many(2, 'warn', TASK), many(2, 'new')];
+  const text = briefAfter({ findings: old }, { findings: [...old, ...warnings, ...fresh] }, 0);
+  expect(namesIn(text)).toEqual(labels([...fresh, ...warnings, ...old]));
+  expect(countsIn(text).withoutAdvice.flatMap(({ line }) => namesIn(line))).toEqual(['warn1', 'old0', 'old1']);
+  expect(text).not.toContain('No room');
+});
+
+test('a brief mail drops advice before the name of a new critical', () => {
+  const findings = many(85, 'new');
+  const text = briefAfter({ findings: [] }, { findings });
+  expect([namesIn(text), text.includes('To do')]).toEqual([labels(findings), false]);
+});
+
+test('a brief mail counts the new alarms that it has no room for, and says that they are announced only once', () => {
+  const old = many(4, 'old');
+  const text = briefAfter({ findings: old }, { findings: [...old, ...many(300, 'new'), ...many(7, 'w', TASK)] }, 0);
+  expect(text).toContain(
+    `${300 - namesIn(text).length} critical alarms, 7 warnings and 4 other items. New alarms are announced only once`,
+  );
+});
+
+test('a brief mail keeps lost sight among many reminders, and names what is resolved', () => {
+  const findings = many(200, 'old');
+  const unseen = [...(today.unseen ?? []), 'storage nas'];
+  expect(briefAfter({ findings }, { findings, unseen }, 0)).toMatch(/^Can no longer be read.*storage nas$/m);
+  expect(briefAfter({ findings: [POOL] }, { findings: [] })).toContain('Resolved:\n- ZFS pool not healthy: pve1 tank');
+});
+
+test("the count never takes the room of the last critical's name", () => {
+  const mail = mailFor({ findings: [] }, { findings: many(5, 'new').map((finding) => ({ ...finding, remark: undefined })) });
+  const whole = briefText(mail, () => true);
+  expect(briefText(mail, (text) => text.length <= whole.length)).toBe(whole);
 });

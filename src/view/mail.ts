@@ -6,7 +6,7 @@ import { isoTime } from '../answer/units.ts';
 import type { Comparison } from '../findings/compare-findings.ts';
 import { hasLostVisibility } from '../findings/compare-visibility.ts';
 import { UNREAD_CHECK, unreadText } from '../findings/lasting-gaps.ts';
-import type { News } from '../findings/news.ts';
+import { hasBadNews, type News } from '../findings/news.ts';
 import { oneLine } from '../redact/plain-text.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { clusterCommand } from '../util/words/own-command.ts';
@@ -14,7 +14,17 @@ import { answerOf, type Replies } from './answers.ts';
 import { type ChangeLine, objectsText, remarksOf, sectionsOf, UNCERTAIN } from './changes.ts';
 import { noticeTexts } from './entry-notices.ts';
 import { counts } from './findings.ts';
-import { type Alarm, alarmsToTell, asDetail, MAX_NAMED, openAlarms, titleOf, toDo } from './mail-alarms.ts';
+import {
+  type Alarm,
+  alarmsToTell,
+  asDetail,
+  type Item,
+  MAX_NAMED,
+  openAlarms,
+  STILL_OPEN,
+  titleOf,
+  toDo,
+} from './mail-alarms.ts';
 import { closingNews, worstAlarm, worstNews } from './mail-headline.ts';
 import { verdict } from './overview.ts';
 import { toText } from './tree.ts';
@@ -26,6 +36,28 @@ const FEW_LINES = 5;
 
 const TO_SEE_AGAIN = "see in the report what couldn't be read, and test the connection and the token with";
 
+/** Why the mail is written, which decides how loud it is. */
+export type Occasion = 'unreadable' | 'critical' | 'reminder' | 'warning' | 'notice' | 'status' | 'heartbeat';
+
+export interface Mail {
+  readonly subject: string;
+  readonly occasion: Occasion;
+  /** The news, worst first, and then the reminders. */
+  readonly alarms: readonly Alarm[];
+  readonly remarks: readonly Item[];
+  readonly changes: readonly List[];
+  readonly infos: readonly Alarm[];
+  readonly notices: readonly Item[];
+  readonly footer: readonly string[];
+}
+
+interface List {
+  readonly heading: string;
+  readonly items: readonly Item[];
+  /** How many of them the full text names. */
+  readonly most: number;
+}
+
 /** @param configured the cluster's name in the settings */
 export function mailOf(
   cluster: string,
@@ -33,7 +65,7 @@ export function mailOf(
   news: News,
   configured: string | undefined,
   isSignOfLife = false,
-): string {
+): Mail {
   const { comparison } = news;
   const open = openAlarms(news);
   const told = comparison === undefined ? open : [...alarmsToTell(news), ...(isSignOfLife ? unreadAlarms(news) : [])];
@@ -47,19 +79,12 @@ export function mailOf(
   const [worst] = open;
   const isWorstTold = alarms.some((alarm) => alarm.headline === worst?.headline);
   const unseen = unseenSummary(replies);
-  const body = [
-    ...alarmLines(
-      alarms.filter((alarm) => !isInfo(alarm)),
-      (heading) => (comparison === undefined ? 'Open' : heading),
-    ),
-    ...remarksOf(news).map(([heading, words]) => `${heading}: ${words}`),
-    ...(comparison !== undefined && hasLostVisibility(comparison) && alarms.every(isInfo)
-      ? [toDo(`${TO_SEE_AGAIN} ${clusterCommand('check')}`)]
-      : []),
-    ...(comparison === undefined ? [] : otherChanges(comparison)),
-    ...alarmLines(alarms.filter(isInfo), () => 'Also new'),
-    ...noticeLines(news, configured),
-  ];
+  const serious = alarms
+    .filter((alarm) => !isInfo(alarm))
+    .map((alarm) => (comparison === undefined ? { ...alarm, heading: 'Open' } : alarm));
+  const isOnlyLoss = comparison !== undefined && hasLostVisibility(comparison) && serious.length === 0;
+  const advice = isOnlyLoss ? [toDo(`${TO_SEE_AGAIN} ${clusterCommand('check')}`)] : [];
+  const remarks = remarksOf(news);
   const footer = [
     ...(worst === undefined || isWorstTold ? [] : [`The worst that is still open: ${worst.headline}`]),
     ...(worst === undefined && happened !== undefined && alarms.every(isInfo) ? [`Now: ${verdict(replies)}`] : []),
@@ -67,8 +92,42 @@ export function mailOf(
     ...(unseen === undefined ? [] : [`Could not be read: ${unseen}`]),
     ...(comparison === undefined ? [] : [`Compared with the report from ${isoTime(comparison.since)}`]),
   ];
-  const subject = oneLine(`${cluster}: ${headline}`, Number.POSITIVE_INFINITY);
+  return {
+    subject: oneLine(`${cluster}: ${headline}`, Number.POSITIVE_INFINITY),
+    occasion: isSignOfLife ? 'heartbeat' : occasionOf(news, serious),
+    alarms: serious,
+    remarks: remarks.map(([heading, words], index) => remark(heading, words, index === remarks.length - 1 ? advice : [])),
+    changes: comparison === undefined ? [] : otherChanges(comparison),
+    infos: alarms.filter(isInfo).map((alarm) => ({ ...alarm, heading: 'Also new' })),
+    notices: noticesOf(news, configured),
+    footer,
+  };
+}
+
+function occasionOf(news: News, alarms: readonly Alarm[]): Occasion {
+  const critical = alarms.find(({ severity }) => severity === 'critical');
+  if (critical !== undefined) return critical.heading === STILL_OPEN ? 'reminder' : 'critical';
+  if (alarms.length > 0 || hasBadNews(news)) return 'warning';
+  const { changes = [], idleEntries = [] } = news.comparison ?? {};
+  // A disk that is no longer listed may have died, and an accepted finding is only silenced.
+  const isInDoubt = changes.some(({ kind }) => kind === 'no_longer_listed' || kind === 'accepted');
+  const isAboutFiles = idleEntries.length > 0 || news.notices.length > 0 || news.otherCluster !== undefined;
+  return isInDoubt || isAboutFiles ? 'notice' : 'status';
+}
+
+export function fullText({ subject, alarms, remarks, changes, infos, notices, footer }: Mail): string {
+  const body = [
+    ...alarmLines(alarms),
+    ...remarks.flatMap(linesOf),
+    ...changes.flatMap(({ heading, items, most }) => listed(heading, items.slice(0, most), items.length)),
+    ...alarmLines(infos),
+    ...notices.flatMap(linesOf),
+  ];
   return [[subject], body, footer].flatMap((lines) => (lines.length === 0 ? [] : lines.join('\n'))).join('\n\n');
+}
+
+function linesOf({ line, details, advice }: Item): readonly string[] {
+  return [line(MAX_NAMED), ...details.map(asDetail), ...advice];
 }
 
 function unreadAlarms(news: News): readonly Alarm[] {
@@ -85,47 +144,53 @@ function isInfo({ severity }: Alarm): boolean {
   return severity === 'info';
 }
 
-function alarmLines(alarms: readonly Alarm[], headingOf: (own: string) => string): readonly string[] {
-  return [...groupBy(alarms, ({ heading }) => headingOf(heading))].flatMap(([heading, same]) => {
+function alarmLines(alarms: readonly Alarm[]): readonly string[] {
+  return [...groupBy(alarms, ({ heading }) => heading)].flatMap(([heading, same]) => {
     const shown = same.filter(({ mayBeLeftOut }, index) => !mayBeLeftOut || index < FEW_LINES);
-    return listed(
-      heading,
-      shown.flatMap(({ lines }) => lines),
-      same.length - shown.length,
-    );
+    return listed(heading, shown, same.length);
   });
 }
 
 /** What has ended or got better, and the critical findings and states that can't be checked, because no reminder covers those. */
-function otherChanges(comparison: Comparison): readonly string[] {
+function otherChanges(comparison: Comparison): readonly List[] {
   const unchecked = sectionsOf(comparison)
     .filter(({ kind }) => kind === 'unchecked')
     .map((section) => ({
       ...section,
       lines: section.lines.filter(({ severity, lastSeen }) => severity === 'critical' || lastSeen !== undefined),
     }));
-  return [...closingNews(comparison), ...unchecked].flatMap(({ kind, heading, lines }) => {
-    const shown = lines.slice(0, UNCERTAIN.includes(kind) ? FEW_LINES : MAX_LINES);
-    return listed(heading, shown.flatMap(named), lines.length - shown.length);
-  });
+  return [...closingNews(comparison), ...unchecked].map(({ kind, heading, lines }) => ({
+    heading,
+    items: lines.map((line) => named(heading, line)),
+    most: UNCERTAIN.includes(kind) ? FEW_LINES : MAX_LINES,
+  }));
 }
 
-function listed(heading: string, lines: readonly string[], leftOut: number): readonly string[] {
-  if (lines.length === 0) return [];
-  return [`${heading}:`, ...lines, ...(leftOut > 0 ? [`- ${leftOut} more in the report`] : [])];
+function listed(heading: string, shown: readonly Item[], total: number): readonly string[] {
+  if (shown.length === 0) return [];
+  const leftOut = total - shown.length;
+  return [`${heading}:`, ...shown.flatMap(linesOf), ...(leftOut > 0 ? [`- ${leftOut} more in the report`] : [])];
 }
 
-function named({ severity, was, findings, alongWith, lastSeen }: ChangeLine): readonly string[] {
+function named(heading: string, { severity, was, findings, alongWith, lastSeen }: ChangeLine): Item {
   const grade = was === undefined ? severity : `${severity}, was ${was}`;
-  const title = `- ${titleOf(findings)}: ${objectsText(findings, MAX_NAMED)} (${grade})${lastSeen === undefined ? '' : `, ${lastSeen}`}`;
-  return alongWith.length === 0 ? [title] : [title, asDetail(`with it: ${titleOf(alongWith)}`)];
+  return {
+    heading,
+    line: (most) =>
+      `- ${titleOf(findings)}: ${objectsText(findings, most)} (${grade})${lastSeen === undefined ? '' : `, ${lastSeen}`}`,
+    details: alongWith.length === 0 ? [] : [`with it: ${titleOf(alongWith)}`],
+    advice: [],
+  };
+}
+
+function remark(heading: string, words: string, advice: readonly string[]): Item {
+  return { line: () => `${heading}: ${words}`, details: [], advice };
 }
 
 /** A broad entry is named once. One that doesn't apply is named in every mail, because that explains why its findings are open. */
-function noticeLines({ notices, saved }: News, configured: string | undefined): readonly string[] {
+function noticesOf({ notices, saved }: News, configured: string | undefined): readonly Item[] {
   const named = (saved.notices ?? []).filter((notice) => notice.kind !== 'broad' || notices.includes(notice));
-  return noticeTexts(named, configured).flatMap(({ heading, words, command }) => [
-    `${heading}: ${words}`,
-    ...(command === undefined ? [] : [`  ${command}`]),
-  ]);
+  return noticeTexts(named, configured).map(({ heading, words, command }) =>
+    remark(heading, words, command === undefined ? [] : [`  ${command}`]),
+  );
 }

@@ -28,7 +28,8 @@ import { noticesPart, noticeTexts } from './entry-notices.ts';
 import { severityMark } from './findings.ts';
 import { count, dateTime } from './format.ts';
 import { inLocalTime, withTimes } from './local-time.ts';
-import { mailOf } from './mail.ts';
+import { fullText, mailOf, type Occasion } from './mail.ts';
+import { briefText } from './mail-brief.ts';
 import { type About, drawOverview, hasCluster, overviewQuestions, verdict } from './overview.ts';
 import { page } from './page.ts';
 import { part, type ViewContext } from './parts.ts';
@@ -71,6 +72,9 @@ export interface Report {
   readonly html: string;
   /** The summary, for a terminal or a mail. */
   readonly text: string;
+  /** As much of the summary as fits, for a phone. */
+  briefText(fits: (text: string) => boolean): string;
+  readonly occasion: Occasion;
   json(): object;
   /** Undefined if nothing was found. */
   readonly worst: Severity | undefined;
@@ -118,6 +122,7 @@ export function makeReport(
   const open = news.saved.findings.filter(({ accepted }) => accepted !== true);
   const isNews = hasNews(news) || run.judged.length === 0;
   const isSignOfLife = isHeartbeatDue && !isNews;
+  const mail = mailOf(cluster, replies, news, configured, isSignOfLife);
   return {
     html: page({
       title: `${cluster}: ${verdict(replies)}`,
@@ -125,7 +130,13 @@ export function makeReport(
       head: [savedFindingsTag(news.saved)],
       body: [inLocalTime(h('main', header, changesPart(place, news), doFirst, entries, overview, days))],
     }),
-    text: inZone(mailOf(cluster, replies, news, configured, isSignOfLife), zone),
+    text: inZone(fullText(mail), zone),
+    briefText: (fits) =>
+      inZone(
+        briefText(mail, (draft) => fits(inZone(draft, zone))),
+        zone,
+      ),
+    occasion: run.judged.length === 0 ? 'unreadable' : mail.occasion,
     delayNote: inZone(`Delayed: this message from ${isoTime(run.asOf) ?? 'an earlier run'} couldn't be delivered then.`, zone),
     json: () => jsonOf(cluster, replies, news),
     worst: SEVERITIES.find((level) => open.some(({ severity }) => severity === level)),

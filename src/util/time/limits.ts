@@ -89,4 +89,6 @@ export const LIMIT_MS = {
   writeProbe: 10_000,
   /** A mail program that hangs must not keep the report from ending. */
   sendCommand: 60_000,
+  /** The pauses before a failed command is run again. They outlast a service's restart, or ntfy's rate limit. */
+  beforeResend: [2_000, 8_000],
 } as const;

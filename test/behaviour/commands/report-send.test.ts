@@ -2,10 +2,12 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { labelOf } from '../../../src/cli/message.ts';
 import { outboxIn, withOutbox } from '../../../src/cli/outbox.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { failRestore, homeFor } from '../../support/mornings.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
+import { skipPauses } from '../../support/skip-pauses.ts';
 
 liftTimeLimits();
 
@@ -25,7 +27,10 @@ fs.appendFileSync(__dirname + '/inbox', JSON.stringify({ text: fs.readFileSync(0
 let demo: DemoCluster;
 let home: ReturnType<typeof homeFor>;
 let firstPage: string;
+let pauses: readonly number[];
+let inPause: () => void;
 
+const saved = (text: string) => ({ ...labelOf('demo', 'critical'), text });
 const inHome = (name: string) => join(home.folder, name);
 const sending = () => ['--send', `"${process.execPath}" "${inHome('courier.cjs')}" ${KEY}`];
 const series = () => ['--out', home.page, '--previous', home.page];
@@ -53,12 +58,14 @@ beforeAll(async () => {
 });
 afterAll(() => demo.close());
 beforeEach(() => {
+  inPause = () => undefined;
+  pauses = skipPauses(() => inPause());
   home = homeFor(demo);
   writeFileSync(home.page, firstPage);
   writeFileSync(inHome('courier.cjs'), COURIER);
 });
 
-test('an alarm that the command refuses once arrives on the second run, and not on the third', async () => {
+test('an alarm that the command refuses for a whole run arrives on the second, and not on the third', async () => {
   onTestFinished(failRestore(demo));
   const failed = await failedMorning();
   expect(failed).toMatchObject({ code: 1, stdout: expect.stringContaining(ALARM), stderr: expect.stringContaining('code 22') });
@@ -98,12 +105,42 @@ test('a first report is kept until it is delivered', async () => {
 });
 
 test.each([
-  ['the settings are wrong', () => morning([], { PROXMOX_TOKEN_ID: 'nobody' }), 'PROXMOX_TOKEN_ID'],
-  ["the page can't be written", () => report(['--out', inHome('gone/report.html'), ...sending()]), '--out'],
-])('a run that fails because %s says so', async (_, run, cause) => {
-  expect((await run()).code).toBe(2);
-  expect(arrived().map(({ text }) => text)).toEqual([expect.stringContaining(cause)]);
+  ['an alarm', {}, 0, ALARM, 'demo: Warning', '3'],
+  ['an outage', WRONG_TOKEN, 3, "can't be read", 'demo: Cannot be read', '5'],
+  ['a mistake in the settings', { PROXMOX_TOKEN_ID: 'nobody' }, 2, 'PROXMOX_TOKEN_ID', 'Proxmox: Report failed', '4'],
+])(
+  '%s that is refused once arrives in the same run, with a title and a priority',
+  async (_, env, code, words, title, priority) => {
+    onTestFinished(failRestore(demo));
+    writeFileSync(inHome('down'), '');
+    inPause = () => rmSync(inHome('down'));
+    expect((await morning([], env)).code).toBe(code);
+    expect(arrived()).toMatchObject([
+      { text: expect.stringContaining(words), env: { MCP_PROXMOX_TITLE: title, MCP_PROXMOX_PRIORITY: priority } },
+    ]);
+  },
+);
+
+test("a page that can't be written holds back no alarm, sent or printed, and isn't named in it", async () => {
+  onTestFinished(failRestore(demo));
+  const flags = ['--brief', '--out', inHome('gone/report.html'), '--previous', home.page];
+  expect((await report([...flags, ...sending()])).code).toBe(2);
+  const texts = arrived().map(({ text }) => text);
+  expect(texts).toEqual([expect.stringContaining(ALARM), expect.stringContaining('--out')]);
+  expect(texts[0]).not.toContain('report.html');
+  expect(await report([...flags, '--if-changed'])).toMatchObject({ code: 2, stdout: expect.stringContaining(ALARM) });
 });
+
+test.each([{}, WRONG_TOKEN])(
+  '--brief shortens a message that was saved without it, and says where the page is (%#)',
+  async (env) => {
+    writeFileSync(home.page, withOutbox(firstPage, { unsent: [saved('- Disk failing: büro\n'.repeat(500))] }));
+    await morning(['--brief'], env);
+    const [{ text, env: given }] = arrived();
+    expect(Buffer.byteLength(text)).toBeLessThan(4000);
+    expect([text, given.MCP_PROXMOX_PRIORITY]).toEqual([expect.stringMatching(/Full report: .*\.html\n$/), '5']);
+  },
+);
 
 test('--test sends one message, asks the cluster nothing and changes no file', async () => {
   const [files, requests] = [readdirSync(home.folder), demo.requests.length];
@@ -111,6 +148,7 @@ test('--test sends one message, asks the cluster nothing and changes no file', a
   expect([readdirSync(home.folder), demo.requests.length, readFileSync(home.page, 'utf8')]).toEqual([files, requests, firstPage]);
   writeFileSync(inHome('down'), '');
   expect((await morning(['--test'])).code).toBe(1);
+  expect(pauses).toEqual([]);
 });
 
 test('--heartbeat breaks a silent week once, and names the worst that is open', async () => {
@@ -126,16 +164,19 @@ test('--heartbeat breaks a silent week once, and names the worst that is open', 
 });
 
 test('no sign of life says that nothing is new while an alarm waits', async () => {
-  writeFileSync(home.page, withOutbox(firstPage, { unsent: ['alarm\n'], silentSince: 1 }));
+  writeFileSync(home.page, withOutbox(firstPage, { unsent: [saved('alarm\n')], silentSince: 1 }));
   await morning(['--heartbeat', '7d']);
   expect(subjects()).toEqual(['alarm']);
 });
 
 test('of too many waiting messages, the page keeps the newest 20', async () => {
-  const unsent = Array.from({ length: 25 }, (_, index) => `${index}\n`);
+  const unsent = Array.from({ length: 25 }, (_, index) => saved(`${index}\n`));
   writeFileSync(home.page, withOutbox(firstPage, { unsent }));
   await report([...series(), '--send', 'exit 1']);
-  expect(outboxIn(readFileSync(home.page, 'utf8')).unsent).toEqual([expect.stringContaining('dropped'), ...unsent.slice(6)]);
+  expect(outboxIn(readFileSync(home.page, 'utf8')).unsent).toEqual([
+    expect.objectContaining({ text: expect.stringContaining('dropped') }),
+    ...unsent.slice(6),
+  ]);
 });
 
 test("the command inherits no cluster's token, under whatever name, but keeps the owner's own variables", async () => {
@@ -156,6 +197,7 @@ test("the command inherits no cluster's token, under whatever name, but keeps th
 test.each([
   [['--send', ' ']],
   [['--test']],
+  [['--brief']],
   [['--send', KEY, '--heartbeat', '7d']],
   [['--send', 'curl', `-HKey:${KEY}`]],
   [['--send', 'curl', `--header=${KEY}`]],

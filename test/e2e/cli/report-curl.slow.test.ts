@@ -12,7 +12,7 @@ import { runCli } from '../../support/run-cli.ts';
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
 
 test.runIf(hasCurl)(
-  'through curl, to a server that fails once, an alarm arrives on the second run and not on the third',
+  'through curl, to a server that fails once, an alarm arrives in the same run and not in the next',
   async () => {
     const demo = await startDemoCluster({ nodes: 1, guests: 2, authDelayMs: 1, coarseHistory: true });
     onTestFinished(() => demo.close());
@@ -33,9 +33,14 @@ test.runIf(hasCurl)(
     failRestore(demo);
     const alarm = ['Bearer tk_1', 'demo: Restore failed (pve1)'];
 
-    expect([(await morning()).code, requests]).toEqual([1, [[503, ...alarm]]]);
+    expect([await morning(), requests]).toEqual([
+      { code: 0, stdout: '', stderr: '' },
+      [
+        [503, ...alarm],
+        [200, ...alarm],
+      ],
+    ]);
     expect(readFileSync(page, 'utf8').split('<body')[1]).toContain('qmrestore');
-    expect([await morning(), requests.slice(1)]).toEqual([{ code: 0, stdout: '', stderr: '' }, [[200, ...alarm]]]);
     expect([await morning(), requests.length]).toEqual([{ code: 0, stdout: '', stderr: '' }, 2]);
   },
 );

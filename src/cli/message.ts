@@ -1,0 +1,80 @@
+/** A message as the command of `--send` gets it: its title, its priority and its size. */
+
+import { bytesIn, withinBytes } from '../util/words/within-bytes.ts';
+
+interface Label {
+  readonly title: string;
+  /** On ntfy's scale: 2 makes no sound, 3 is the default, and 5 is the loudest. */
+  readonly priority: number;
+}
+
+export interface Message extends Label {
+  readonly text: string;
+}
+
+/** Pages save these titles, so they must stay as they are. */
+const LABELS = {
+  critical: { title: 'Critical alarm', priority: 5 },
+  unreadable: { title: 'Cannot be read', priority: 5 },
+  reminder: { title: 'Still critical', priority: 4 },
+  failed: { title: 'Report failed', priority: 4 },
+  dropped: { title: 'Messages dropped', priority: 4 },
+  /** Saved by a release that kept no priority, so it may be critical. */
+  unlabelled: { title: 'Delayed message', priority: 4 },
+  warning: { title: 'Warning', priority: 3 },
+  notice: { title: 'Notice', priority: 3 },
+  test: { title: 'Test message', priority: 3 },
+  status: { title: 'Status report', priority: 2 },
+  heartbeat: { title: 'Sign of life', priority: 2 },
+} satisfies Record<string, Label>;
+
+const PLAIN_WORD = /^\w[\w.-]{0,63}$/;
+
+export function labelOf(cluster: string | undefined, occasion: keyof typeof LABELS): Label {
+  return named(cluster, LABELS[occasion]);
+}
+
+/**
+ * cmd.exe reads a variable's value as part of the command, and sh splits an unquoted one into arguments. So all that a title takes
+ * from the cluster is one plain word, at its start.
+ */
+function named(cluster: string | undefined, { title, priority }: Label): Label {
+  const name = cluster !== undefined && PLAIN_WORD.test(cluster) ? cluster : 'Proxmox';
+  return { title: `${name}: ${title}`, priority };
+}
+
+/** A saved title is made anew, because someone who can edit the page mustn't get words into the command. */
+export function savedLabel(title: string): Label {
+  const [cluster, words] = title.split(': ');
+  const label = Object.values(LABELS).find((known) => known.title === words);
+  return named(cluster, label ?? LABELS.unlabelled);
+}
+
+/** Some `mail` programs run a line that begins with `~!`, and a line can begin with a name that the cluster gave. */
+export function withoutEscapes(text: string): string {
+  return text.replace(/^~/gm, ' ~');
+}
+
+export function sizeOf(text: string): number {
+  return bytesIn(withoutEscapes(text));
+}
+
+const MAX_LINE_BYTES = 500;
+
+/** Brings a text below `bytes`. Indented lines go first, and are never cut, because they may hold a command. JSON stays whole. */
+export function shortened(message: Message, bytes: number, note: string): Message {
+  if (sizeOf(message.text) < bytes || /^\{\s*"/.test(message.text)) return message;
+  const lines = message.text.split('\n').map((line, position) => {
+    const isIndented = position > 0 && line.startsWith(' ');
+    return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };
+  });
+  const kept = new Set<number>();
+  let size = sizeOf(`\n${note}\n`);
+  for (const { position, text } of lines.toSorted((a, b) => Number(a.isIndented) - Number(b.isIndented))) {
+    size += sizeOf(`${text}\n`);
+    if (size >= bytes) break;
+    kept.add(position);
+  }
+  const rest = lines.filter(({ position }) => kept.has(position)).map(({ text }) => text);
+  return { ...message, text: `${rest.join('\n').trimEnd()}\n\n${note}\n` };
+}
