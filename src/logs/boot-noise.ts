@@ -9,7 +9,7 @@ import { lastWordsIn } from './service-programs.ts';
 import { isSpawnFailure } from './spawn-failures.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isTransient, isTrouble, reportsTrouble } from './tone.ts';
+import { isTransient, isTrouble, reportsProblem } from './tone.ts';
 
 interface BootLines {
   /** They are judged like the lines of any other time. */
@@ -102,7 +102,7 @@ function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket)
   if (family === 'systemd') return UNIT_FAILED.test(text) || isSpawnFailure(text);
   if (!isTrouble(tone) || isTransient(text) || WHILE_STARTING.test(text)) return false;
   // Many daemons report their progress with the priority of a warning.
-  if (tone === 'warning' && !reportsTrouble(text)) return false;
+  if (tone === 'warning' && !reportsProblem(text)) return false;
   // These two complain of every device that they can't use.
   if (program === 'smartd' || program === 'multipathd') return DISK_IS_FAILING.test(text);
   if (family === 'proxmox') return program !== 'pmxcfs';

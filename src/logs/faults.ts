@@ -280,7 +280,7 @@ export function faultTypeOf(lines: { readonly fault: FaultKind | undefined } | u
   return lines?.fault && FAULTS[lines.fault];
 }
 
-const TROUBLE: Readonly<Record<ProgramFamily, string>> = {
+const PROBLEM_OF_FAMILY: Readonly<Record<ProgramFamily, string>> = {
   kernel: 'a problem in the kernel',
   systemd: 'a problem with a service',
   proxmox: 'a problem in Proxmox VE',
@@ -294,7 +294,7 @@ const TROUBLE: Readonly<Record<ProgramFamily, string>> = {
 };
 
 /** Programs with a narrower subject than their family's. */
-const TROUBLE_OF_PROGRAM: readonly (readonly [program: RegExp, name: string])[] = [
+const PROBLEM_OF_PROGRAM: readonly (readonly [program: RegExp, name: string])[] = [
   [/^(?:pve-ha-|ha-manager|watchdog-mux)/, 'a problem with HA'],
   [/^vzdump/, 'a problem with a backup'],
   [/-firewall$/, 'a problem with the firewall'],
@@ -307,8 +307,8 @@ export function problemName(lines: {
   readonly family: ProgramFamily | undefined;
   readonly program: string;
 }): string {
-  const ofFamily = lines.family === undefined ? 'a problem with a program' : TROUBLE[lines.family];
-  const [, ofProgram] = TROUBLE_OF_PROGRAM.find(([program]) => program.test(lines.program)) ?? [];
+  const ofFamily = lines.family === undefined ? 'a problem with a program' : PROBLEM_OF_FAMILY[lines.family];
+  const [, ofProgram] = PROBLEM_OF_PROGRAM.find(([program]) => program.test(lines.program)) ?? [];
   return faultTypeOf(lines)?.name ?? ofProgram ?? ofFamily;
 }
 

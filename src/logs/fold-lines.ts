@@ -81,12 +81,12 @@ function foldReport(report: Some): readonly Candidate[] {
   // A line that goes on after the report, or is about another guest or part, only happened to begin with it.
   const isApart = ({ group, bucket }: Candidate): boolean =>
     bucket.template.tone !== 'detail' &&
-    (group.last > end + HOUR || isTroubleOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
+    (group.last > end + HOUR || isProblemOfOtherGuest(group, kept) || isErrorOfOtherPart(group, kept));
   const related = linesIn(rest.filter((candidate) => !isApart(candidate)).map(({ group }) => group));
   return [{ ...lead, group: { ...lead.group, related } }, ...others, ...rest.filter(isApart)];
 }
 
-function isTroubleOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candidate[]): boolean {
+function isProblemOfOtherGuest({ level, vmids }: LineGroup, kept: readonly Candidate[]): boolean {
   return level !== 'info' && vmids.some((vmid) => !kept.some(({ group }) => group.vmids.includes(vmid)));
 }
 
@@ -115,23 +115,23 @@ function severityOf({ group }: Candidate): number {
 
 /** In the journal's order. */
 function keyLinesOf(report: Some): readonly Candidate[] {
-  const trouble = report.filter(({ group }) => group.level !== 'info');
-  const faults = trouble.filter(({ group }) => group.fault !== undefined);
+  const problems = report.filter(({ group }) => group.level !== 'info');
+  const faults = problems.filter(({ group }) => group.fault !== undefined);
   if (faults.length > 0) {
     const unlike = groupBy(faults, ({ bucket }) => `${bucket.template.fault?.kind} ${bucket.template.fault?.device}`);
     const firstOfEach = [...unlike.values()].map(([first]) => first).slice(0, KEPT_OF_REPORT.faults);
     // What went wrong just before a fault is often its cause.
-    return [...new Set([...trouble.slice(0, 1), ...firstOfEach, ...outcomeOf(report, firstOfEach)])];
+    return [...new Set([...problems.slice(0, 1), ...firstOfEach, ...outcomeOf(report, firstOfEach)])];
   }
-  if (trouble.length === 0) {
+  if (problems.length === 0) {
     const unexplained = report.filter(({ bucket: { template } }) => template.family === 'kernel' && template.tone === 'plain');
     const first = report.filter(({ bucket }) => bucket.template.tone !== 'detail').slice(0, 1);
     return [...new Set([...first, ...unexplained.slice(-1)])];
   }
-  if (report[0].bucket.template.family === 'systemd') return trouble.slice(0, 1);
-  const firstError = trouble.filter(({ group }) => group.level === 'error').slice(0, 1);
+  if (report[0].bucket.template.family === 'systemd') return problems.slice(0, 1);
+  const firstError = problems.filter(({ group }) => group.level === 'error').slice(0, 1);
   // The last line says what came of it.
-  return inOrder([...new Set([...trouble.slice(0, KEPT_OF_REPORT.others), ...firstError, ...trouble.slice(-1)])]);
+  return inOrder([...new Set([...problems.slice(0, KEPT_OF_REPORT.others), ...firstError, ...problems.slice(-1)])]);
 }
 
 /** What came of the faults that begin a report. */

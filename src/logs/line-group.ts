@@ -12,7 +12,7 @@ import { withShortReply } from './postfix-lines.ts';
 import { quoteOfLine } from './quoted-programs.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isRefusal, isTransient, reportsTrouble } from './tone.ts';
+import { isRefusal, isTransient, reportsProblem } from './tone.ts';
 
 export type Buckets = readonly [Bucket, ...Bucket[]];
 
@@ -60,7 +60,7 @@ export function groupOf(buckets: Buckets, category: Category, vmid: number | und
     category,
     episodes: episodesOf(buckets.map(({ first, last }) => ({ from: first, to: last }))),
     level,
-    isVague: level === 'warning' && fault === undefined && !reportsTrouble(template.text),
+    isVague: level === 'warning' && fault === undefined && !reportsProblem(template.text),
     vmids: vmid === undefined ? [] : [vmid],
     process,
     isOfTask: task !== undefined,

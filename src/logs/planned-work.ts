@@ -5,7 +5,7 @@ import { HOUR, MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
 import { lastWordsIn, programOf } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
-import { isTrouble, reportsTrouble } from './tone.ts';
+import { isTrouble, reportsProblem } from './tone.ts';
 
 /** Without the instances of templates, which stop and start with every log-in and container. */
 const SERVICE_CHANGE = /^(Stopping|Started) ([\w.-]+\.service)/;
@@ -41,7 +41,7 @@ export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Buc
   function isGreeting({ template: { program, text }, first, last }: Bucket): boolean {
     const isJustAfter = (start: Bucket): boolean =>
       start.first - GREETING_SECONDS <= first && last <= start.last + GREETING_SECONDS;
-    return starts.get(program)?.some(isJustAfter) === true && !reportsTrouble(text);
+    return starts.get(program)?.some(isJustAfter) === true && !reportsProblem(text);
   }
 
   // The host's driver reports the loss of a device that a VM is about to get.

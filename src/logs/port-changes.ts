@@ -22,7 +22,7 @@ interface Mode {
 
 export function withPortChanges(buckets: readonly Bucket[]): readonly Bucket[] {
   const lasting = new Set([...slowdownsIn(buckets), ...departuresIn(buckets)]);
-  return buckets.map((bucket) => (lasting.has(bucket) ? asTrouble(bucket) : bucket));
+  return buckets.map((bucket) => (lasting.has(bucket) ? asProblem(bucket) : bucket));
 }
 
 function departuresIn(buckets: readonly Bucket[]): readonly Bucket[] {
@@ -75,6 +75,6 @@ function modeOf({ message: { text } }: Bucket): Mode | undefined {
 }
 
 /** With a shape of its own, so that the same words on ordinary days don't make it ordinary. */
-function asTrouble(bucket: Bucket): Bucket {
+function asProblem(bucket: Bucket): Bucket {
   return { ...bucket, template: { ...bucket.template, tone: 'warning', shape: `${bucket.template.shape} lasting` } };
 }

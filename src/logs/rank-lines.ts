@@ -13,8 +13,8 @@ const SLOT_SECONDS = 2 * MINUTE;
 const MAX_UNEXPLAINED = 2;
 
 export function ranked(candidates: readonly Candidate[]): readonly LineGroup[] {
-  const trouble = inOrder(candidates.filter(({ group }) => group.level !== 'info'));
-  const symptoms = trouble.map(({ group: lines }) => {
+  const problems = inOrder(candidates.filter(({ group }) => group.level !== 'info'));
+  const symptoms = problems.map(({ group: lines }) => {
     const { first, last, level, vmids, isOfTask } = lines;
     return { from: first, to: last, level, vmid: vmids[0], lines, isOfTask };
   });

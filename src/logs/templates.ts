@@ -37,7 +37,7 @@ const MAX_TEMPLATES = { ofShape: 300, ofUnquoted: 300, ofQuoted: 3_000, inAll: 1
 /** A long line takes several of its program's places, because it takes as much longer to redact. */
 const CHARS_PER_PLACE = 400;
 /** Trouble has room of its own, so that chatter can't displace it. */
-const ROOM_FOR_TROUBLE = 1.2;
+const ROOM_FOR_PROBLEMS = 1.2;
 const ROOM_FOR_FAULTS = 1.4;
 
 const MAX_REMEMBERED = 30_000;
@@ -137,7 +137,7 @@ function generalised(template: Template): Template {
 
 function roomFor({ fault, tone }: Template): number {
   if (fault !== undefined) return ROOM_FOR_FAULTS;
-  return isTrouble(tone) ? ROOM_FOR_TROUBLE : 1;
+  return isTrouble(tone) ? ROOM_FOR_PROBLEMS : 1;
 }
 
 function severityKeyOf(message: string): string {

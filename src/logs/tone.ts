@@ -169,7 +169,7 @@ function isOnlyInformed(family: ProgramFamily | undefined, priority: number | un
 }
 
 /** Whether a line's words do, whatever its priority. */
-export function reportsTrouble(message: string): boolean {
+export function reportsProblem(message: string): boolean {
   return isTrouble(toneOfWords(message));
 }
 

@@ -41,8 +41,8 @@ export function unusualIn(buckets: readonly Bucket[], scope: Scope): readonly Ca
     const byDevice = [
       ...groupBy(ofShape, (bucket) => `${bucket.template.names} ${bucket.template.tone} ${whose(bucket, scope)}`).values(),
     ];
-    const reportsTrouble = ofShape.some(({ template }) => isTrouble(template.tone) || startsContainer(template));
-    const groupsByDevice = reportsTrouble && byDevice.length <= MAX_DEVICES;
+    const reportsProblem = ofShape.some(({ template }) => isTrouble(template.tone) || startsContainer(template));
+    const groupsByDevice = reportsProblem && byDevice.length <= MAX_DEVICES;
     const shared = groupsByDevice ? undefined : noveltyOf(ofShape, scope.period, scope.read);
     return byDevice.flatMap((ofDevice) => candidateOf(ofDevice, shared, scope) ?? []);
   });

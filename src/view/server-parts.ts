@@ -11,17 +11,17 @@ const MAX_JOBS = 8;
 const MAX_GROUPS = 15;
 
 /** The states of jobs and groups that are listed first, worst first. */
-const TROUBLED: readonly unknown[] = [
+const BAD_STATES: readonly unknown[] = [
   ...['failed', 'cannot-start', 'unfinished', 'damaged', 'emptied'],
   ...['doubtful', 'stuck', 'stale', 'older-failed', 'misleading-ok', 'warning'],
 ];
 
 function isTroubled(row: Row): boolean {
-  return TROUBLED.includes(row['state']);
+  return BAD_STATES.includes(row['state']);
 }
 
 function worstFirst(all: readonly Row[]): readonly Row[] {
-  const rank = (row: Row): number => (isTroubled(row) ? TROUBLED.indexOf(row['state']) : TROUBLED.length);
+  const rank = (row: Row): number => (isTroubled(row) ? BAD_STATES.indexOf(row['state']) : BAD_STATES.length);
   return [...all].sort((a, b) => rank(a) - rank(b));
 }
 

@@ -18,7 +18,7 @@ import { coverageByVmid, TO_JUDGE } from './judged-backups.ts';
 const FACT_OF = { datastores: 'serverDatastores', jobs: 'serverJobs', backups: 'serverSnapshots', host: 'serverHosts' } as const;
 
 /** The checks that report the same trouble from the cluster's side. They know the guest, so their row stands for both. */
-const SAME_TROUBLE: Readonly<Record<string, readonly CheckId[]>> = {
+const SAME_PROBLEM: Readonly<Record<string, readonly CheckId[]>> = {
   'PBS-V01': ['PBS-J01', 'PVE-B11'],
   'PBS-B01': ['PVE-B14', 'PVE-B11', 'PVE-B10', 'PVE-B09'],
   'PBS-B02': ['PBS-J04', 'PVE-B09'],
@@ -37,7 +37,7 @@ const reportChecks: readonly Check[] = serverChecks.map((serverCheck) => {
     needs: [FACT_OF[main]],
     also: others.map((part) => FACT_OF[part]),
     uses: [
-      ...(SAME_TROUBLE[check.id] === undefined ? [] : (['backups', 'allGuests'] as const)),
+      ...(SAME_PROBLEM[check.id] === undefined ? [] : (['backups', 'allGuests'] as const)),
       ...(main === 'backups' ? (['nextGroupPage'] as const) : []),
     ],
     judge(facts, by) {
@@ -94,7 +94,7 @@ function retiredIn(listing: ServerListing | undefined, guests: readonly Guest[] 
 
 /** Points to the cluster's findings about the same guest or sync job. A group is a guest's only in one of the cluster's storages. */
 function inCluster(id: string, { on, group }: ServerFinding, listing: ServerListing | undefined): readonly Cause[] {
-  const checks = SAME_TROUBLE[id] ?? [];
+  const checks = SAME_PROBLEM[id] ?? [];
   if (group === undefined) return checks.map((check) => ({ check, name: on }));
   const joined = listing?.joined.find(({ listed }) => listed.server === group.server && placeText(listed) === placeText(group));
   if (joined === undefined || group.type === 'host') return [];

@@ -46,7 +46,7 @@ export interface CrashCause {
   readonly node: string;
   /** The time of the boot, as the fact `crashes` has it. */
   readonly boot: number;
-  readonly trouble: readonly string[];
+  readonly problems: readonly string[];
   readonly wasQuiet: boolean;
   /** True if HA's watchdog had expired, or it had lost quorum in a cluster with HA. */
   readonly wasFenced?: boolean;
@@ -115,12 +115,12 @@ async function readCrashCauses({ call, base, brief, once }: ReadContext): Promis
     if (logged === undefined) return [];
     const lines = troubleIn(logged.lastLines).filter(canEndNode);
     const faults = lines.filter(({ fault }) => fault !== undefined);
-    const trouble = unique((faults.length > 0 ? faults : lines).map(problemName));
+    const problems = unique((faults.length > 0 ? faults : lines).map(problemName));
     const end = logged.lastSeen ?? logged.time;
     const signs = data.flatMap(({ cluster }) => cluster.isolation).filter(({ time }) => time <= end && end - time < SAME_BOOT);
     // The reset often comes before the watchdog's line is on disk.
     const wasFenced = signs.some(({ step }) => step === 'watchdog' || (step === 'quorum' && usesHa));
-    return [{ node, boot, trouble, wasQuiet: logged.wasQuiet === true, wasFenced }];
+    return [{ node, boot, problems, wasQuiet: logged.wasQuiet === true, wasFenced }];
   });
   return { data: (await Promise.all(causes)).flat(), omissions: [] };
 }

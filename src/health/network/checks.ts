@@ -177,7 +177,7 @@ function lostNics({ networks, details, allGuests }: NicFacts, kind: NetworkFault
         return fault.lost.map((nic) => ({
           on: onPart(node, fault.iface.name),
           fault: nic.name,
-          happened: `${kind === 'members' ? 'Bond with a member' : 'Bridge with a port'} ${nic.trouble}`,
+          happened: `${kind === 'members' ? 'Bond with a member' : 'Bridge with a port'} ${nic.problem}`,
           headline: `<name> on <node> has lost ${fault.isCutOff ? 'its connection' : nic.name}`,
           severity: lossSeverity(fault, isInUse, isSpare === true),
           stake: fault.isCutOff ? 'service' : 'redundancy',
@@ -197,7 +197,7 @@ function lossSeverity({ kind, iface, lost, isCutOff }: NetworkFault, isInUse: bo
 }
 
 function lossText(fault: NetworkFault, nic: LostNic, network: NodeNetwork, vmids: readonly number[]): string {
-  const unused = fault.lost.some(({ trouble }) => trouble === 'missing') ? unusedNics(network) : [];
+  const unused = fault.lost.some(({ problem }) => problem === 'missing') ? unusedNics(network) : [];
   return [
     faultText(fault, [nic]),
     ...(fault.isCutOff && vmids.length > 0 ? [`cuts off ${shortList(vmids)}`] : []),

@@ -275,7 +275,7 @@ const AFTER_FENCING: Advice = {
 
 function causeText(cause: CrashCause | undefined): string {
   if (cause?.wasQuiet === true) return '; its last minutes logged nothing unusual, as at a power cut, a reset or a freeze';
-  return cause === undefined || cause.trouble.length === 0 ? '' : `; its last minutes logged ${inSentence(cause.trouble)}`;
+  return cause === undefined || cause.problems.length === 0 ? '' : `; its last minutes logged ${inSentence(cause.problems)}`;
 }
 
 /** On ZFS, the root file system has only the room that the guests leave in its pool. */

@@ -6,17 +6,17 @@ import { readTasks, type Task } from '../../pbs/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { type Hang, hangOf, runsLong } from './hung.ts';
 
-export interface TroubledTask extends Task {
+export interface ProblemTask extends Task {
   readonly hang: Hang | undefined;
 }
 
-const TROUBLE_DAYS = 7;
+const DAYS_BACK = 7;
 const MAX_TASKS = 1_000;
 const MAX_LOGS = 12;
 
 /** Reads the running tasks, and those of the last week that weren't OK, newest first. */
-export async function readTroubles(call: ServerCall): Promise<Reading<readonly TroubledTask[]>> {
-  const since = Math.floor(call.now() / 1000) - TROUBLE_DAYS * DAY;
+export async function readProblemTasks(call: ServerCall): Promise<Reading<readonly ProblemTask[]>> {
+  const since = Math.floor(call.now() / 1000) - DAYS_BACK * DAY;
   // The server drops a task that began before `since`, even if it is still running.
   const { data, ...gaps } = await gather({
     recent: readTasks(call, { errors: true, since }, MAX_TASKS),

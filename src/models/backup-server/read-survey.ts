@@ -12,7 +12,7 @@ import type { PruneJob, VerifyJob } from '../../pbs/jobs/job.ts';
 import { readPruneJobs, readVerifyJobs } from '../../pbs/jobs/read-jobs.ts';
 import { type Group, groupText } from '../../pbs/snapshots/read-groups.ts';
 import { type CopyRoute, type RouteEnd, type ServerPlace, sourceOf, targetOf } from './copy-routes.ts';
-import { readTroubles, type TroubledTask } from './read-problem-tasks.ts';
+import { type ProblemTask, readProblemTasks } from './read-problem-tasks.ts';
 import { type ListedServer, readServerGroups, readServers, type ServerGroup, type ServerSetup } from './read-servers.ts';
 
 export interface Selection {
@@ -34,7 +34,7 @@ interface Activity {
   readonly verifyJobs: readonly VerifyJob[] | undefined;
   readonly pruneJobs: readonly PruneJob[] | undefined;
   /** The running tasks, and those of the last week that weren't OK, newest first. */
-  readonly troubles: readonly TroubledTask[];
+  readonly troubles: readonly ProblemTask[];
 }
 
 /** Its `stores` are the selected datastores, and those that they are synced with. */
@@ -112,7 +112,7 @@ async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Ac
   const { data, ...gaps } = await gather({
     verify: attemptReading(() => readVerifyJobs(call)),
     prune: attemptReading(() => readPruneJobs(call)),
-    troubles: attemptReading(() => readTroubles(call)),
+    troubles: attemptReading(() => readProblemTasks(call)),
     zone: optional(() => readZone(call)),
   });
   const { verify, prune, troubles, zone } = data;

@@ -64,7 +64,7 @@ export function notableIn(
 
 function isNotable(observation: Observation, target: Subject): boolean {
   if (!('series' in observation)) return observation.isSevere;
-  if (observation.kind === 'climb') return isHeadingForTrouble(observation, target);
+  if (observation.kind === 'climb') return isHeadingForProblem(observation, target);
   return [observation, ...observation.along].some(
     (change) => isNoticeable(change, target) || (target.kind === 'node' && isCpuRise(change)),
   );
@@ -92,7 +92,7 @@ function isNoticeableAlone({ kind, isSevere }: Change): boolean {
   return kind === 'plateau' || isSevere;
 }
 
-function isHeadingForTrouble(climb: Extract<Observation, { kind: 'climb' }>, target: Subject): boolean {
+function isHeadingForProblem(climb: Extract<Observation, { kind: 'climb' }>, target: Subject): boolean {
   if (climb.top < HIGH) return false;
   if (climb.resets.length >= 2) return true;
   // In the hours after its start, a VM fills its memory with cache.

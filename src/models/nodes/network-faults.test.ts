@@ -10,7 +10,7 @@ function faultsOf(...rows: readonly object[]) {
   return networkFaults({ interfaces: parseInterfaces(rows), pending: undefined }).map(({ iface, kind, lost, isCutOff }) => [
     iface.name,
     kind,
-    lost.map(({ name, trouble }) => `${name} ${trouble}`),
+    lost.map(({ name, problem }) => `${name} ${problem}`),
     isCutOff,
   ]);
 }

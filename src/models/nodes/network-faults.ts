@@ -4,17 +4,17 @@ import { shortList } from '../../answer/units.ts';
 import type { NodeInterface, NodeNetwork } from '../../pve/nodes/read-node-network.ts';
 
 /** `missing`: the node has no NIC of that name, often because it was renamed. `down`: it isn't switched on. */
-type Trouble = 'missing' | 'down';
+type NicProblem = 'missing' | 'down';
 
 export interface LostNic {
   readonly name: string;
-  readonly trouble: Trouble;
+  readonly problem: NicProblem;
 }
 
 export interface NetworkFault {
   readonly iface: NodeInterface;
   /** `members` and `ports`: a bond or a bridge lost some of its NICs. */
-  readonly kind: Trouble | 'members' | 'ports';
+  readonly kind: NicProblem | 'members' | 'ports';
   readonly lost: readonly LostNic[];
   /** Whether the interface has no way out of the node left. */
   readonly isCutOff: boolean;
@@ -54,16 +54,16 @@ export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
   // The list shows the edited configuration, in which a new interface is inactive until the changes are applied.
   const unapplied = new Set([...(pending?.diff ?? '').matchAll(/^\+\s*(?:auto|iface) (\S+)/gm)].map(([, name]) => name));
   const edited = new Set((pending?.diff.match(/^\+.*/gm) ?? []).flatMap((line) => line.slice(1).split(/\s+/)));
-  const troubleOf = (name: string): Trouble | undefined => {
-    const trouble = nicTrouble(name, interfaces);
-    return trouble === 'down' && edited.has(name) ? undefined : trouble;
+  const problemOf = (name: string): NicProblem | undefined => {
+    const problem = nicProblem(name, interfaces);
+    return problem === 'down' && edited.has(name) ? undefined : problem;
   };
   return interfaces.flatMap((iface): NetworkFault[] => {
     if (!iface.autostart && !iface.active) return [];
     const uplinks = iface.ports.filter((port) => named(port, interfaces)?.type !== 'OVSIntPort');
     const lost = uplinks.flatMap((name) => {
-      const trouble = troubleOf(name);
-      return trouble === undefined ? [] : [{ name, trouble }];
+      const problem = problemOf(name);
+      return problem === undefined ? [] : [{ name, problem }];
     });
     if (lost.length > 0)
       return [{ iface, kind: isBond(iface) ? 'members' : 'ports', lost, isCutOff: lost.length === uplinks.length }];
@@ -71,7 +71,7 @@ export function networkFaults(network: NodeNetwork): readonly NetworkFault[] {
     // A bond of Open vSwitch has no device in the kernel, so it is never active.
     if (isBridge(iface) || iface.type === 'bond') return [{ iface, kind: 'down', lost, isCutOff: true }];
     if (!hasAddresses(iface) || iface.type === 'alias' || isSpareUplink(iface, network)) return [];
-    const kind = NIC_TYPES.has(iface.type) ? troubleOf(iface.name) : 'down';
+    const kind = NIC_TYPES.has(iface.type) ? problemOf(iface.name) : 'down';
     return kind === undefined ? [] : [{ iface, kind, lost, isCutOff: true }];
   });
 }
@@ -90,7 +90,7 @@ function named(name: string, interfaces: readonly NodeInterface[]): NodeInterfac
 }
 
 /** Judges a NIC, or the NIC below a VLAN such as `eno1.50`. */
-function nicTrouble(port: string, interfaces: readonly NodeInterface[]): Trouble | undefined {
+function nicProblem(port: string, interfaces: readonly NodeInterface[]): NicProblem | undefined {
   const name = port.replace(/\.\d+$/, '');
   const nic = named(name, interfaces);
   if (nic === undefined) return NIC_NAME.test(name) ? 'missing' : undefined;
@@ -110,7 +110,7 @@ export function faultText({ iface, kind, lost, isCutOff }: NetworkFault, shown: 
   if (kind === 'missing' || kind === 'down') return words[kind];
   const part = kind === 'members' ? 'member' : 'port';
   const left = iface.ports.filter((port) => !lost.some(({ name }) => name === port));
-  const gone = shortList(shown.map(({ name, trouble }) => `${part} ${name} ${words[trouble]}`));
+  const gone = shortList(shown.map(({ name, problem }) => `${part} ${name} ${words[problem]}`));
   return `${gone}; ${isCutOff ? `no ${part} is left` : `left: ${shortList(left)}`}`;
 }
 

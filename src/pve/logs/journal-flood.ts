@@ -9,7 +9,7 @@ const MAX_PROBES = 17;
 /** A stretch belongs to the flood if its lines come at least this share as fast. */
 const FLOOD_SHARE = 0.2;
 /** From `warning` to `emerg`. */
-const TROUBLE_PRIORITIES = [4, 3, 2, 1, 0];
+const PROBLEM_PRIORITIES = [4, 3, 2, 1, 0];
 
 /** Lines per second. */
 export function rateOf({ entries }: Page): number {
@@ -89,7 +89,7 @@ export const NO_SIFTINGS: Siftings = { priority: undefined, hasKernel: false };
 export function siftingsOf(flood: readonly JournalEntry[]): Siftings {
   const keepsFew = (keeps: (entry: JournalEntry) => boolean): boolean => flood.filter(keeps).length < flood.length / 20;
   return {
-    priority: TROUBLE_PRIORITIES.find((wanted) => keepsFew(({ priority = 0 }) => priority <= wanted)),
+    priority: PROBLEM_PRIORITIES.find((wanted) => keepsFew(({ priority = 0 }) => priority <= wanted)),
     hasKernel: keepsFew(isFromKernel),
   };
 }

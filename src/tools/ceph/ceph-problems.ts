@@ -69,9 +69,9 @@ export function cephHeadline(map: CephMap, problems: readonly Problem[], { nodes
   const further = others.slice(0, MAX_FURTHER);
   if (others.length > MAX_FURTHER) further.push(`The tables have ${counted(others.length - MAX_FURTHER, 'more problem')}`);
   const state = `Ceph's status is ${status.health}.`;
-  const untroubled = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
+  const withoutProblem = status.health === 'HEALTH_OK' ? 'Ceph is healthy (HEALTH_OK).' : state;
   return {
-    headline: worst === undefined ? untroubled : `${worst}. ${state}`,
+    headline: worst === undefined ? withoutProblem : `${worst}. ${state}`,
     subline: sentences([...further, ...figuresOf(status)]),
   };
 }

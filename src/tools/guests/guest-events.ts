@@ -16,7 +16,7 @@ import { timesText } from '../tasks/repeats.ts';
 import { littleDiskTraffic } from './guest-figures.ts';
 import { moveEvents } from './guest-moves-text.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { describeLogged, type LoggedTrouble } from './read-logged-trouble.ts';
+import { describeLogged, type LoggedProblem } from './read-logged-trouble.ts';
 
 const MAX_TASKS = 3;
 const SETTINGS_CHARS = 140;
@@ -33,7 +33,7 @@ export function guestEvents(review: GuestReview): readonly string[] {
     ...loads.map((load) => `on ${guest.node}: ${loadText(load)}`),
     lockText(review),
     changesText(review),
-    ...logged.filter((trouble) => !isFinding(trouble, review)).map((trouble) => describeLogged(trouble, nowMs)),
+    ...logged.filter((problem) => !isFinding(problem, review)).map((problem) => describeLogged(problem, nowMs)),
     interruptionText(review),
   ].filter((clause) => clause !== undefined);
 }
@@ -46,7 +46,7 @@ function interruptionText({ interruption }: GuestReview): string | undefined {
 }
 
 /** A check of its tasks reports the errors that its last backup survived. */
-function isFinding({ task, error }: LoggedTrouble, { examination }: GuestReview): boolean {
+function isFinding({ task, error }: LoggedProblem, { examination }: GuestReview): boolean {
   const isReported = examination?.findings.some((found) => isNotable(found) && found.check.area === 'tasks') === true;
   return isReported && error !== undefined && does(task, 'backup');
 }

@@ -46,24 +46,24 @@ interface GuestLines {
 
 export function guestHeadline(review: GuestReview, migration: Migration | undefined, gaps: Gaps): GuestLines {
   if (review.sections === undefined) return defaultLines(review, gaps);
-  const troubles = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
-  const said = sectionSummaries(review, migration, troubles);
+  const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
+  const said = sectionSummaries(review, migration, problemClauses);
   return { headline: firstLine(opening(review), [only(said[0])]).headline, subline: asSentences(said.slice(1)), said };
 }
 
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const { guest, examination, figures, details } = review;
-  const trouble = inOrderOfImportance(review).find(({ length }) => length > 0);
+  const problem = inOrderOfImportance(review).find(({ length }) => length > 0);
   const isJudged =
     examination !== undefined && details.live !== undefined && details.config !== undefined && !HALTED.has(guest.status);
   const lacksBackup = details.backups !== undefined && hasNoBackup(details.backups);
-  const verdict = isJudged && trouble === undefined ? allClear(examination, gaps, lacksBackup) : undefined;
+  const verdict = isJudged && problem === undefined ? allClear(examination, gaps, lacksBackup) : undefined;
   const change = lastChangeText(review);
-  const backups = trouble === undefined || (lacksBackup && !hasBackupFinding(review)) ? backupsText(review) : undefined;
+  const backups = problem === undefined || (lacksBackup && !hasBackupFinding(review)) ? backupsText(review) : undefined;
   const state = guest.status === 'running' ? undefined : change;
   const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
-  const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === trouble?.[0]) ?? [];
-  const line = firstLine(opening(review, leading), [trouble ?? [], only(state), ...ofProtection.map(only)]);
+  const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === problem?.[0]) ?? [];
+  const line = firstLine(opening(review, leading), [problem ?? [], only(state), ...ofProtection.map(only)]);
   const cause = writeStopClauses(review).includes(line.said ?? '') ? hindrance(review) : undefined;
   const told = examination?.findings.filter((found) => isToldByState(found, review)) ?? [];
   const second = unique([
@@ -71,16 +71,16 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
     guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
     settingChangeText(review),
     ...(lacksBackup ? ofProtection : [verdict]),
-    trouble === undefined || review.lastChange?.event !== 'started' ? change : undefined,
+    problem === undefined || review.lastChange?.event !== 'started' ? change : undefined,
     ...(examination === undefined ? [] : otherProblems(examination, [cause, ...leading, ...told])),
-    figures.find(({ isSlight }) => trouble === undefined || isSlight !== true)?.text,
+    figures.find(({ isSlight }) => problem === undefined || isSlight !== true)?.text,
     backups,
   ]).filter((clause) => clause !== line.said);
   return {
     headline: line.headline,
     subline: asSentences(second),
     said: [line.said, ...second].flatMap(only),
-    hasProblem: trouble !== undefined,
+    hasProblem: problem !== undefined,
   };
 }
 

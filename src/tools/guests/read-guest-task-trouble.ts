@@ -13,7 +13,7 @@ import { does } from '../../pve/tasks/task-types.ts';
 import { readBeforeTask } from '../tasks/read-before-task.ts';
 import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
-import { type Logged, NOTHING_LOGGED, readLoggedTrouble } from './read-logged-trouble.ts';
+import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-trouble.ts';
 
 /** Maximum number of logs that are read to explain its tasks. */
 const MAX_LOGS = 2;
@@ -50,7 +50,7 @@ export async function readTaskTrouble(call: Call, question: GuestQuestion): Prom
   const { data, ...gaps } = await gather({
     start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
     evidence: readEvidence(call, inventory.guests, { explain: open.filter(isTroubled), max: MAX_LOGS, quote }),
-    logged: searchesLogs ? readLoggedTrouble(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
+    logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
     lockHolder: isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
   });
   const { start, evidence, logged, lockHolder } = data;

@@ -19,7 +19,7 @@ import type { GuestDetails } from './read-guest-details.ts';
 const MAX_RUNS = 3;
 const QUOTED_CHARS = 140;
 
-export interface LoggedTrouble {
+export interface LoggedProblem {
   readonly task: Task;
   /** The most severe error under an OK. Undefined if the task failed on this guest. */
   readonly error: SurvivedError | undefined;
@@ -27,7 +27,7 @@ export interface LoggedTrouble {
 }
 
 export interface Logged {
-  readonly logged: readonly LoggedTrouble[];
+  readonly logged: readonly LoggedProblem[];
   /** Its last backup, if that suspended or stopped it. */
   readonly interruption: (GuestOutcome & Pick<Task, 'upid'>) | undefined;
 }
@@ -35,7 +35,7 @@ export interface Logged {
 export const NOTHING_LOGGED: Logged = { logged: [], interruption: undefined };
 
 /** Reads the logs of the guest's last backup on its node, and of its last other copy among its tasks, if they are recent. */
-export async function readLoggedTrouble(
+export async function readLoggedProblems(
   call: Call,
   guest: Guest,
   inventory: Inventory,
@@ -43,7 +43,7 @@ export async function readLoggedTrouble(
 ): Promise<Reading<Logged>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
-  const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedTrouble[] =>
+  const survived = (task: Task, errors: readonly SurvivedError[] | undefined): readonly LoggedProblem[] =>
     errorsThatStand({ task, errors }, guest, now)
       .slice(0, 1)
       .map((error) => ({ task, error, why: describeError(error, QUOTED_CHARS) }));
@@ -82,11 +82,11 @@ export async function readLoggedTrouble(
 }
 
 /** Whether it belongs in a headline. */
-export function isSerious({ error }: LoggedTrouble): boolean {
+export function isSerious({ error }: LoggedProblem): boolean {
   return error === undefined || isHarmful(error);
 }
 
-export function describeLogged({ task, error, why }: LoggedTrouble, nowMs: number): string {
+export function describeLogged({ task, error, why }: LoggedProblem, nowMs: number): string {
   const ago = task.start === undefined ? '' : ` ${formatDuration(Math.max(0, nowMs / 1000 - task.start))} ago`;
   return error === undefined ? `its backup failed${ago}: ${why}` : `its ${actionName(task)} logged an error${ago}: ${why}`;
 }

@@ -20,7 +20,7 @@ const MAX_REFUSING_NODES = 2;
 export function sectionSummaries(
   review: GuestReview,
   migration: Migration | undefined,
-  troubles: readonly string[],
+  problemClauses: readonly string[],
 ): readonly string[] {
   const { details, inherited, nowMs } = review;
   const { backups, snapshots, pending, network, config, agent, tasks: [task] = [] } = details;
@@ -30,7 +30,7 @@ export function sectionSummaries(
   const changes = pending?.changes.map(({ key }) => key) ?? [];
   return [
     ...(migration === undefined ? [] : [describeMigration(migration), ...refusals(migration)]),
-    ...troubles,
+    ...problemClauses,
     replicationText(review),
     network && `it has ${describeAddresses(network)}`,
     backups && describeBackups(backups, nowMs),
@@ -42,7 +42,7 @@ export function sectionSummaries(
     changes.length > 0 && `it has ${counted(changes.length, 'pending change')}: ${inSentence(changes, 'and', 4)}`,
     pending && wants(review, 'pending') && changes.length === 0 && 'it has no pending changes',
     task?.start !== undefined &&
-      troubles.length === 0 &&
+      problemClauses.length === 0 &&
       `its latest task (${actionName(task)}) began ${formatAge(task.start, nowMs)}`,
   ].filter((part) => typeof part === 'string');
 }

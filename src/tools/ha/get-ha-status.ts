@@ -33,7 +33,7 @@ import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
 import { twoLines } from '../common/two-lines.ts';
-import { fencingClauses, readHaLines, readHaTrouble, readRecentFencings, reasonClause } from './read-ha-trouble.ts';
+import { fencingClauses, readHaCauses, readHaLines, readRecentFencings, reasonClause } from './read-ha-causes.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
 const REQUESTED_DOWN: ReadonlySet<string> = new Set(['stopped', 'disabled', 'ignored']);
@@ -121,9 +121,9 @@ export const getHaStatus = defineTool({
       resources.some((r) => r.vmid === vmid && r.problem !== undefined),
     );
     const suspects = [...managers, ...resources].flatMap(({ node, problem }) => (problem === undefined ? [] : (node ?? [])));
-    const [trouble, journal] =
+    const [causes, journal] =
       inventory.data !== undefined && status !== undefined && hasHaProblem(status, resources, managers)
-        ? await Promise.all([readHaTrouble(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
+        ? await Promise.all([readHaCauses(call, inventory.data, ailing), readHaLines(call, inventory.data, suspects)])
         : [NOT_ASKED, NOT_ASKED];
     const fencings =
       inventory.data && isUsed && inventory.data.nodes.length > 1
@@ -132,7 +132,7 @@ export const getHaStatus = defineTool({
     const [newest = [], ...earlier] = (fencings.data ?? [])
       .toReversed()
       .map((one) => fencingClauses(one, ailing, review?.data.model, call.now()));
-    const { services = [], examined } = trouble.data ?? {};
+    const { services = [], examined } = causes.data ?? {};
     const fault = examined && urgentFault(examined);
     const unmoved = review === undefined ? [] : unmovedOf(review.data);
     // A fencing's clause names what led up to it.
@@ -197,7 +197,7 @@ export const getHaStatus = defineTool({
                 failback: !g.noFailback,
               })),
       },
-      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, trouble, journal, fencings, offline),
+      gaps: mergeGaps(ha, inventory, review ?? NO_GAPS, moves, causes, journal, fencings, offline),
       notes: [
         ...(isCrowded && risks.length > 0 ? [sentences(risks)] : []),
         ...earlier.slice(0, MAX_EARLIER).map((clauses) => `Earlier, ${clauses.join('; ')}.`),

@@ -125,7 +125,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
   );
   const nextSearch = isCut ? nextCall(search, Math.floor(reach.reached) + 1, 'continues the search') : undefined;
   return {
-    headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && troubleText(shown)]),
+    headline: sentences([`${title}: ${countsText(counts, grep)}`, shown.length > 0 && problemText(shown)]),
     sections: { lines: shown.length === 0 ? undefined : shownLines(shown, search).join('\n') },
     gaps,
     asked: gaps,
@@ -138,7 +138,7 @@ async function journalAnswer(call: Call, source: Source, search: JournalSearch):
   };
 }
 
-function troubleText(shown: readonly JournalEntry[]): string {
+function problemText(shown: readonly JournalEntry[]): string {
   const { length } = shown.filter((entry) => gradeOf({ ...entry, family: familyOf(entry), text: entry.message.text }) !== 'info');
   if (length > 1) return `${length} of those shown look like errors or warnings`;
   return `${length === 0 ? 'None' : 'One'} of those shown looks like an error or a warning`;

@@ -129,10 +129,10 @@ function problemsOn({ node, disks = [], groups = [], thin = [], zfs = [] }: Node
   return [
     ...zfs
       .toSorted((a, b) => Number(hasStopped(b.health)) - Number(hasStopped(a.health)))
-      .flatMap((pool) => about(`ZFS pool ${pool.name}`, poolTroubles(pool, disks, isOver), hasFailed(pool))),
+      .flatMap((pool) => about(`ZFS pool ${pool.name}`, poolProblems(pool, disks, isOver), hasFailed(pool))),
     ...groups.flatMap((group) => about(`volume group ${group.name}`, missingDevices(group) > 0 ? ['has lost a disk'] : [], true)),
-    ...disks.flatMap((disk) => about(disk.path, diskTroubles(disk, isOver), judgeDisk(disk).failing)),
-    ...thin.flatMap((pool) => about(`thin pool ${pool.name}`, thinTroubles(pool, isOver), false)),
+    ...disks.flatMap((disk) => about(disk.path, diskProblems(disk, isOver), judgeDisk(disk).failing)),
+    ...thin.flatMap((pool) => about(`thin pool ${pool.name}`, thinProblems(pool, isOver), false)),
   ];
 }
 
@@ -141,7 +141,7 @@ function hasFailed(pool: ZfsPool): boolean {
   return badState !== undefined || dataErrors !== undefined;
 }
 
-function diskTroubles(disk: Disk, isOver: IsOver): readonly string[] {
+function diskProblems(disk: Disk, isOver: IsOver): readonly string[] {
   const verdict = judgeDisk(disk);
   if (verdict.failing) return ['is failing'];
   return [
@@ -156,7 +156,7 @@ function wear(lifeLeft: number | undefined, isOver: IsOver): readonly string[] {
   return isOver(worn, 'wear-warning') ? [`${formatPercent(worn)} worn`] : [];
 }
 
-function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] {
+function thinProblems(pool: ThinPool, isOver: IsOver): readonly string[] {
   const data = shareOf(pool.used, pool.size);
   const metadata = shareOf(pool.metadataUsed, pool.metadataSize);
   return [
@@ -165,7 +165,7 @@ function thinTroubles(pool: ThinPool, isOver: IsOver): readonly string[] {
   ];
 }
 
-function poolTroubles(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): readonly string[] {
+function poolProblems(pool: ZfsPool, disks: readonly Disk[], isOver: IsOver): readonly string[] {
   const { badState, dataErrors, faults, unprotected } = judgePool(pool);
   const names = (devices: typeof faults): string => devices.map((device) => deviceName(device, disks)).join(' and ');
   const used = shareOf(pool.used, pool.size);

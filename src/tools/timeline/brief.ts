@@ -148,11 +148,11 @@ function withGuestName(what: string, { guestName }: TimelineEvent): string {
 
 function leftOutNote(events: readonly TimelineEvent[], incidents: readonly Incident[]): readonly string[] {
   if (events.length === 0) return [];
-  const trouble = (['error', 'warning'] as const).flatMap((grade) => {
+  const problems = (['error', 'warning'] as const).flatMap((grade) => {
     const { length } = events.filter((event) => event.grade === grade);
     return length === 0 ? [] : [counted(length, grade)];
   });
-  const among = trouble.length === 0 ? '' : `, ${trouble.join(' and ')} among them`;
+  const among = problems.length === 0 ? '' : `, ${problems.join(' and ')} among them`;
   const note = `The text leaves out ${counted(events.length, 'event')}${among}: limit=1000 lists all.`;
   if (incidents.length > 0) return [`${note} ${counted(incidents.length, 'incident has', 'incidents have')} no row.`];
   return [note];

@@ -37,7 +37,7 @@ import { deathEvents, hangEvent } from './outage-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
 import { searchAnswer } from './search-answer.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
-import { type OtherTrouble, timelineLines } from './timeline-headline.ts';
+import { type OtherProblems, timelineLines } from './timeline-headline.ts';
 import { output, type Timeline, tablesOf } from './timeline-tables.ts';
 import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
@@ -81,11 +81,11 @@ export const getIncidentTimeline = defineTool({
     const only = args.node ?? guest?.node;
     const gaps = mergeGaps(unread, offlineGaps(inventory, only === undefined ? undefined : new Set([only])));
     const all = eventsIn(data, inventory, query, call);
-    const otherTrouble = otherTroubleOf(data, query);
+    const otherProblems = otherProblemsOf(data, query);
     const restarts = restartsIn(data.tasks ?? []);
     const ofEnds = commonToEnds(all, data.tasks ?? []);
-    const ofOtherTrouble = otherTrouble && [
-      see('get_incident_timeline', `node=${otherTrouble.node} ${periodText(args)} shows the node's other lines.`),
+    const ofOtherProblems = otherProblems && [
+      see('get_incident_timeline', `node=${otherProblems.node} ${periodText(args)} shows the node's other lines.`),
     ];
     const incidents = incidentsIn(all);
     const hasJournal = data.digests.length > 0;
@@ -98,7 +98,7 @@ export const getIncidentTimeline = defineTool({
       tasks.filter(({ upid }) => listed.has(upid)),
     );
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
-      ...(ofOtherTrouble ?? []),
+      ...(ofOtherProblems ?? []),
       ...leadStep(leadOf(incidents) ?? all.find(({ outage }) => outage !== undefined), data, query),
       ...taskStep(worstIncident(incidents) ?? incidents[0]),
       ...toServer,
@@ -113,7 +113,7 @@ export const getIncidentTimeline = defineTool({
       journalStart: young.length === 0 ? undefined : Math.max(...young.map((digest) => digest.from)),
       hasJournal,
       lacksHistory,
-      otherTrouble,
+      otherProblems,
       restarts,
       ofEnds,
     });
@@ -189,10 +189,10 @@ function wentDownWith({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fen
   return wasOn(node, lastSeen ?? time) || fencings.some((fencing) => fencing.node === node && fencing.from < time);
 }
 
-function otherTroubleOf(data: TimelineSources, { guest }: TimelineQuery): OtherTrouble | undefined {
-  const troubled = data.digests.filter(({ otherTrouble = [] }) => otherTrouble.length > 0);
+function otherProblemsOf(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
+  const troubled = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
   const digest = troubled.find(({ node }) => node === guest?.node) ?? troubled[0];
-  const [first, ...others] = digest?.otherTrouble ?? [];
+  const [first, ...others] = digest?.otherProblems ?? [];
   return digest && first && { node: digest.node, lines: [first, ...others] };
 }
 

@@ -47,7 +47,7 @@ test("the node's error just before HA's report leads, and an earlier one is only
   const error = (ago: number): Row => [ago, 'kernel: widget: probe failed', 3];
   const seen = (ago: number) => [
     leadOf(ofGuest(error(ago), REPORT))?.source,
-    focused(digestOn('a', error(ago), REPORT), FOCUS).otherTrouble.length,
+    focused(digestOn('a', error(ago), REPORT), FOCUS).otherProblems.length,
   ];
   expect([seen(920), seen(5_000)]).toEqual([
     ['kernel', 0],
@@ -141,7 +141,7 @@ test("a disk's bad sectors lead only if nothing has failed", () => {
 });
 
 test("the bad sectors of a disk that isn't known to be the guest's are only counted", () => {
-  expect(focused(digestOn('a', ...SECTORS), FOCUS)).toMatchObject({ news: [], otherTrouble: [{ fault: 'bad-sectors' }] });
+  expect(focused(digestOn('a', ...SECTORS), FOCUS)).toMatchObject({ news: [], otherProblems: [{ fault: 'bad-sectors' }] });
 });
 
 test('a new line in harmless words is in the headline', () => {
@@ -151,8 +151,8 @@ test('a new line in harmless words is in the headline', () => {
 });
 
 test("a guest's timeline without trouble quotes the node's most telling line", () => {
-  const { otherTrouble } = focused(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
-  const context = { incidents: [], gaps: NO_GAPS, hasJournal: true, otherTrouble: { node: 'a', lines: otherTrouble } };
+  const { otherProblems } = focused(digestOn('a', [900, 'kernel: widget: probe failed', 3]), FOCUS);
+  const context = { incidents: [], gaps: NO_GAPS, hasJournal: true, otherProblems: { node: 'a', lines: otherProblems } };
   expect(summaryOf(timelineLines([], { from: 0, to: HOUR }, context))).toContain('widget: probe failed');
 });
 
@@ -164,7 +164,7 @@ test("a line about some VM's virtual CPU is in each VM's timeline, without being
 
 test("the node's undelivered mail is no guest's matter", () => {
   const digest = digestOn('a', [900, 'postfix/smtp[7]: to=<it@example.com>, status=deferred (connection refused)']);
-  expect([digest.news.length, focused(digest, FOCUS).otherTrouble]).toEqual([1, []]);
+  expect([digest.news.length, focused(digest, FOCUS).otherProblems]).toEqual([1, []]);
 });
 
 test("a virtual CPU that is named without its thread is in a VM's timeline too", () => {

@@ -40,7 +40,7 @@ interface GuestInFocus {
 export interface FocusedDigest extends NodeDigest {
   readonly vmid?: number;
   /** The node's unusual errors and warnings that it leaves out, most telling first. One of them can still be the cause. */
-  readonly otherTrouble?: readonly LineGroup[];
+  readonly otherProblems?: readonly LineGroup[];
 }
 
 export function journalEvents(digest: FocusedDigest, span: Period): readonly TimelineEvent[] {
@@ -93,20 +93,20 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   const faults = troubleIn(about.ofNode).filter(canHitAnyGuest);
   const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
   const boots = digest.boots.filter(({ time, lastSeen = time }) => wasThere(lastSeen));
-  const beforeEnds = boots.flatMap((boot) => troubleBefore(boot, about.ofNode));
+  const beforeEnds = boots.flatMap((boot) => problemsBefore(boot, about.ofNode));
   const isOfItsTime = ({ vmids, first, last }: LineGroup): boolean =>
     vmids.includes(guest.vmid) || wasThere(first) || wasThere(last);
   const all = [...own, ...below, ...ofBoot, ...beforeEnds, ...nearby, ...faults, ...about.own, ...ofAnyVm];
   const kept = groupBy(all.filter(isOfItsTime), keyOf);
   const news = [...kept.values()].map(([first]) => first);
-  const otherTrouble = troubleIn(about.ofNode).filter(
+  const otherProblems = troubleIn(about.ofNode).filter(
     (group) => !kept.has(keyOf(group)) && group.family !== 'mail' && isOfItsTime(group),
   );
-  return { ...digest, vmid: guest.vmid, boots, news, chronic: about.chronic, otherTrouble };
+  return { ...digest, vmid: guest.vmid, boots, news, chronic: about.chronic, otherProblems };
 }
 
 /** What ends a node ends its guests, whatever it names. */
-function troubleBefore({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
+function problemsBefore({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
   if (after !== 'abrupt' || lastSeen === undefined) return [];
   const last = troubleIn(lines).filter((group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen);
   return last.filter(({ first }) => lastSeen - first <= BEFORE_END).slice(0, MAX_BEFORE_END);

@@ -124,8 +124,8 @@ function furtherStep(searched: readonly Searched[], query: SearchQuery): readonl
 }
 
 function contextStep(events: readonly FoundEvent[]): readonly Words[] {
-  const trouble = events.find(({ severity, first }) => severity !== 'info' && !isTransient(first.text ?? ''));
-  return trouble === undefined ? [] : [linesAroundStep(trouble.node, trouble.time)];
+  const problem = events.find(({ severity, first }) => severity !== 'info' && !isTransient(first.text ?? ''));
+  return problem === undefined ? [] : [linesAroundStep(problem.node, problem.time)];
 }
 
 function noMatchStep([one]: readonly Searched[], { grep: [first], vmid, from, to }: LineSearch): readonly Words[] {

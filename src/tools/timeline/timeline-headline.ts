@@ -28,7 +28,7 @@ const BOOTED = {
 } as const;
 
 /** The unusual errors and warnings of a guest's node that the guest's timeline leaves out. */
-export interface OtherTrouble {
+export interface OtherProblems {
   readonly node: string;
   /** Most telling first. */
   readonly lines: readonly [LineGroup, ...LineGroup[]];
@@ -45,7 +45,7 @@ interface Context {
   readonly hasJournal: boolean;
   /** True if no history that was read holds a measurement. */
   readonly lacksHistory?: boolean;
-  readonly otherTrouble?: OtherTrouble | undefined;
+  readonly otherProblems?: OtherProblems | undefined;
   /** The starts of the guests that were started unusually often. */
   readonly restarts?: readonly Repeats[];
   /** What the abrupt ends have in common. */
@@ -60,7 +60,7 @@ type At = (time: number) => string;
  * @param events in time order
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
-  const { incidents, otherTrouble, journalStart, ofEnds = [] } = context;
+  const { incidents, otherProblems, journalStart, ofEnds = [] } = context;
   const at: At = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
   const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
   const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(incidents);
@@ -70,7 +70,7 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
   const ofStart = journalStart !== undefined && `The journal begins at ${at(journalStart)}`;
   if (worst !== undefined) {
     const [story, reason] = storyOf(worst, at);
-    const isMild = otherTrouble === undefined && events.every(showsNoHarm);
+    const isMild = otherProblems === undefined && events.every(showsNoHarm);
     return {
       title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
       headline: sentences([isMild && `No errors found${since}`, story, unreadSentence(context)]),
@@ -80,12 +80,12 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
   const [first, ...others] = [unusualSentence(events, at), ...besides].filter(Boolean);
   const nothing = first === undefined ? 'Nothing' : 'Nothing else';
   const verdict =
-    otherTrouble === undefined
+    otherProblems === undefined
       ? [quietSentence(nothing, since, context)]
-      : [`${nothing} stands out about this guest, but ${otherTroubleText(otherTrouble)}`, unreadSentence(context)];
+      : [`${nothing} stands out about this guest, but ${otherProblemsText(otherProblems)}`, unreadSentence(context)];
   const headline = sentences([first, ...verdict]);
-  const quote = otherTrouble && `Above all, ${shortenError(groupText(otherTrouble.lines[0]), QUOTE_CHARS)}`;
-  return { title: headline, headline, subline: sentences([quote, ...others, counts, otherTrouble && ofStart]) };
+  const quote = otherProblems && `Above all, ${shortenError(groupText(otherProblems.lines[0]), QUOTE_CHARS)}`;
+  return { title: headline, headline, subline: sentences([quote, ...others, counts, otherProblems && ofStart]) };
 }
 
 /** Of such warnings, nothing is known but that a node booted, or that a program logged more than usual. */
@@ -152,7 +152,7 @@ function countsText(events: readonly TimelineEvent[], { from, to }: Period, { ga
   return `${span}: ${count('error')}, ${count('warning')}${length > 1 ? `, in ${length} incidents` : ''}`;
 }
 
-function otherTroubleText({ node, lines }: OtherTrouble): string {
+function otherProblemsText({ node, lines }: OtherProblems): string {
   const amount = counted(lines.length, 'other error or warning', 'other errors or warnings');
   return `${amount} on ${node} may concern it`;
 }

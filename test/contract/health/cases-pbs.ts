@@ -2,7 +2,7 @@
 import { serverTask } from 'fake-proxmox/pbs/tasks.ts';
 import { createCallContext } from '../../../src/api/call.ts';
 import type { GroupVerdict } from '../../../src/models/backup-server/group-verdict.ts';
-import type { TroubledTask } from '../../../src/models/backup-server/read-problem-tasks.ts';
+import type { ProblemTask } from '../../../src/models/backup-server/read-problem-tasks.ts';
 import { readReports, type ServerReport } from '../../../src/models/backup-server/read-reports.ts';
 import type { ServerGroup } from '../../../src/models/backup-server/read-survey.ts';
 import { backupServersOf } from '../../../src/pbs/api/call.ts';
@@ -58,7 +58,7 @@ const withSibling = (matches: (verdict: GroupVerdict) => boolean, other: Partial
 
 const withRestores = (...ids: string[]): GivenFacts =>
   changed(({ survey }) => {
-    const restore = (id: string): TroubledTask => ({
+    const restore = (id: string): ProblemTask => ({
       ...serverTask('reader', `main:vm/${id}/6A000000`, NOW - 9 * DAY, { status: null }),
       node: 'pbs1',
       hang: { runningFor: 9 * DAY, silence: undefined },

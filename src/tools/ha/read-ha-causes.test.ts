@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { reasonClause } from './read-ha-trouble.ts';
+import { reasonClause } from './read-ha-causes.ts';
 
 test("HA's reason is a new error, and not its report of the effect", () => {
   const clauses = (...rows: Row[]) => {

@@ -108,13 +108,13 @@ interface DownService {
   readonly state: string;
 }
 
-interface HaTrouble {
+interface HaCauses {
   readonly services: readonly DownService[];
   /** What the guests with a problem rest on. */
   readonly examined: Examined;
 }
 
-export async function readHaTrouble(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<HaTrouble>> {
+export async function readHaCauses(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<HaCauses>> {
   const operations = guests.map((guest) => ({ node: guest.node, guest, usesNetwork: true }));
   const [listed, examined] = await Promise.all([
     eachNode(call, onlineNodes(inventory), readServices),
