@@ -1,0 +1,73 @@
+/** The scripts behind `npm run demo` and `npm run setup`, in a small checkout with stand-ins for npm and the bundler. */
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+
+const NPM = `#!/bin/sh
+echo "$1" >> npm.log
+[ -z "$OFFLINE" ] || { printf 'npm error code ENOTFOUND\\nnpm error     at lookup (dns.js:1:1)\\n' >&2; exit 1; }`;
+const BUNDLER = `import { mkdirSync, writeFileSync } from 'node:fs';
+export function build({ outDir = 'dist' }) {
+  mkdirSync(outDir, { recursive: true });
+  writeFileSync(outDir + '/mcp-proxmox.mjs', 'new');
+  if (process.env.BUILD === 'throws') throw new Error('no space left');
+  if (process.env.BUILD === 'warns') { console.error('unresolved import'); process.exitCode = 1; }
+}`;
+const OLD = { 'chunk.mjs': 'old', 'mcp-proxmox.mjs': 'old' };
+const ADDED = { 'node_modules/added': { version: '1.0.0' } };
+
+function prepare(locked: object, env = {}) {
+  const cwd = mkdtempSync(join(tmpdir(), 'prepare-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  const files = {
+    'package-lock.json': JSON.stringify({ packages: { 'node_modules/tsdown': { version: '1.0.0' }, ...locked } }),
+    'node_modules/tsdown/package.json': '{ "version": "1.0.0", "exports": "./index.mjs" }',
+    'node_modules/tsdown/index.mjs': BUNDLER,
+    'node_modules/half-written/package.json': '{',
+    'dist/chunk.mjs': 'old',
+    'dist/mcp-proxmox.mjs': 'old',
+    'npm.log': '',
+    npm: NPM,
+  };
+  for (const [name, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, name)), { recursive: true });
+    writeFileSync(join(cwd, name), text, { mode: 0o755 });
+  }
+  cpSync('dev/build', join(cwd, 'dev/build'), { recursive: true });
+  const { status, stderr } = spawnSync(process.execPath, ['dev/build/prepare.mjs'], {
+    cwd,
+    encoding: 'utf8',
+    env: { PATH: `${cwd}:${dirname(process.execPath)}`, npm_config_local_prefix: cwd, ...env },
+  });
+  const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
+  const dist = Object.fromEntries(readdirSync(join(cwd, 'dist')).map((name) => [name, read(`dist/${name}`)]));
+  return { status, stderr, dist, npm: read('npm.log').trim() };
+}
+
+describe.skipIf(process.platform === 'win32')('before a build', () => {
+  it.each([
+    ['a new package is installed', ADDED, {}, 'install'],
+    ['a new version is installed', { 'node_modules/tsdown': { version: '2.0.0', optional: true } }, {}, 'install'],
+    ['an interrupted install is repeated', { 'node_modules/half-written': { version: '1.0.0' } }, {}, 'install'],
+    ['our own new version installs nothing', { '': { version: '9.0.0' } }, {}, ''],
+    ["another platform's package installs nothing", { 'node_modules/aix': { version: '1.0.0', optional: true } }, {}, ''],
+    ["npm's own install is not repeated", ADDED, { npm_command: 'install' }, ''],
+    ['a global install of the folder installs', ADDED, { npm_command: 'install', npm_config_global: 'true' }, 'install'],
+  ])('%s', (_, locked, env, expected) => {
+    const { status, npm, dist } = prepare(locked, env);
+    expect([status, npm, dist]).toEqual([0, expected, { 'mcp-proxmox.mjs': 'new' }]);
+  });
+
+  it.each([
+    [{ OFFLINE: '1' }, 'ENOTFOUND'],
+    [{ BUILD: 'throws' }, 'no space left'],
+    [{ BUILD: 'warns' }, 'unresolved import'],
+  ])('a failure (%o) shows its cause without a stack, and leaves dist/ as it was', (env, cause) => {
+    const { status, stderr, dist } = prepare(ADDED, env);
+    expect([status, dist]).toEqual([1, OLD]);
+    expect(stderr).toContain(cause);
+    expect(stderr).not.toMatch(/ {2}at /);
+  });
+});
