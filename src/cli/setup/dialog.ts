@@ -1,4 +1,6 @@
 import * as clack from '@clack/prompts';
+import { systemClock } from '../../util/time/clock.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /** An option in a multiple-choice prompt. */
 interface Choice<T extends string> {
@@ -22,6 +24,8 @@ export interface Dialog {
   secret(message: string, fault: (text: string) => string | undefined): Promise<string>;
   choose<T extends string>(message: string, choices: readonly Choice<T>[], first?: T): Promise<T>;
   confirm(message: string, yes?: boolean): Promise<boolean>;
+  /** Asks about an optional last step. No answer means no, so a script that doesn't expect the question still finishes. */
+  offer(message: string): Promise<boolean>;
 }
 
 interface TextQuestion {
@@ -78,7 +82,20 @@ export function terminalDialog(): Dialog {
       return found.value;
     },
     confirm: async (message, yes = true) => answered(await clack.confirm({ message, initialValue: yes })),
+    offer,
   };
+}
+
+async function offer(message: string): Promise<boolean> {
+  const unanswered = new AbortController();
+  const giveUp = (): void => unanswered.abort();
+  const stopTimer = systemClock.after(LIMIT_MS.offer, giveUp, { inBackground: true });
+  // At the end of the input, clack stops reading but never returns.
+  process.once('beforeExit', giveUp);
+  const answer = await clack.confirm({ message, initialValue: false, signal: unanswered.signal });
+  process.off('beforeExit', giveUp);
+  stopTimer();
+  return answer === true;
 }
 
 function answered<T>(answer: T | symbol): Exclude<T, symbol> {

@@ -1,11 +1,14 @@
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DemoBackupServer, startBackupServer } from 'fake-proxmox/pbs/start-backup-server.ts';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import type { DemoRole } from 'fake-proxmox/types.ts';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { parseJsonc } from '../../../src/cli/clients/jsonc-edit.ts';
 import { DIST, runCli } from '../../support/run-cli.ts';
@@ -35,8 +38,8 @@ afterEach(async () => {
   await rm(home, { recursive: true, force: true });
 });
 
-function start(): TerminalSession {
-  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup'], { HOME: home }, home);
+function start(...flags: string[]): TerminalSession {
+  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup', ...flags], { HOME: home }, home);
   return session;
 }
 
@@ -73,6 +76,8 @@ async function takeToolsets(t: TerminalSession): Promise<void> {
 
 const Launched = z.object({ mcpServers: z.object({ proxmox: z.object({ command: z.string(), args: z.array(z.string()) }) }) });
 
+const END_OF_INPUT = '\u0004';
+const hasCurl = spawnSync('curl', ['--version']).status === 0;
 const ENV_FILE = '.config/mcp-proxmox.env';
 
 describe.runIf(hasTerminal)('setup in a terminal', () => {
@@ -127,6 +132,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('PROXMOX_HEALTH_SKIP=smart,storage-content');
     await t.expect('Left to do:');
     await t.expect('Restart Gemini CLI');
+    await t.expect('on your phone');
+    t.type(ENTER);
     await t.expect(`report --settings ${join(home, ENV_FILE)} --out ${join(home, 'mcp-proxmox.html')}`);
     expect(await t.ended).toBe(0);
 
@@ -172,6 +179,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
       await t.expect(question);
       t.type(ENTER);
     }
+    // Like a script for an earlier release, this leaves the last question unanswered.
     expect(await t.ended).toBe(0);
     const variables = readFileSync(join(home, ENV_FILE), 'utf8').match(/^\w+(?==)/gm);
     expect(variables).toEqual(['PBS_URL', 'PBS_TOKEN_ID', 'PBS_TOKEN_SECRET', 'PBS_TLS_FINGERPRINT']);
@@ -216,6 +224,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     await t.expect('Another one?');
     t.type(ENTER);
     await t.expect('No client is configured yet');
+    await t.expect('on your phone');
+    t.type(END_OF_INPUT);
     expect(await t.ended).toBe(0);
     expect(t.text()).not.toMatch(/default,logs|open-sesame/);
     const { id, secret } = demo.token('scoped');
@@ -285,6 +295,53 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     expect(readdirSync(home)).toEqual([]);
     // Nothing was sent to a server that the user had not trusted.
     expect(demo.requests).toHaveLength(before);
+  });
+});
+
+describe('setup --schedule', () => {
+  function saveSettings(): void {
+    const { id, secret } = demo.token('auditor');
+    mkdirSync(join(home, '.config'));
+    const text = `PROXMOX_URL=${demo.url}\nPROXMOX_TOKEN_ID=${id}\nPROXMOX_TOKEN_SECRET=${secret}\n`;
+    writeFileSync(join(home, ENV_FILE), text, { mode: 0o600 });
+  }
+
+  it.runIf(hasTerminal && hasCurl).each([
+    [200, 'has accepted the test message'],
+    [403, 'returned error: 403'],
+  ])('sends a test, shows the outcome of a %i, and prints the entry', async (status, outcome) => {
+    const requests: unknown[] = [];
+    const ntfy = createServer(({ url, headers }, response) => {
+      requests.push([url, headers['title'], headers['priority']]);
+      response.writeHead(status).end();
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => void ntfy.close());
+    await once(ntfy, 'listening');
+    const address = `http://127.0.0.1:${ntfy.address().port}/lab`;
+    saveSettings();
+    const t = start('--schedule');
+    await t.expect('on your phone');
+    t.type('y');
+    await t.expect('Where should messages go?');
+    t.type(address + ENTER);
+    await t.expect('Send a test message now?');
+    expect([readFileSync(join(home, '.config/mcp-proxmox.curl'), 'utf8'), requests]).toEqual([`url = ${address}\n`, []]);
+    t.type('y');
+    await t.expect(outcome);
+    await t.expect('--brief');
+    expect([await t.ended, requests]).toEqual([0, [['/lab', 'Proxmox: Test message', '3']]]);
+  });
+
+  it('without a terminal, only prints the entry, and says if curl is missing', async () => {
+    saveSettings();
+    const { code, stdout } = await runCli(['setup', '--schedule'], { HOME: home, PATH: '' });
+    expect([code, readdirSync(join(home, '.config'))]).toEqual([0, ['mcp-proxmox.env']]);
+    expect(stdout).toMatch(/curl was not found.*--brief/s);
+  });
+
+  it("refuses a settings file that doesn't exist", async () => {
+    const result = await runCli(['setup', '--schedule', join(home, 'lab.env')], { HOME: home });
+    expect(result).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('lab.env does not exist') });
   });
 });
 

@@ -87,6 +87,8 @@ async function answerSetup(command: string): Promise<void> {
     await t.expect('Configure a client?');
     t.type(ENTER);
     await t.expect('Left to do:');
+    await t.expect('on your phone');
+    t.type(ENTER);
     expect(await t.ended).toBe(0);
   } finally {
     t.kill();

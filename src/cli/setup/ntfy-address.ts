@@ -1,0 +1,25 @@
+/** The address of an ntfy topic, as the user types it. */
+
+type ParsedAddress = { readonly url: URL; readonly fault?: never } | { readonly url?: never; readonly fault: string };
+
+/** A URL's host can hold quotation marks and braces, which curl would act on. */
+const PLAIN_HOST = /^(?:[\w.-]+|\[[\da-f:]+\])$/;
+/** An ntfy server can't run under a path of its own, so the whole path is the topic. */
+const TOPIC = /^[\w-]{1,64}$/;
+const NOT_AN_ADDRESS = { fault: 'enter an address such as https://ntfy.example.com or https://ntfy.example.com/my-topic' };
+
+/**
+ * The result has no character that means anything in curl's configuration file.
+ *
+ * @param suggestedTopic is used if only a server is given
+ */
+export function parseNtfyAddress(typed: string, suggestedTopic: string): ParsedAddress {
+  if (!/^https?:\/\/\S+$/i.test(typed) || !URL.canParse(typed)) return NOT_AN_ADDRESS;
+  const { origin, hostname, username, password, pathname, search, hash } = new URL(typed);
+  if (!PLAIN_HOST.test(hostname)) return NOT_AN_ADDRESS;
+  if (username !== '' || password !== '') return { fault: 'leave out the login; docs/report.md shows how to add it afterwards' };
+  if (search !== '' || hash !== '') return { fault: 'leave out the part that begins with ? or #' };
+  const topic = pathname.replace(/^\/|\/$/g, '') || suggestedTopic;
+  if (!TOPIC.test(topic)) return { fault: "a topic's name has up to 64 characters: A-Z, a-z, 0-9, - and _" };
+  return { url: new URL(topic, origin) };
+}
