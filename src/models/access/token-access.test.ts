@@ -64,9 +64,9 @@ describe('areas', () => {
 });
 
 describe('assessToken', () => {
-  it('a token with PVEAuditor is rated good and cannot write', () => {
+  it('a token with PVEAuditor lacks nothing and cannot write', () => {
     const access = assessToken(facts(AUDIT));
-    expect(access).toMatchObject({ good: true, canWrite: false, holdsAny: true, excess: [] });
+    expect(access).toMatchObject({ canWrite: false, holdsAny: true, excess: [] });
     expect(access.areas.flatMap((a) => a.lacks)).toEqual([]);
     expect(tokenLines(access).headline).toMatchInlineSnapshot(
       `"mcp@pve!a is read-only. It can see all 11 areas that PVEAuditor covers."`,
@@ -75,7 +75,7 @@ describe('assessToken', () => {
 
   it('a token without privileges sees nothing, and PVEAuditor is suggested', () => {
     const access = assessToken(facts({}));
-    expect(access).toMatchObject({ good: false, canWrite: false, holdsAny: false });
+    expect(access).toMatchObject({ canWrite: false, holdsAny: false });
     expect(access.areas.find((a) => a.area === 'guests')?.sees).toBe('none');
     expect(missingText(access.areas.flatMap((a) => a.lacks))).toContain('Sys.Audit on /access/groups');
     expect(access.grants[0]).toMatchObject({
@@ -85,10 +85,10 @@ describe('assessToken', () => {
   });
 
   it('an extra privilege is acceptable only if it gives access to an area', () => {
-    expect(assessToken(facts({ ...AUDIT, 'Sys.Syslog': 1 }))).toMatchObject({ good: true, canWrite: false });
-    expect(assessToken(facts({ ...AUDIT, 'VM.Backup': 1 }))).toMatchObject({ good: true, canWrite: true });
-    expect(assessToken(facts({ ...AUDIT, 'Sys.Modify': 1 }))).toMatchObject({ good: false, canWrite: true });
-    expect(assessToken(facts({ ...AUDIT, 'VM.PowerMgmt': 1 }))).toMatchObject({ good: false, canWrite: true });
+    expect(assessToken(facts({ ...AUDIT, 'Sys.Syslog': 1 }))).toMatchObject({ excess: [{ justified: true }], canWrite: false });
+    expect(assessToken(facts({ ...AUDIT, 'VM.Backup': 1 }))).toMatchObject({ excess: [{ justified: true }], canWrite: true });
+    expect(assessToken(facts({ ...AUDIT, 'Sys.Modify': 1 }))).toMatchObject({ excess: [{ justified: false }], canWrite: true });
+    expect(assessToken(facts({ ...AUDIT, 'VM.PowerMgmt': 1 }))).toMatchObject({ excess: [{ justified: false }], canWrite: true });
   });
 
   it('an area whose coverage is unknown is "unknown", and no privilege is reported as missing', () => {
@@ -188,6 +188,6 @@ describe('grants', () => {
     const access = assessToken(facts(AUDIT, { acl, reach: reachOf, roles: new Map([...ROLES, ['NoAccess', new Set()]]) }));
     expect(grant(access, 'guests').lines).toEqual(["pveum acl delete /vms/105 --tokens 'mcp@pve!a' --roles NoAccess"]);
     expect(access.areas[0]).toMatchObject({ area: 'guests', sees: 'all with exceptions' });
-    expect(access.good).toBe(false);
+    expect(missingText(access.areas.flatMap((a) => a.lacks))).toEqual(['VM.Audit on /vms/105']);
   });
 });

@@ -36,8 +36,6 @@ export interface TokenAccess {
   /** True if the token has any write privilege. */
   readonly canWrite: boolean;
   readonly grants: readonly Grant[];
-  /** True if the token has every PVEAuditor privilege and no unnecessary write privileges. */
-  readonly good: boolean;
 }
 
 /** Assesses what a token can see and which privileges are missing or surplus. Makes no requests. */
@@ -45,7 +43,6 @@ export function assessToken(facts: TokenFacts): TokenAccess {
   const [user = facts.identity, name = ''] = facts.identity.split('!');
   const areas = areasOf(facts.release).map((area) => areaAccess(area, facts));
   const excess = excessOf(facts.permissions, facts.release);
-  const unneeded = excess.some((e) => e.effect === 'write' && !e.justified);
   return {
     identity: { id: facts.identity, user, name },
     release: facts.release,
@@ -55,7 +52,6 @@ export function assessToken(facts: TokenFacts): TokenAccess {
     holdsAny: [...facts.permissions.values()].some((held) => held.size > 0),
     canWrite: excess.some((e) => e.effect === 'write'),
     grants: grantsFor(areas, facts),
-    good: !unneeded && areas.every((a) => a.lacks.length === 0),
   };
 }
 

@@ -31,7 +31,6 @@ describe('forecast', () => {
     expect(f).toMatchObject({ trend: 'growing', confidence: 'high' });
     expect((f.perDay ?? 0) / GB).toBeCloseTo(10, 3);
     expect((f.fullIn ?? 0) / DAY).toBeCloseTo(10, 3);
-    expect(f.fit).toBeGreaterThan(0.99);
   });
 
   test('isolated outliers do not change the growth rate', () => {

@@ -32,8 +32,6 @@ export interface Forecast {
   /** Seconds until the storage is full. */
   readonly fullIn: number | undefined;
   readonly confidence: Confidence | undefined;
-  /** Goodness of fit of the linear trend, from 0 to 1. */
-  readonly fit: number;
 }
 
 const MIN_DAYS = 4;
@@ -58,12 +56,11 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   const first = days[0];
   const last = days.at(-1);
   const span = first === undefined || last === undefined ? 0 : last.day - first.day;
-  const none = (trend: Trend, fit = 0): Forecast => ({
+  const none = (trend: Trend): Forecast => ({
     trend,
     perDay: undefined,
     fullIn: undefined,
     confidence: undefined,
-    fit,
   });
   if (first === undefined || last === undefined || days.length < MIN_DAYS || span < MIN_DAYS - 1 || total <= 0)
     return none('short-history');
@@ -71,17 +68,16 @@ export function forecast(points: readonly FillPoint[], total: number, free: numb
   const offset = median(days.map((d) => d.used - slope * d.day));
   const fit = rSquared(days, slope, offset);
   // If there is little change overall, the trend is flat, however badly the line fits.
-  if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return none('flat', fit);
-  if (fit < MIN_FIT) return none('noisy', fit);
-  if (slope <= 0) return { ...none('shrinking', fit), perDay: slope };
+  if (Math.abs(slope) * 30 < total * FLAT_SHARE && range(days) < total * FLAT_SHARE * 4) return none('flat');
+  if (fit < MIN_FIT) return none('noisy');
+  if (slope <= 0) return { ...none('shrinking'), perDay: slope };
   const left = free / slope;
-  if (left > HORIZON_DAYS) return { ...none('flat', fit), perDay: slope };
+  if (left > HORIZON_DAYS) return { ...none('flat'), perDay: slope };
   return {
     trend: 'growing',
     perDay: slope,
     fullIn: left * DAY,
     confidence: hasLevelledOff(days, slope) ? 'low' : confidenceOf(fit, span),
-    fit,
   };
 }
 

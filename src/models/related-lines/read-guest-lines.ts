@@ -24,9 +24,9 @@ const DISK_NAME = /^(?:sd[a-z]+|nvme\d+(?:n\d+)?)$/;
 
 interface GuestFacts {
   readonly guest: Guest;
-  readonly config: GuestConfig | undefined;
-  readonly live: GuestStatus | undefined;
-  readonly network: GuestNetwork | undefined;
+  readonly config?: GuestConfig | undefined;
+  readonly live?: GuestStatus | undefined;
+  readonly network?: GuestNetwork | undefined;
   readonly needs: readonly Need[];
 }
 

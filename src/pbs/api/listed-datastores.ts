@@ -9,7 +9,6 @@ export interface ListedDatastore {
   readonly state: 'available' | 'read-only' | 'offline' | 'unplugged';
   /** The maintenance message. */
   readonly reason: string | undefined;
-  readonly comment: string | undefined;
 }
 
 /** The datastores as configured. This doesn't touch their disks, so one whose disk is gone looks available. */
@@ -32,7 +31,7 @@ function listedDatastore(row: Raw): ListedDatastore[] {
   if (datastore === undefined) return [];
   const maintenance = parseMaintenance(textOf(row['maintenance']));
   const state = row['mount-status'] === 'notmounted' ? 'unplugged' : (maintenance?.state ?? 'available');
-  return [{ datastore, state, reason: maintenance?.reason, comment: textOf(row['comment']) }];
+  return [{ datastore, state, reason: maintenance?.reason }];
 }
 
 /** Parses `read-only,message=Sealed%20for...`. Every other type, such as `delete` or `s3-refresh`, blocks reading too. */

@@ -35,9 +35,7 @@ test('finds core package updates in the version list', () => {
       ['ceph-fuse', undefined, '19'],
     ]),
   );
-  expect(found).toEqual([
-    { name: 'pve-manager', installed: '9.2.4', available: '9.2.11', origin: undefined, section: undefined },
-  ]);
+  expect(found).toEqual([{ name: 'pve-manager', installed: '9.2.4', available: '9.2.11', origin: undefined }]);
 });
 
 describe('findDrift', () => {

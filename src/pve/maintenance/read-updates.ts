@@ -13,7 +13,6 @@ export interface Update {
   readonly installed: string | undefined;
   readonly available: string | undefined;
   readonly origin: string | undefined;
-  readonly section: string | undefined;
 }
 
 /**
@@ -31,7 +30,6 @@ export function parseUpdates(data: unknown): readonly Update[] {
     installed: cleaned(row['OldVersion']),
     available: cleaned(row['Version']),
     origin: cleaned(row['Origin']),
-    section: cleaned(row['Section']),
   }));
 }
 
@@ -47,7 +45,7 @@ export function isDebianFix({ origin }: { readonly origin?: string | null | unde
 export function coreUpdates(versions: NodeVersions): readonly Update[] {
   return versions.packages
     .filter((p: Package) => p.installed !== undefined && p.candidate !== undefined && p.installed !== p.candidate)
-    .map((p) => ({ name: p.name, installed: p.installed, available: p.candidate, origin: undefined, section: undefined }));
+    .map((p) => ({ name: p.name, installed: p.installed, available: p.candidate, origin: undefined }));
 }
 
 /** A package with different versions on different nodes. */

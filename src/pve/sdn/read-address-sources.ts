@@ -168,17 +168,9 @@ export interface NodeInterfaces {
   readonly interfaces: readonly NodeInterface[];
 }
 
-/**
- * Reads the network interfaces of up to 32 online nodes.
- *
- * @param only the nodes to query; undefined for all
- */
-export async function readNetworks(
-  call: Call,
-  inventory: Inventory,
-  only?: ReadonlySet<string>,
-): Promise<Reading<readonly NodeInterfaces[]>> {
-  const online = onlineNodes(inventory).filter((node) => only?.has(node) ?? true);
+/** Reads the network interfaces of up to 32 online nodes. */
+export async function readNetworks(call: Call, inventory: Inventory): Promise<Reading<readonly NodeInterfaces[]>> {
+  const online = onlineNodes(inventory);
   const asked = online.slice(0, MAX_NETWORK_READS);
   const out = await eachNode(call, asked, readNodeNetwork);
   const left = truncationGaps(

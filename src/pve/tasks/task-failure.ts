@@ -175,13 +175,12 @@ const MIN_REASON_CHARS = 50;
 
 /**
  * Guests that were not backed up, and why: `122 dc01, 124 dns: no space left on device; 123 web: not finished`. The
- * reasons are shortened so that the text takes about `room` characters.
+ * reasons are shortened so that the text takes about `MAX_STATUS_CHARS`.
  */
 export function describeFailedGuests(
   outcomes: readonly GuestOutcome[],
   isWhole: boolean,
   guests: readonly Guest[],
-  room = MAX_STATUS_CHARS,
 ): string | undefined {
   const lost = outcomes.filter(({ result }) => result !== 'ok');
   const reasons = [...groupBy(lost, reasonForAnyGuest)];
@@ -198,7 +197,7 @@ export function describeFailedGuests(
     ...(isWhole ? [] : ['its log is long, and only part of it was read']),
   ];
   const taken = [...groups.map(({ who }) => `${who}: `), ...rest].join('; ').length;
-  const each = Math.max(MIN_REASON_CHARS, Math.floor((room - taken) / groups.length));
+  const each = Math.max(MIN_REASON_CHARS, Math.floor((MAX_STATUS_CHARS - taken) / groups.length));
   return [...groups.map(({ who, why }) => `${who}: ${shortenError(why, each)}`), ...rest].join('; ') || undefined;
 }
 

@@ -27,14 +27,14 @@ export interface AgentReport {
    * the privilege.
    */
   readonly state: 'responding' | 'not responding' | 'enabled' | 'disabled';
-  readonly os: OsInfo | undefined;
-  readonly fileSystems: readonly FileSystem[] | undefined;
-  readonly hostName: string | undefined;
-  readonly users: readonly GuestUser[] | undefined;
-  readonly timezone: string | undefined;
+  readonly os?: OsInfo | undefined;
+  readonly fileSystems?: readonly FileSystem[] | undefined;
+  readonly hostName?: string | undefined;
+  readonly users?: readonly GuestUser[] | undefined;
+  readonly timezone?: string | undefined;
   /** How far the guest's clock is ahead of the entry node's, in seconds. */
-  readonly clockAhead: number | undefined;
-  readonly cpus: GuestCpus | undefined;
+  readonly clockAhead?: number | undefined;
+  readonly cpus?: GuestCpus | undefined;
 }
 
 interface AgentOptions {
@@ -90,15 +90,5 @@ async function readClockUnasked(call: Call, guest: Guest): Promise<Reading<numbe
 }
 
 function report(state: AgentReport['state'], facts: Partial<Omit<AgentReport, 'state'>> = {}): AgentReport {
-  return {
-    state,
-    os: undefined,
-    fileSystems: undefined,
-    hostName: undefined,
-    users: undefined,
-    timezone: undefined,
-    clockAhead: undefined,
-    cpus: undefined,
-    ...facts,
-  };
+  return { state, ...facts };
 }

@@ -35,23 +35,23 @@ export type GuestSection = (typeof GUEST_SECTIONS)[number];
 
 /** All the data collected for a guest. A field is undefined if it wasn't requested or couldn't be read. */
 export interface GuestDetails {
-  readonly config: GuestConfig | undefined;
-  readonly pending: PendingConfig | undefined;
-  readonly network: GuestNetwork | undefined;
-  readonly agent: AgentReport | undefined;
-  readonly snapshots: SnapshotTree | undefined;
+  readonly config?: GuestConfig | undefined;
+  readonly pending?: PendingConfig | undefined;
+  readonly network?: GuestNetwork | undefined;
+  readonly agent?: AgentReport | undefined;
+  readonly snapshots?: SnapshotTree | undefined;
   /** Set only if the snapshots section was explicitly requested. */
-  readonly features: GuestFeatures | undefined;
+  readonly features?: GuestFeatures | undefined;
   /** The cloud-init network configuration, as text. Only set if explicitly requested. */
-  readonly cloudInit: string | undefined;
-  readonly backups: GuestBackups | undefined;
-  readonly replication: readonly GuestReplication[] | undefined;
+  readonly cloudInit?: string | undefined;
+  readonly backups?: GuestBackups | undefined;
+  readonly replication?: readonly GuestReplication[] | undefined;
   /** Its replication jobs, without their state, if its node is down. */
   readonly offlineJobs?: readonly ReplicationJob[] | undefined;
-  readonly firewall: FirewallOptions | undefined;
+  readonly firewall?: FirewallOptions | undefined;
   /** Newest first, with the recent ones on other nodes. */
-  readonly tasks: readonly Task[] | undefined;
-  readonly live: GuestStatus | undefined;
+  readonly tasks?: readonly Task[] | undefined;
+  readonly live?: GuestStatus | undefined;
 }
 
 export interface GuestQuestion {
@@ -180,21 +180,6 @@ async function readAllTasks(call: Call, guest: Guest, inventory: Inventory, isBr
   return { data: all.data, ...mergeGaps(own, all) };
 }
 
-const NOTHING: GuestDetails = {
-  config: undefined,
-  pending: undefined,
-  network: undefined,
-  agent: undefined,
-  snapshots: undefined,
-  features: undefined,
-  cloudInit: undefined,
-  backups: undefined,
-  replication: undefined,
-  firewall: undefined,
-  tasks: undefined,
-  live: undefined,
-};
-
 /** If the node is down, only backups on shared storages and the replication jobs can be read; a recovery needs just those. */
 async function readOfflineDetails(
   call: Call,
@@ -209,5 +194,5 @@ async function readOfflineDetails(
     jobs: wantsJobs ? attempt({}, () => readReplicationJobs(call, inventory)) : NOT_ASKED,
   });
   const offlineJobs = data.jobs?.filter(({ vmid }) => vmid === guest.vmid);
-  return withGaps({ ...NOTHING, backups: data.backups, offlineJobs }, offlineGaps(inventory, new Set([guest.node])), gaps);
+  return withGaps({ backups: data.backups, offlineJobs }, offlineGaps(inventory, new Set([guest.node])), gaps);
 }
