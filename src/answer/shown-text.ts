@@ -10,6 +10,12 @@ export function cleaned(value: unknown): string | undefined {
   return text === '' ? undefined : text;
 }
 
+/** For a field that holds either one value or a list. */
+export function cleanedList(value: unknown): readonly string[] {
+  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
+  return list.flatMap((item) => cleaned(item) ?? []);
+}
+
 /** Converts each row with `make` and sorts the results by the name in `row[key]`. Rows without a name are skipped. */
 export function namedRows<T>(rows: readonly Raw[], key: string, make: (name: string, row: Raw) => T): readonly T[] {
   return rows

@@ -44,6 +44,10 @@ export function sum(values: readonly (number | undefined)[]): number {
   return values.reduce<number>((total, value) => total + (value ?? 0), 0);
 }
 
+export function totalSize(items: readonly { readonly size?: number | undefined }[]): number {
+  return sum(items.map(({ size }) => size));
+}
+
 /** Returns `part / whole`, or undefined if either is unknown or `whole` isn't positive. */
 export function shareOf(part: number | undefined, whole: number | undefined): number | undefined {
   return part === undefined || whole === undefined || whole <= 0 ? undefined : part / whole;

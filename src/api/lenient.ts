@@ -53,6 +53,12 @@ export function numberOf(value: unknown): number | undefined {
   return Number.isFinite(parsed) ? parsed : undefined;
 }
 
+/** Converts one of the API's percentages to a fraction (0..1). */
+export function fractionOf(value: unknown): number | undefined {
+  const percent = numberOf(value);
+  return percent === undefined ? undefined : percent / 100;
+}
+
 export function intOf(value: unknown): number | undefined {
   const parsed = numberOf(value);
   return parsed === undefined ? undefined : Math.trunc(parsed);

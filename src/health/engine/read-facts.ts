@@ -50,7 +50,7 @@ export interface ReusedData {
   readonly age: number;
 }
 
-interface FactReading {
+export interface FactReading {
   /** Corrected by what was read live. */
   readonly base: HealthBase;
   readonly facts: HealthFacts;

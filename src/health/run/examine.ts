@@ -10,12 +10,12 @@ import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
 import { outageOf } from '../../pve/inventory/outage.ts';
 import { readClusterStatus } from '../../pve/inventory/read-cluster-status.ts';
 import { type Inventory, reportGaps } from '../../pve/inventory/read-inventory.ts';
-import type { FactName, HealthFacts } from '../all-facts.ts';
+import type { FactName } from '../all-facts.ts';
 import { budgetFor, NO_BUDGET, wholeBudget } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';
 import { type Budget, type HealthBase, type HealthScope, nodesInScope } from '../engine/define-fact.ts';
-import { absencesAmong, type ReusedData, readHealthFacts } from '../engine/read-facts.ts';
-import { type GuestScan, guestsToScan } from '../engine/read-guests.ts';
+import { absencesAmong, type FactReading, readHealthFacts } from '../engine/read-facts.ts';
+import { guestsToScan } from '../engine/read-guests.ts';
 import { judgeReplicas } from '../subject/judge-targets.ts';
 import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } from './judge.ts';
 import { readAcceptedEntries, shownTo } from './read-accepted.ts';
@@ -29,13 +29,9 @@ interface Request extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'br
   readonly isAboutAll: boolean;
 }
 
-export interface Examination {
-  readonly base: HealthBase;
+export interface Examination extends FactReading {
   /** The inventory, with guests as they were read live, and `reportedAgo` set on nodes whose data is stale. */
   readonly inventory: Inventory;
-  readonly facts: HealthFacts;
-  readonly scan: GuestScan | undefined;
-  readonly remembered: readonly ReusedData[];
   readonly verdict: HealthVerdict;
   /** What is missing from the inventory. What the checks lack is in the verdict. */
   readonly gaps: Gaps;

@@ -1,21 +1,18 @@
 /** What the report keeps of a verdict. */
 
 import { brokenIn } from '../../api/outage.ts';
-import type { Gaps, Where } from '../../api/reading.ts';
+import type { Where } from '../../api/reading.ts';
 import { type Requirement, requirementText } from '../../api/requirement.ts';
 import { currentFindingsOf, noticesOf, savedEntriesOf } from '../../findings/current-findings.ts';
 import type { FindingTarget } from '../../findings/finding.ts';
 import type { GapReason, IncompleteCheck, RunResults } from '../../findings/health-run.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
+import type { Examination } from './examine.ts';
 import type { HealthVerdict } from './judge.ts';
 import { hidesProblem } from './unchecked.ts';
 
-interface Result {
-  readonly verdict: HealthVerdict;
-  readonly gaps: Gaps;
-  readonly acceptedFault: string | undefined;
-}
+type Result = Pick<Examination, 'verdict' | 'gaps' | 'acceptedFault'>;
 
 export function runResultsOf({ verdict, gaps, acceptedFault }: Result, labelOf: (on: FindingTarget) => string): RunResults {
   const denied = [...gaps.hidden, ...verdict.unchecked.flatMap(({ needs }) => needs ?? [])].map(requirementIn);

@@ -1,6 +1,6 @@
 /** What a guest's backups leave out, and whether that is its data. */
 
-import { formatBytes } from '../../answer/units.ts';
+import { formatBytes, totalSize } from '../../answer/units.ts';
 import { propertiesOf } from '../../api/lenient.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
@@ -65,7 +65,7 @@ export function lossOf(config: GuestConfig, lost: readonly GuestDisk[]): LeftOut
   if (lost.some((disk) => disk === bootDiskOf(config))) return 'most';
   // Disks and directories of the node can't be compared by size, and often have a backup of their own.
   const onStorages = lost.filter(({ storage }) => storage !== undefined);
-  return bytesOf(onStorages) > Math.max(SCRATCH_BYTES, bytesOf(kept)) ? 'most' : 'some';
+  return totalSize(onStorages) > Math.max(SCRATCH_BYTES, totalSize(kept)) ? 'most' : 'some';
 }
 
 /** The volumes with user data that are in a guest's backups. */
@@ -93,10 +93,6 @@ function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definit
   if (kind === 'mount') return !(hasBackupFlag(disk, config) && VOLATILE_PATH.test(mount));
   const isOnServer = options.includes('shared=1') || storageAt(`${volume}/`, definitions)?.shared === true;
   return !isOnServer && !SYSTEM_PATH.test(volume) && !VOLATILE_PATH.test(volume) && !VOLATILE_PATH.test(mount);
-}
-
-function bytesOf(disks: readonly GuestDisk[]): number {
-  return disks.reduce((sum, { size = 0 }) => sum + size, 0);
 }
 
 /** Lists volumes, e.g. `mp0 (bind mount /tank/shares), mp1 (200 GiB)`. */

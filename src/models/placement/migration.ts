@@ -1,13 +1,13 @@
 /** Whether one guest can move, and where to. */
 
-import { shortList } from '../../answer/units.ts';
+import { shortList, totalSize } from '../../answer/units.ts';
 import { byText } from '../../api/lenient.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Host, Model } from './model.ts';
 import { clusterWithout, moveOptions } from './move-options.ts';
 import { predictRecovery, type Recovery } from './node-loss.ts';
-import { copiedVolumes, totalSize } from './obstacles/parsed-guest.ts';
+import { copiedVolumes } from './obstacles/parsed-guest.ts';
 import { decisive, detailsOf, type MoveVerdict, type MoveVerdicts, type Obstacle, RANK, verdictOf, type Way } from './verdict.ts';
 
 export interface TargetNode extends MoveVerdicts {

@@ -1,5 +1,6 @@
 import { eachNode, eachOnItsNode } from '../../api/fan-out.ts';
 import { attempt, type Reading, withGaps } from '../../api/reading.ts';
+import { inTurns } from '../../logs/incidents.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { Call } from '../api/call.ts';
@@ -132,8 +133,7 @@ function worthReading(tasks: readonly Task[], vmids: ReadonlySet<number>): reado
 
 /** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
 function nodeByNode(tasks: readonly Task[]): readonly Task[] {
-  const turns = [...groupBy(tasks, ({ node }) => node).values()].flatMap((own) => own.map((task, turn) => ({ task, turn })));
-  return turns.sort((a, b) => a.turn - b.turn).map(({ task }) => task);
+  return inTurns([...groupBy(tasks, ({ node }) => node).values()]);
 }
 
 /** A guest, with the time of its newest backup in seconds since the epoch. */

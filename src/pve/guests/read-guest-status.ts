@@ -1,5 +1,5 @@
 import { cleaned } from '../../answer/shown-text.ts';
-import { boolOf, intOf, numberOf, type Raw, rawOf, tagsOf, textOf } from '../../api/lenient.ts';
+import { boolOf, fractionOf, intOf, numberOf, type Raw, rawOf, tagsOf, textOf } from '../../api/lenient.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import type { Guest, GuestType } from '../inventory/read-inventory.ts';
@@ -98,14 +98,10 @@ function idleTimeOf(disks: Raw): number | undefined {
 }
 
 function parsePressure(row: Raw) {
-  const share = (key: string): number | undefined => {
-    const percent = numberOf(row[key]);
-    return percent === undefined ? undefined : percent / 100;
-  };
   const pressure = {
-    cpuSome: share('pressurecpusome'),
-    ioSome: share('pressureiosome'),
-    memorySome: share('pressurememorysome'),
+    cpuSome: fractionOf(row['pressurecpusome']),
+    ioSome: fractionOf(row['pressureiosome']),
+    memorySome: fractionOf(row['pressurememorysome']),
   };
   return Object.values(pressure).every((value) => value === undefined) ? undefined : pressure;
 }

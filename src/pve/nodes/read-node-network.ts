@@ -1,4 +1,4 @@
-import { cleaned, namedRows } from '../../answer/shown-text.ts';
+import { cleaned, cleanedList, namedRows } from '../../answer/shown-text.ts';
 import { boolOf, intOf, listOf, type Raw, textOf } from '../../api/lenient.ts';
 import { type Gaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -80,10 +80,15 @@ function parseInterface(row: Raw, name: string) {
     mtu: intOf(row['mtu']),
     comment: comment(row),
     /** Additional configuration lines (`post-up ...`), with secrets redacted. */
-    options: [...lines(row['options']), ...lines(row['options6']), ...lines(row['ovs_options']), ...forwarding(row)],
+    options: [
+      ...cleanedList(row['options']),
+      ...cleanedList(row['options6']),
+      ...cleanedList(row['ovs_options']),
+      ...forwarding(row),
+    ],
     /** Each VRF has its own routes. Older releases name it only among the options. */
     vrf: cleaned(row['vrf']),
-    altNames: lines(row['altnames']),
+    altNames: cleanedList(row['altnames']),
   };
 }
 
@@ -103,7 +108,7 @@ function forwarding(row: Raw): readonly string[] {
 
 /** Returns an Open vSwitch port's VLAN tag from `ovs_tag`, falling back to the options (`tag=77`). */
 function ovsTag(row: Raw): string | undefined {
-  return textOf(row['ovs_tag']) ?? /(?:^|[\s,])tag=(\d{1,4})\b/.exec(lines(row['ovs_options']).join(' '))?.[1];
+  return textOf(row['ovs_tag']) ?? /(?:^|[\s,])tag=(\d{1,4})\b/.exec(cleanedList(row['ovs_options']).join(' '))?.[1];
 }
 
 /** Extracts the VLAN ID from an interface name such as `eno1.50`. */
@@ -132,11 +137,6 @@ function words(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap((v) => cleaned(v) ?? []);
   // `none` means a bridge without ports.
   return (cleaned(value) ?? '').split(/[\s,;]+/).filter((word) => word !== '' && word !== 'none');
-}
-
-function lines(value: unknown): readonly string[] {
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  return list.flatMap((line) => cleaned(line) ?? []);
 }
 
 /** Counts the added and removed lines of a unified diff. */

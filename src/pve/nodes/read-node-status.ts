@@ -1,6 +1,6 @@
 import { cleaned, flatSettings } from '../../answer/shown-text.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
-import { boolOf, byText, intOf, listOf, numberOf, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
+import { boolOf, byText, fractionOf, intOf, listOf, numberOf, rawOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { clockDifference } from '../inventory/clock-difference.ts';
@@ -166,19 +166,14 @@ export function parsePressure(data: unknown) {
     .sort((a, b) => (timeOf(a['time']) ?? 0) - (timeOf(b['time']) ?? 0));
   const last = samples.at(-1);
   if (last === undefined) return undefined;
-  // Convert the API's percentages to fractions (0..1).
-  const share = (key: string): number | undefined => {
-    const value = numberOf(last[key]);
-    return value === undefined ? undefined : value / 100;
-  };
   return {
     /** When the sample was taken, in epoch seconds. */
     time: timeOf(last['time']),
-    cpuSome: share('pressurecpusome'),
-    memorySome: share('pressurememorysome'),
-    memoryFull: share('pressurememoryfull'),
-    ioSome: share('pressureiosome'),
-    ioFull: share('pressureiofull'),
+    cpuSome: fractionOf(last['pressurecpusome']),
+    memorySome: fractionOf(last['pressurememorysome']),
+    memoryFull: fractionOf(last['pressurememoryfull']),
+    ioSome: fractionOf(last['pressureiosome']),
+    ioFull: fractionOf(last['pressureiofull']),
   };
 }
 

@@ -1,6 +1,6 @@
 /** A matcher's conditions as one tree, whether they were saved as an `expression` or as separate settings. */
 
-import { cleaned } from '../../answer/shown-text.ts';
+import { cleaned, cleanedList } from '../../answer/shown-text.ts';
 import { boolOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
 import { type KnownSettings, unknownSettings } from '../inventory/unknown-settings.ts';
 
@@ -42,7 +42,7 @@ export function expressionOf(matcher: Raw): Expression {
   const settings = unknownSettings(matcher, OF_MATCHER);
   if (settings.length > 0) return { kind: 'unknown', settings };
   if (matcher['expression']) return parseExpression(matcher['expression']);
-  const parts = KINDS.flatMap((kind) => texts(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
+  const parts = KINDS.flatMap((kind) => cleanedList(matcher[`match-${kind}`]).map((value) => conditionOf(kind, value)));
   // Without conditions, a matcher matches everything, even if it is inverted.
   if (parts.length === 0) return { kind: 'constant', matches: true };
   const part = combined(matcher['mode'] === 'any' ? 'any-of' : 'all-of', parts);
@@ -75,11 +75,11 @@ function parseCondition(row: Raw): Expression {
   const settings = unknownSettings(row, OF_CONDITION);
   if (settings.length > 0) return { kind: 'unknown', settings };
   const { type: kind, severities, schedule, field, values, regex } = row;
-  if (kind === 'severity') return conditionOf(kind, texts(severities).join());
-  if (kind === 'calendar') return conditionOf(kind, texts(schedule).join());
+  if (kind === 'severity') return conditionOf(kind, cleanedList(severities).join());
+  if (kind === 'calendar') return conditionOf(kind, cleanedList(schedule).join());
   if (kind !== 'field') return UNREADABLE;
   const how = regex === undefined ? 'exact' : 'regex';
-  return conditionOf(kind, `${how}:${cleaned(field) ?? ''}=${texts(regex ?? values).join()}`);
+  return conditionOf(kind, `${how}:${cleaned(field) ?? ''}=${cleanedList(regex ?? values).join()}`);
 }
 
 function conditionOf(kind: Condition['kind'], value: string): Expression {
@@ -118,9 +118,4 @@ export function conditionText({ kind, value }: Condition): string {
 /** The value without `exact:`, which goes without saying. */
 export function plainValue({ value }: Condition): string {
   return value.replace(/^exact:/, '');
-}
-
-export function texts(value: unknown): readonly string[] {
-  const list: readonly unknown[] = Array.isArray(value) ? value : [value];
-  return list.flatMap((v) => cleaned(v) ?? []);
 }

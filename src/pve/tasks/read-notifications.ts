@@ -1,9 +1,9 @@
-import { cleaned, commentOf, namedRows } from '../../answer/shown-text.ts';
+import { cleaned, cleanedList, commentOf, namedRows } from '../../answer/shown-text.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, listOf } from '../../api/lenient.ts';
 import { attempt, complete, gather, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { expressionOf, texts } from './match-expression.ts';
+import { expressionOf } from './match-expression.ts';
 
 type NotificationTarget = Readonly<ReturnType<typeof parseTargets>[number]>;
 
@@ -58,7 +58,7 @@ export function parsePlaces(data: unknown): ReadonlyMap<string, string> {
   return new Map(
     listOf(data, 'notification endpoints').flatMap((row) => {
       const name = cleaned(row['name']);
-      const receivers = [...texts(row['mailto']), ...texts(row['mailto-user'])];
+      const receivers = [...cleanedList(row['mailto']), ...cleanedList(row['mailto-user'])];
       const parts = [
         cleaned(row['server']),
         cleaned(row['url']),
@@ -86,7 +86,7 @@ export function parseMatchers(data: unknown) {
   return namedRows(listOf(data, 'notification matchers'), 'name', (name, row) => ({
     name,
     enabled: boolOf(row['disable']) !== true,
-    targets: texts(row['target']),
+    targets: cleanedList(row['target']),
     when: expressionOf(row),
     comment: commentOf(row['comment']),
   }));

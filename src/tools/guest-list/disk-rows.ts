@@ -1,7 +1,7 @@
 /** A row for each disk in the guests' configurations, and their totals by storage. */
 
 import { bool, bytes, detail, extra, int, list, type RowOf, table, text } from '../../answer/spec.ts';
-import { counted, formatBytes } from '../../answer/units.ts';
+import { counted, formatBytes, totalSize } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -92,10 +92,6 @@ export function optionOf(options: readonly string[], name: string): string | und
   return options.find((option) => option.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
-function sumOf(rows: readonly DiskRow[]): number {
-  return rows.reduce((sum, { size = 0 }) => sum + size, 0);
-}
-
 /** A local storage has a row for each node. Largest first. */
 export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): readonly RowOf<typeof totalsTable.columns>[] {
   const shared = new Set(storages.flatMap(({ storage, shared }) => (shared ? [storage] : [])));
@@ -110,7 +106,7 @@ export function totalsOf(rows: readonly DiskRow[], { storages }: Inventory): rea
         node: homeOf(first),
         guests: new Set(disks.map(({ vmid }) => vmid)).size,
         disks: disks.length,
-        size: sumOf(disks),
+        size: totalSize(disks),
         unsized: disks.filter(({ size }) => !size).length || undefined,
         storage_used: space?.used,
         storage_total: space?.total,
@@ -124,5 +120,5 @@ export function disksText(rows: readonly DiskRow[]): string {
   const disks = rows.filter((row) => row.holdsData);
   const guests = new Set(disks.map(({ vmid }) => vmid)).size;
   if (disks.length === 0) return 'no disks';
-  return `${counted(disks.length, 'disk')} of ${counted(guests, 'guest')}, ${formatBytes(sumOf(disks))} configured`;
+  return `${counted(disks.length, 'disk')} of ${counted(guests, 'guest')}, ${formatBytes(totalSize(disks))} configured`;
 }

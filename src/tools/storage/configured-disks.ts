@@ -30,7 +30,7 @@ export const configuredDiskTable = table(
   "from the guests' configurations, if the token can't list disks; largest first",
 );
 
-interface Query {
+export interface ContentQuery {
   readonly storage?: string | undefined;
   readonly node?: string | undefined;
   readonly content?: string | undefined;
@@ -55,7 +55,7 @@ export const NO_CONFIGURED_DISKS: ConfiguredDisks = { sections: {}, gaps: NO_GAP
 export async function readConfiguredDisks(
   call: Call,
   inventory: Inventory,
-  query: Query,
+  query: ContentQuery,
   listing: Gaps,
 ): Promise<ConfiguredDisks> {
   if (!call.guestSettings || !listing.hidden.some(({ privilege }) => privilege === 'VM.Config.Disk')) return NO_CONFIGURED_DISKS;

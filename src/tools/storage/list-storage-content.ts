@@ -30,7 +30,7 @@ import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
 import { backupColumns, backupsByGuest } from './backups-by-guest.ts';
-import { configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
+import { type ContentQuery, configuredDiskTable, NO_CONFIGURED_DISKS, readConfiguredDisks } from './configured-disks.ts';
 import { mountDoubt } from './empty-storage.ts';
 import { locateStorage, type StorageLocation, seesStorage } from './storage-location.ts';
 import { orphansClause, type PlacedVolume, volumeColumns, volumeTable } from './volume-table.ts';
@@ -149,11 +149,7 @@ async function listVolumes(
   };
 }
 
-interface Filters {
-  readonly storage?: string | undefined;
-  readonly node?: string | undefined;
-  readonly content?: string | undefined;
-  readonly vmid?: number | undefined;
+interface Filters extends ContentQuery {
   /** Shows one row per guest instead of one per backup, because there may be hundreds of backups. */
   readonly summed?: boolean;
 }

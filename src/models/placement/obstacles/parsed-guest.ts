@@ -109,10 +109,6 @@ export function copiedVolumes({ volumes }: ParsedGuest): readonly Volume[] {
   return volumes.filter(({ isLocal, kind, cloneOf }) => isLocal && kind !== 'cdrom' && cloneOf === undefined);
 }
 
-export function totalSize(volumes: readonly Volume[]): number {
-  return volumes.reduce((sum, { size = 0 }) => sum + size, 0);
-}
-
 /** Only ZFS volumes are replicated. */
 export function isReplicable({ on, options, kind }: Volume): boolean {
   return on?.plugin === 'zfspool' && kind !== 'cloud-init' && !options.includes('replicate=0');

@@ -1,6 +1,6 @@
 /** Whether a node has the storages, replicas and mapped devices that a guest needs. */
 
-import { formatBytes, formatDuration } from '../../../answer/units.ts';
+import { formatBytes, formatDuration, totalSize } from '../../../answer/units.ts';
 import { shortenError } from '../../../logs/error-line.ts';
 import { LASTING_FAILURES } from '../../../pve/ha/replication-status.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
@@ -8,7 +8,7 @@ import { stopOf, stopText } from '../../storage/write-stop.ts';
 import type { Replica } from '../model.ts';
 import { ifAny, type MoveVerdict, type Rule } from '../verdict.ts';
 import { withZfsMargin } from '../zfs-margin.ts';
-import { copiedVolumes, type GuestOnTarget, isReplicable, totalSize, type Volume } from './parsed-guest.ts';
+import { copiedVolumes, type GuestOnTarget, isReplicable, type Volume } from './parsed-guest.ts';
 import { entriesOf } from './settings.ts';
 import { transferOf } from './transfer.ts';
 import { hasSnapshots } from './volumes.ts';

@@ -1,22 +1,13 @@
 /** What a guest's volumes mean for moving it, whatever the target. */
 
-import { counted, formatBytes, shortList } from '../../../answer/units.ts';
+import { counted, formatBytes, shortList, totalSize } from '../../../answer/units.ts';
 import { volumeName } from '../../../pve/storage/read-guest-volumes.ts';
 import { storageAt } from '../../../pve/storage/read-storage.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { isNeeded } from '../guest-dependencies.ts';
 import { type Evidence, forEachOf, ifAny, type Rule } from '../verdict.ts';
 import { volumeKeys } from '../volume-use.ts';
-import {
-  copiedVolumes,
-  isInUse,
-  isReplicable,
-  localDisks,
-  type ParsedGuest,
-  totalSize,
-  type Volume,
-  volumeNames,
-} from './parsed-guest.ts';
+import { copiedVolumes, isInUse, isReplicable, localDisks, type ParsedGuest, type Volume, volumeNames } from './parsed-guest.ts';
 
 /** The types of local storage whose volumes Proxmox VE copies to another node. */
 const COPYABLE: ReadonlySet<string | undefined> = new Set(['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm', 'unknown']);
