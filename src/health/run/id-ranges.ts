@@ -1,5 +1,4 @@
-import type { CheckInfo } from '../../findings/check.ts';
-import { shortId } from '../../findings/check.ts';
+import { type CheckInfo, shortId } from '../../findings/check.ts';
 import { healthChecks } from '../all-checks.ts';
 
 /** Formats check ids as ranges, in order of area and number: `Q01-Q05, N02`. */

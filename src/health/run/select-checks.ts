@@ -1,8 +1,7 @@
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
 import { closest } from '../../config/suggest.ts';
-import type { Area, CheckInfo } from '../../findings/check.ts';
-import { shortId } from '../../findings/check.ts';
+import { type Area, type CheckInfo, shortId } from '../../findings/check.ts';
 import { healthChecks, knownChecks } from '../all-checks.ts';
 import { requestsPerGuest } from '../engine/budget.ts';
 import type { Check } from '../engine/define-check.ts';

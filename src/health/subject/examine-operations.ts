@@ -8,8 +8,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import type { Examined } from './examine-subject.ts';
-import { examineSubject, type SubjectExamination } from './examine-subject.ts';
+import { type Examined, examineSubject, type SubjectExamination } from './examine-subject.ts';
 import { uncheckedGaps } from './unchecked-gaps.ts';
 
 const MAX_GUESTS = 8;

@@ -8,8 +8,7 @@ import { attempt, attemptReading, type Gaps, mergeGaps, type Reading, withGaps }
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import { configuredIdentity, readIdentity } from '../../pbs/api/read-identity.ts';
 import { type Rights, readRights } from '../../pbs/api/rights.ts';
-import type { Place } from '../../pbs/datastores/place.ts';
-import { placeText } from '../../pbs/datastores/place.ts';
+import { type Place, placeText } from '../../pbs/datastores/place.ts';
 import {
   type Datastore,
   lacksNamespace,

@@ -1,7 +1,6 @@
 import { inSentence } from '../../answer/units.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
-import type { Gaps } from '../../api/reading.ts';
-import { attempt } from '../../api/reading.ts';
+import { attempt, type Gaps } from '../../api/reading.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
 import { phrase, see, variable } from '../../util/words/phrase.ts';

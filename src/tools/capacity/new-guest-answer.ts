@@ -23,8 +23,7 @@ import { nodesWithoutMount, zfsPoolOf } from '../../models/storage/storage-healt
 import { stopOf } from '../../models/storage/write-stop.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
-import type { Storage } from '../../pve/storage/read-storage.ts';
-import { storageLabel } from '../../pve/storage/read-storage.ts';
+import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { type Sentence, twoLines } from '../common/two-lines.ts';
 import { stoppedNotes } from './capacity-text.ts';

@@ -1,7 +1,6 @@
 /** Divides a guest's options between the summary and the remaining entries of get_guest_config. */
 
-import type { Cell } from '../../answer/spec.ts';
-import { bool, int, number, text } from '../../answer/spec.ts';
+import { bool, type Cell, int, number, text } from '../../answer/spec.ts';
 import { counted, formatBytes, sum } from '../../answer/units.ts';
 import { propertiesOf, tagsOf, timeOf } from '../../api/lenient.ts';
 import { defaultController, defaultCpuType, defaultsOf } from '../../pve/guests/config-defaults.ts';

@@ -1,7 +1,6 @@
 /** What the page and the card share: drawing, copying commands, and the keys in a map of guests. */
 import { inLocalTime } from '../local-time.ts';
-import type { Child } from '../tree.ts';
-import { h } from '../tree.ts';
+import { type Child, h } from '../tree.ts';
 import { show } from './dom.ts';
 import { followPointer } from './pointer.ts';
 

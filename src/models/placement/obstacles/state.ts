@@ -9,8 +9,7 @@ import { type HaConstraints, isWanted, preferredNodes } from '../ha-rules.ts';
 import type { Host, Model } from '../model.ts';
 import { unknownRuleText } from '../rule-status.ts';
 import type { Move } from '../spread.ts';
-import type { Evidence } from '../verdict.ts';
-import { EVACUATIONS, ifAny, type Rule } from '../verdict.ts';
+import { EVACUATIONS, type Evidence, ifAny, type Rule } from '../verdict.ts';
 
 export interface Situation {
   readonly model: Model;
