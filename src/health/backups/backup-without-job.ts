@@ -141,6 +141,6 @@ function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByL
   const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
   if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
   if (isByLogs) return "its backups can't be listed, and the logs read show none";
-  const none = isAllRead ? 'has no backup' : 'no backup found';
+  const none = isAllRead ? 'has no backup' : 'no backup found in what could be read';
   return others.length === 0 ? none : `${none}, only an earlier guest's`;
 }

@@ -46,8 +46,7 @@ export interface LateJob {
 }
 
 export interface GuestCoverage extends BackupEvidence, BackupVerdict {
-  /** What its state rests on; undefined if nothing could be read. */
-  readonly source: BackupSource | undefined;
+  readonly isNodeOnline: boolean;
   /** The guest's own backups, newest first. */
   readonly copies: readonly BackupCopy[];
   /** The backups of other guests that had its VMID, newest first. */
@@ -83,7 +82,9 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
   const { now } = options;
-  const { listing } = facts.everywhere;
+  const { listing, places } = facts.everywhere;
+  // The logs stand in for a refused list, which is what an auditor gets every day.
+  const listable = { ...facts, everywhere: { ...facts.everywhere, places: places.filter(({ state }) => state !== 'logs') } };
   const copiesOf = copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes);
   const enabled = facts.jobs?.filter((job) => job.enabled);
   return (guest) => {
@@ -99,6 +100,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
     const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
     const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
     const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
+    const isNodeOnline = isOnline(facts.nodes, guest.node);
     const hasNoJob = targets?.length === 0;
     const evidence: BackupEvidence = {
       guest,
@@ -116,11 +118,12 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
       isByLogs: source === 'task-logs',
       wasSkipped: wasSkipped(guest, facts),
-      isNodeOnline: isOnline(facts.nodes, guest.node),
+      hasUnreadStorage: !isNodeOnline || !isAllRead(guest, listable),
+      source,
     };
     const verdict = verdictOn(evidence, options);
     return {
-      source,
+      isNodeOnline,
       copies,
       others,
       isAllRead: read,

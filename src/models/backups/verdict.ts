@@ -5,7 +5,7 @@ import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
-import { type BackupCopy, hasNameOf, isSound, otherNameOn } from './copy.ts';
+import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherNameOn } from './copy.ts';
 import type { JobTarget } from './job-targets.ts';
 import type { LeftOut } from './left-out.ts';
 
@@ -63,7 +63,10 @@ export interface BackupEvidence {
   readonly leftOut: LeftOut;
   /** True if a backup server that must be asked guest by guest wasn't asked about this one. */
   readonly wasSkipped: boolean;
-  readonly isNodeOnline: boolean;
+  /** True if a storage that may hold its backups failed, is hidden, or is on its offline node. */
+  readonly hasUnreadStorage: boolean;
+  /** What its state rests on; undefined if nothing could be read. */
+  readonly source: BackupSource | undefined;
   /** True if only the tasks' logs show its backups, so it may have older ones. */
   readonly isByLogs: boolean;
 }
@@ -122,15 +125,17 @@ function unknown(state: CoverageState, allowed: number | undefined): BackupVerdi
   return { state, allowed, isRecent: false, restorable: 'unseen' };
 }
 
-function notRecent(
-  state: CoverageState,
-  { best, isNodeOnline, isByLogs }: BackupEvidence,
-  allowed: number | undefined,
-): BackupVerdict {
+function notRecent(state: CoverageState, evidence: BackupEvidence, allowed: number | undefined): BackupVerdict {
   const verdict = { state, allowed, isRecent: false };
-  if (best !== undefined) return { ...verdict, restorable: 'old' };
-  // If the guest's node is down, its local storages may hold backups that can't be seen.
-  return { ...verdict, restorable: isNodeOnline && !isByLogs ? 'none' : 'unseen' };
+  // Without a job, any storage is as likely as another to hold a newer backup.
+  if (state === 'no-job' && evidence.hasUnreadStorage) return unknown(state, allowed);
+  if (evidence.best !== undefined) return { ...verdict, restorable: 'old' };
+  return { ...verdict, restorable: mayHaveUnseen(evidence) ? 'unseen' : 'none' };
+}
+
+/** Whether the guest may have backups besides those that were found. */
+export function mayHaveUnseen({ hasUnreadStorage, isByLogs, source }: BackupEvidence): boolean {
+  return hasUnreadStorage || isByLogs || source === undefined;
 }
 
 function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {

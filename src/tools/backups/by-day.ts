@@ -5,7 +5,7 @@ import { doubtsOn, failureStreak, issuesOf, loggedErrorsText } from '../../model
 import { lossText } from '../../models/backups/left-out.ts';
 import { siteOf } from '../../models/backups/safety.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
-import type { Restorable } from '../../models/backups/verdict.ts';
+import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
 import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
@@ -50,7 +50,7 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
     if (end - last <= allowed) return 'f';
     if (known > end - allowed || isUnread(begin, c.good) || madeOn(begin, unconfirmed).length > 0) return '?';
     if (Number.isFinite(last)) return 'o';
-    return c.isByLogs ? '?' : 'n';
+    return mayHaveUnseen(c) ? '?' : 'n';
   });
 }
 

@@ -41,11 +41,18 @@ function verdictText(c: GuestCoverage, concerns: string): string {
   const [issue] = issuesOf(c);
   if (c.state === 'template' && c.restorable === 'unseen') return `Can't tell whether template ${guest} has a backup`;
   if (c.state === 'template') return c.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
-  if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(issue ?? concerns)}`;
+  if (isMissingWhereRead(c)) return `No usable backup of guest ${guest} was found in what could be read${because(concerns)}`;
+  const doubt = c.state === 'no-job' && c.hasUnreadStorage ? concerns : (issue ?? concerns);
+  if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
   if (c.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
   if (c.restorable === 'old') return `Guest ${guest} has only an old backup${because(concerns || issue)}`;
   if (c.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
   return `Guest ${guest} has a fresh backup, but ${concerns}`;
+}
+
+/** Its job has failed it, although a storage that wasn't read may hold a backup. */
+function isMissingWhereRead({ state, restorable, isByLogs }: GuestCoverage): boolean {
+  return state === 'no-usable-backup-found' && restorable === 'unseen' && !isByLogs;
 }
 
 /** Worst first. */
@@ -95,6 +102,7 @@ export function coverageNews(covered: readonly GuestCoverage[], noun: string, as
   const single = those(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
   return [
     freshness,
+    guestsHave(those(isMissingWhereRead), 'a job, but no usable backup was found'),
     failed.length > 0 && `The newest backup of ${vmidsText(failed)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,
     failing.length > 0 && `The last run failed for ${vmidsText(failing)}`,

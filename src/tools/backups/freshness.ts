@@ -24,13 +24,11 @@ export function freshnessText(guests: readonly JudgedGuest[], noun: string, { ha
   const [fresh, unseen] = [those('fresh'), those('unseen')];
   const all = guests.length === 1 ? `1 ${noun}` : `${thousands(guests.length)} ${noun}s`;
   if (unseen.length === guests.length) return `The backups of ${all} can't be confirmed.`;
-  if (fresh.length === 0 && unseen.length > 0)
-    return `No fresh backup was found in what could be read. Can't tell for ${vmidsText(unseen)}.`;
   const share = fresh.length === guests.length && guests.length > 1 ? 'All' : `${thousands(fresh.length)} of`;
   const doubtful = fresh.filter(({ state }) => state === 'doubtful').length;
   const partial = fresh.filter(({ state }) => state === 'incomplete').length;
   const parts = [
-    `${share} ${all} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`,
+    fresh.length === 0 ? 'No fresh backup was found' : `${share} ${all} ${fresh.length === 1 ? 'has' : 'have'} a fresh backup`,
     guests.some(({ source, today }) => source === 'task-logs' && today !== 'unseen') && 'going by the task logs',
     doubtful > 0 && `${doubtful} of them in doubt`,
     partial > 0 && `${partial} of them with volumes left out`,

@@ -1,0 +1,55 @@
+import { describe, expect, test } from 'vitest';
+import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
+import { daysOf } from '../../../src/tools/backups/by-day.ts';
+import { coverageNews, guestLines } from '../../../src/tools/backups/coverage-headline.ts';
+import { toText } from '../../../src/view/tree.ts';
+import { backup, D, type Given, guest, H, job, judge, NOW, place } from '../../support/backup-facts.ts';
+import { columns, drawnAt } from '../../support/drawn.ts';
+
+const beside = (...others: ReturnType<typeof place>[]) => ({ everywhere: { backups: [], places: [place('nas'), ...others] } });
+
+describe.each<[string, Given]>([
+  ['a shared storage failed', beside(place('far', 'unreachable'))],
+  ["a storage of the guest's node failed", beside(place('usb', 'unreachable', 'pve1'))],
+  ['a backup server failed for it', { ...beside(), server: { ...NO_SERVER, failed: new Map([[100, ['pbs']]]) } }],
+  ['storages are hidden', { ...beside(), allStorages: false }],
+  ['its node is offline', { ...beside(), nodes: [{ node: 'pve1', status: 'offline' }] }],
+])('if %s', (_, unread) => {
+  test.each<[string, Given]>([
+    ['no-job', { jobs: [] }],
+    ['no-usable-backup-found', {}],
+    ['template', { of: guest({ template: true }) }],
+  ])("a guest stays %s, and isn't said to have no backup on any day", (state, given) => {
+    const coverage = judge({ ...unread, ...given });
+    expect(coverage).toMatchObject({ state, restorable: 'unseen', isRecent: false });
+    const runs = { byGuest: new Map(), knownSince: new Map([['pve1', 0]]) };
+    expect(daysOf(coverage, coverage.restorable, runs, NOW)).toBe('?'.repeat(14));
+  });
+
+  test('the first lines say what is known', () => {
+    const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
+    expect(guestLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
+    expect(coverageNews([jobless], 'guest', undefined)).toContain('1 guest is in no backup job');
+    expect(guestLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
+    expect(coverageNews([judge(unread)], 'guest', undefined)).toContain('100 has a job, but no usable backup was found');
+  });
+});
+
+test.each<[string, Given, string]>([
+  ['no job, and all was read', { jobs: [], ...beside() }, 'none'],
+  ["no job, and another node's storage failed", { jobs: [], ...beside(place('usb', 'unreachable', 'pve2')) }, 'none'],
+  ['no job, and a list was refused', { jobs: [], ...beside(place('local', 'logs')) }, 'unseen'],
+  ["its job's storage is empty, and another list was refused", beside(place('local', 'logs')), 'none'],
+  ['no job, an old backup, and a storage failed', { jobs: [], backups: [backup(90 * D)] }, 'unseen'],
+  ['no job, a fresh backup, and a storage failed', { jobs: [], backups: [backup(H)] }, 'fresh'],
+])('%s', (_, given, restorable) => {
+  expect(judge(given).restorable).toBe(restorable);
+});
+
+test.each([
+  ['none', 'none found; not in any job'],
+  ['unseen', 'not known; not in any job'],
+])("a guest's page shows %s as: %s", (today, words) => {
+  const Backups = { guests: columns({ vmid: 100, today, reason: 'not in any job' }) };
+  expect(toText(drawnAt('guest/100', { Guest: {}, Backups }))).toContain(words);
+});
