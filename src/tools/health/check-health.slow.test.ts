@@ -790,7 +790,7 @@ test('does not report a gap because a standalone node has no peers to compare wi
   try {
     const [node] = worldOf(alone.demo).nodes;
     const answer = parsed(await alone.call('check_health', { node: node?.node, area: ['versions'] }, WHOLE));
-    expect(answer.summary).toBe('No problems found in the area versions on pve1.');
+    expect(answer.summary).toBe('No problems found by the checks for versions on pve1.');
     expect(answer.incomplete_checks).toEqual([]);
   } finally {
     await alone.close();

@@ -96,7 +96,7 @@ test('an outage leads, once, with what it means for the quorum', () => {
 
 test.each<[Severity, Given, string]>([
   ['info', { node: 'n1' }, 'No problems found on n1.'],
-  ['info', { area: ['disks'], vmid: 100 }, 'No problems found in the area disks on guest 100.'],
+  ['info', { area: ['disks'], vmid: 100 }, 'No problems found by the checks for disks on guest 100.'],
   ['info', { check: ['D01'] }, 'For information: $& sdb is failing.'],
   ['info', { isPart: true }, NONE_SEEN],
   ['info', { ongoingErrors: 'x' }, 'No check found a problem, but errors keep coming in the journal.'],

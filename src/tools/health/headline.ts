@@ -97,7 +97,7 @@ function scopeOf({ run }: HealthVerdict, question: Question): string {
   const checks = namesChecks(question) ? inSentence(run.map(shortId), 'or', MAX_NAMED) : '';
   const areas = inSentence(area, 'or', MAX_NAMED);
   const place = guest ?? node;
-  return [checks && ` by check ${checks}`, areas && ` in the area ${areas}`, place && ` on ${place}`].join('');
+  return [checks ? ` by check ${checks}` : areas && ` by the checks for ${areas}`, place && ` on ${place}`].join('');
 }
 
 /** `2 critical, 1 warning, 3 accepted`. Empty if there is nothing to count. */
