@@ -157,7 +157,7 @@ export const listRecentTasks = defineTool({
     const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
     const hasDropped =
       state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
-    const reach = hasDropped ? 'the oldest tasks of this period are no longer listed' : undefined;
+    const reach = hasDropped ? ', but older tasks of this period are no longer listed' : '';
     const byState =
       state === undefined || tasks.some((task) => state === 'problem' && task.state !== 'failed') ? summary(tasks) : '';
     const stuck = hung.length === 0 ? undefined : `${counted(hung.length, 'running task')} may be stuck`;
@@ -183,13 +183,13 @@ export const listRecentTasks = defineTool({
     const oldest = newestFirst.slice(1).at(-1)?.start;
     const span = oldest === undefined ? undefined : `the oldest task began ${formatAge(oldest, call.now())}`;
     return {
-      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${nearMiss}`, [only(latest), only(stuck)]).headline,
+      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${reach}${nearMiss}`, [only(latest), only(stuck)]).headline,
       subline: asSentences([
         reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
         named && recoveries.get(named) && 'a later run succeeded',
         lockHolder.data,
         latest && stuck,
-        reach ?? (reason && span),
+        reason && span,
         args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
       ]),
       sections: {
