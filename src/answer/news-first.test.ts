@@ -64,8 +64,11 @@ describe('news', () => {
       "Fine. Couldn't read storage nas, or tasks and disks for guest 7.",
     ],
     [
-      mergeGaps(failed({ where: {}, kind: 'upstream', about: ['tasks'] }), failed({ where: { vmid: 7 }, kind: 'upstream' })),
-      "Fine. Couldn't read tasks and other data.",
+      mergeGaps(
+        failed({ where: {}, kind: 'upstream', about: ['tasks'] }),
+        failed({ where: { vmid: 7 }, kind: 'upstream', about: ['disks', 'pools'] }),
+      ),
+      "Fine. Couldn't read tasks, disks and pools.",
     ],
     [hidden('guests', 'VM.Audit', '/vms'), 'Fine. This token has a limited view of guests.'],
     [mergeGaps(hidden('jobs', 'Sys.Audit'), hidden('jobs on a', 'Remote.Audit')), "Fine. This token can't see jobs on a."],

@@ -17,6 +17,7 @@ import { weighGaps, without } from './weigh-gaps.ts';
 
 const MAX_OUTAGES = 3;
 const MAX_NAMED = 2;
+const MAX_KINDS = 4;
 const MAX_REASON = 100;
 const OUT_OF_TIME = 'Time ran out before everything was read';
 
@@ -102,9 +103,7 @@ function hidesItsPlace({ where, kind }: ReadProblem): boolean {
 
 function partsText(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
-  const kinds = unique(problems.flatMap(({ about = [] }) => about));
-  const hasMore = kinds.length > MAX_NAMED || problems.some(({ about }) => about === undefined);
-  const data = kinds.length === 0 ? 'some data' : inSentence(hasMore ? [...kinds.slice(0, MAX_NAMED), 'other data'] : kinds);
+  const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_KINDS);
   const [part, ...others] = unique(problems.map(({ where }) => partOf(where)));
   if (part === undefined || others.length > 0) return data;
   return `${data} ${part === 'vmid' ? 'for' : 'on'} ${inSentence(placesOf(problems))}`;
@@ -136,7 +135,6 @@ export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: F
   // Two privileges can hide the same data, as `backups` and as `backups on nas`.
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
-  const named = names.length > MAX_NAMED ? [...names.slice(0, MAX_NAMED), 'other data'] : names;
-  if (partly.length === 0) return [`This token can't see ${inSentence(named, 'or')}`];
-  return [`This token has a limited view of ${inSentence(named)}`];
+  if (partly.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_KINDS)}`];
+  return [`This token has a limited view of ${inSentence(names, 'and', MAX_KINDS)}`];
 }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NO_GAPS, truncationGaps, unreadGaps } from '../api/reading.ts';
+import { capGaps, NO_GAPS, unreadGaps } from '../api/reading.ts';
 import type { Answer } from './answer.ts';
 import { renderAnswer } from './render.ts';
 import { renderWhole } from './render-whole.ts';
@@ -44,7 +44,7 @@ test('the view is told which privileges the recommended token lacks too, whateve
 });
 
 test.each([
-  [truncationGaps(true, 'only 3 logs were read'), true],
+  [capGaps(true, 'older entries', 'only 3 logs were read'), true],
   [unreadGaps(true, 'not read in time'), undefined],
 ])('the view is told whether the gaps %j are by design', (gaps, isByDesign) => {
   expect(renderWhole(output, { ...answer, gaps }, options)['by_design']).toBe(isByDesign);

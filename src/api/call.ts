@@ -6,6 +6,7 @@ import type { Endpoints, Params, PathParams, Query, QueryFor } from './allow-lis
 import type { Backlog } from './backlog.ts';
 import { type ApiError, lacksResponse, toApiError } from './errors.ts';
 import type { GateReader, GateRequest, Product } from './product.ts';
+import { dataAt } from './product.ts';
 import type { Release } from './release.ts';
 import type { ApiResponse } from './response.ts';
 import type { Requester, Session } from './session.ts';
@@ -182,7 +183,7 @@ function callOn(session: Session, context: CallContext, deadline: number, { endp
     const read = session.get(path, params, query, { ...requester, ...own, deadline: limit?.deadline ?? deadline });
     const response = await read.catch((thrown: unknown) => {
       const error = toApiError(thrown, path);
-      error.about = session.product.dataAt?.(path);
+      error.about = dataAt(session.product, path);
       if (error.kind === 'forbidden') endpoints?.refused.add(path);
       if (lacksResponse(error)) firstFailure ??= error;
       else answered = true;

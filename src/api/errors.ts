@@ -24,6 +24,7 @@ export type ErrorKind =
   | 'internal';
 
 export interface ApiErrorDetail {
+  readonly about?: string | undefined;
   /** What to do next, in one sentence. */
   readonly hint?: Words | undefined;
   /** The missing privilege, if that is the reason. */
@@ -67,6 +68,7 @@ export class ApiError extends Error {
     this.words = words;
     this.hint = detail.hint ?? detail.broken?.next;
     this.needs = detail.needs;
+    this.about = detail.about;
     this.hides = detail.hides;
     this.reason = detail.reason;
     this.status = detail.status;
@@ -97,8 +99,8 @@ export function outOfTimeError(): ApiError {
 }
 
 /** @param what the subject of a sentence: `The journal of pve1` */
-export function lateError(what: string): ApiError {
-  return new ApiError('timeout', `${what} was not read in time.`);
+export function lateError(what: string, about?: string): ApiError {
+  return new ApiError('timeout', `${what} was not read in time.`, { about });
 }
 
 const NO_RESPONSE: ReadonlySet<ErrorKind> = new Set(['unreachable', 'tls', 'timeout', 'malformed-answer', 'too-large']);

@@ -30,8 +30,8 @@ export interface Product<E extends Endpoints = Endpoints> {
   authorization(tokenId: string, secret: string): string;
   /** Explains a response whose status isn't 200. The token's secret has been removed from it. */
   toError(request: { readonly path: string; readonly params: Params }, response: HostResponse, release?: Release): ApiError;
-  /** Names an endpoint's data, to follow "Couldn't read". */
-  dataAt?(path: string): string | undefined;
+  /** Names an endpoint's data, to follow "Couldn't read". The first pattern that matches its path counts. */
+  readonly dataNames?: readonly (readonly [RegExp, string])[];
   routeOf(path: string, params: Params, query?: Query): Route;
   /** Set if the product is a cluster, whose nodes relay requests to each other. */
   readonly relay?: Relay;
@@ -127,4 +127,8 @@ export interface Clearance {
   /** Is recorded with the request. */
   readonly detail?: Raw;
   afterLoss?(): Promise<unknown>;
+}
+
+export function dataAt({ dataNames }: Pick<Product, 'dataNames'>, path: string): string | undefined {
+  return dataNames?.find(([pattern]) => pattern.test(path))?.[1];
 }

@@ -1,4 +1,5 @@
 import { unique } from '../util/collections/unique.ts';
+import { capitalise } from '../util/words/capitalise.ts';
 import { phrase, type Words } from '../util/words/phrase.ts';
 import type { CallContext } from './call.ts';
 import { ApiError, type ErrorKind, lateError, toApiError } from './errors.ts';
@@ -235,7 +236,7 @@ export async function attemptPart<T>(
   where: Where = {},
 ): Promise<Reading<T | undefined>> {
   const reading = await call.wait(attemptReading(() => read, where));
-  return reading ?? { data: undefined, ...gapFrom(lateError(what), where) };
+  return reading ?? { data: undefined, ...gapFrom(lateError(capitalise(what), what), where) };
 }
 
 /** Whether a problem only means that a feature is unsupported or not configured, in which case no data is missing. */
@@ -254,8 +255,13 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  *
  * @param what names the part that is missing: `older tasks`
  */
-export function truncationGaps(cut: boolean, why: string, what = `some data (${why})`): Gaps {
+export function truncationGaps(cut: boolean, why: string, what: string): Gaps {
   return cut ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
+}
+
+/** Like {@link truncationGaps}, if the text needs the reason too, for its figures or its advice. */
+export function capGaps(cut: boolean, what: string, why: string): Gaps {
+  return truncationGaps(cut, why, `${what} (${why})`);
 }
 
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */
@@ -298,7 +304,7 @@ export async function hiddenAs<R extends Gaps>(what: string, read: R | Promise<R
 
 /** Returns a generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
 function genericLabel({ where: { vmid, storage, node }, about = [] }: ReadProblem): string {
-  if (about.length === 1) return about.join();
+  if (about.length > 0) return about.join(', ');
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';
   return node === undefined ? 'some data' : 'some node data';

@@ -1,6 +1,6 @@
 /** The guests that the checks for duplicates compare with. */
 
-import { attemptReading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
@@ -46,7 +46,7 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
   const { data, ...gaps } = await attemptReading(async () => {
     const scan = await scanGuestConfigs(call, asked, { current: true });
     const why = `compared with the ${asked.length} likeliest of ${others.length} guests; omit vmid= to compare all`;
-    const cut = truncationGaps(asked.length < others.length, why);
+    const cut = capGaps(asked.length < others.length, 'the other guests', why);
     return withGaps(scan.configs, scan.gaps, unreadGuestGaps(scan.stoppedAfter, asked), cut);
   });
   return { data, omissions: [...omissionsOf(gaps), ...offlineOmissions({ ...context, node: undefined })] };

@@ -7,6 +7,7 @@ import pLimit, { type LimitFunction } from 'p-limit';
 import type { Params } from '../../api/allow-list.ts';
 import { within } from '../../api/call.ts';
 import { lateError } from '../../api/errors.ts';
+import { dataAt } from '../../api/product.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { SLOTS } from '../../api/workers/limiter.ts';
 import { resourcesOf } from '../../pve/api/blocking.ts';
@@ -71,7 +72,7 @@ export function paced(call: Call, patient: boolean): Call {
     extend();
   }
 
-  async function unlessStalled(read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+  async function unlessStalled(path: string, read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
     if (read.hangs !== undefined && !mayHang()) extend();
     let request: Promise<ApiResponse> | undefined;
     while (!isGivenUp(read)) {
@@ -85,13 +86,13 @@ export function paced(call: Call, patient: boolean): Call {
       }
       checkForStall();
     }
-    throw lateError(read.hangs ?? 'Some data');
+    throw lateError(read.hangs ?? 'Some data', dataAt(call.session.product, path));
   }
 
   const get: Call['get'] = (path, params, query, options) => {
     const read = readOf(call, path, params);
     const send = (): Promise<ApiResponse> => call.get(path, params, query, options);
-    const ask = patient ? send : () => unlessStalled(read, send);
+    const ask = patient ? send : () => unlessStalled(path, read, send);
     if (read.queue === undefined) return ask();
     const key = `${read.node} ${read.queue.name}`;
     const limit = queues.get(key) ?? pLimit(read.queue.width);

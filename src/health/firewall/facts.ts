@@ -2,7 +2,7 @@
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { complete, mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, complete, mergeGaps, type Reading } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import { type LoadedNames, MAX_DATACENTER_SETS, readDatacenterNames, UNREAD_NAMES } from '../../models/firewall/names.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -97,10 +97,8 @@ async function readVnetFirewalls({ call }: ReadContext): Promise<Reading<PerNode
     () => ({}),
     async (vnet) => ({ options: {}, rules: await readFirewallRules(call, { scope: 'vnet', vnet }) }),
   );
-  const more = truncationGaps(
-    vnets.length > capFor(call, MAX_VNETS),
-    `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`,
-  );
+  const why = `only the first ${MAX_VNETS} of ${vnets.length} VNets were read`;
+  const more = capGaps(vnets.length > capFor(call, MAX_VNETS), 'the other VNets', why);
   return { data: out.byItem, ...mergeGaps(gaps, out.gaps, more) };
 }
 

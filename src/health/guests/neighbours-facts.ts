@@ -1,6 +1,6 @@
 /** The guests that show whether starting at boot is usual, when a call is about one guest. */
 
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -38,6 +38,7 @@ async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Readin
   const here = running.filter(({ node }) => node === own.node);
   const others = here.length > 0 ? here : running;
   const scan = await scanGuestConfigs(call, others.slice(0, MAX_NEIGHBOURS), { current: true });
-  const cut = truncationGaps(others.length > MAX_NEIGHBOURS, `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`);
+  const why = `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`;
+  const cut = capGaps(others.length > MAX_NEIGHBOURS, 'the other guests', why);
   return withGaps(scan.configs, scan.gaps, cut);
 }

@@ -1,7 +1,7 @@
 /** Facts about high availability. */
 
 import { shortList } from '../../answer/units.ts';
-import { truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, withGaps } from '../../api/reading.ts';
 import { ownRecovery, readHaReview } from '../../models/placement/ha-review.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
@@ -45,7 +45,7 @@ export const haFacts = {
       // If everything was read and a verdict is still open, the checks must not pass for complete.
       const open = review.coverage === 'complete' ? review.data.recoveries.map(ownRecovery).filter(isOpen) : [];
       const why = `can't tell whether HA could recover ${shortList(open.map(({ guest }) => guest.vmid))}`;
-      return withGaps(review.data, review, truncationGaps(open.length > 0, why));
+      return withGaps(review.data, review, capGaps(open.length > 0, 'HA recovery', why));
     },
     {
       node: 3,

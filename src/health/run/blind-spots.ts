@@ -12,6 +12,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { entryOf, type FactName, type HealthFacts } from '../all-facts.ts';
 import { findingName } from '../backup-server/check.ts';
 import { hasFailed, type Unchecked } from '../engine/missing-data.ts';
+import { INVENTORY } from './data-names.ts';
 
 interface PlacedGap extends Unchecked {
   readonly where: Where;
@@ -117,7 +118,7 @@ function identityOf(gap: PlacedGap, area: string, { storages }: HealthFacts): Pi
   const { node, storage, server, datastore } = gap.where;
   const { needs = gap.needsOnServer } = gap;
   const vital = vitalKindOf(gap);
-  const data = vital ?? gap.what ?? 'some data';
+  const data = vital ?? gap.what ?? INVENTORY;
   if (needs !== undefined) {
     const on = gap.needs === undefined ? { name: 'backup server' } : CLUSTER;
     return { on, fault: needs.privilege, title: `${data} without ${needs.privilege}` };

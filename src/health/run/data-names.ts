@@ -7,11 +7,12 @@ import { unique } from '../../util/collections/unique.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 
 const MAX_NAMED = 3;
+/** Only this list has no name of its own. */
+export const INVENTORY = 'nodes, guests or storages';
 
 /** For a `Hidden:` line, which goes on with the privilege and its paths. */
 export function hiddenData(hidden: readonly Unchecked[]): string {
-  // Only the list of nodes, guests and storages has no name of its own.
-  return shortList(unique(hidden.map(({ what = 'nodes, guests or storages' }) => what)), MAX_NAMED);
+  return shortList(unique(hidden.map(({ what = INVENTORY }) => what)), MAX_NAMED);
 }
 
 /** One name for each kind of data, in their order: `certificates`, `backups on storages (nas)`, `2 datastores (cold, usb)`. */

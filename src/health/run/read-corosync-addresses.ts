@@ -2,7 +2,7 @@
 
 import { list, table, text } from '../../answer/spec.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, deniedAsHidden, NOT_ASKED, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, deniedAsHidden, NOT_ASKED, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readClusterStatus, readCorosyncNodes } from '../../pve/inventory/read-cluster-status.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
@@ -47,6 +47,7 @@ export async function readCorosyncAddresses(call: Call, { nodes }: Inventory, fo
       .get(node)
       ?.data.interfaces.flatMap(({ name, addresses }) => addresses.map((address) => `${name} ${address}`)),
   }));
-  const cut = truncationGaps(shown.length < configured.length, `corosync's addresses are shown for ${MAX_ROWS} nodes`);
+  const why = `corosync's addresses are shown for ${MAX_ROWS} nodes`;
+  const cut = capGaps(shown.length < configured.length, 'the other nodes', why);
   return withGaps(nonEmpty(rows), unread, cut, deniedAsHidden(gaps, "the nodes' addresses"), ...networks.values());
 }

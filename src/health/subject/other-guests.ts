@@ -1,6 +1,6 @@
 /** Once something is wrong, the other guests' configurations show who else it hurts, and who has the same address or disk. */
 
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
@@ -47,7 +47,12 @@ export async function readOtherGuests(call: Call, guests: readonly Guest[], subj
   const asked = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
   const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, asked, { current: true });
   const why = `the configurations of only ${asked.length} of ${others.length} other guests were read`;
-  return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, asked), truncationGaps(asked.length < others.length, why));
+  return withGaps(
+    configs,
+    gaps,
+    unreadGuestGaps(stoppedAfter, asked),
+    capGaps(asked.length < others.length, 'the remaining guests', why),
+  );
 }
 
 /** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */

@@ -2,7 +2,7 @@ import { inSentence } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, truncationGaps, unreadGaps } from '../../api/reading.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { isNews, type Unchecked } from '../engine/missing-data.ts';
-import { hiddenData, missingData } from '../run/data-names.ts';
+import { hiddenData, INVENTORY, missingData } from '../run/data-names.ts';
 import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../run/unchecked.ts';
 
 /** What the checks couldn't read, besides what the answer reports already. */
@@ -33,5 +33,5 @@ export function uncheckedGaps(unchecked: readonly Unchecked[], told: Gaps): Gaps
 }
 
 function namesOf(unchecked: readonly Unchecked[]): string {
-  return inSentence(missingData(unchecked)) || `some data (${inSentence(unique(unchecked.map(({ why }) => String(why))))})`;
+  return inSentence(missingData(unchecked)) || `${INVENTORY} (${inSentence(unique(unchecked.map(({ why }) => String(why))))})`;
 }

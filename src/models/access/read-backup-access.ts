@@ -27,5 +27,5 @@ export async function readIsListRefused(call: Call): Promise<Reading<boolean | u
     }
     return complete(false);
   });
-  return attemptPart(within(call, LIMIT_MS.optionalPart), 'A list of backups', read);
+  return attemptPart(within(call, LIMIT_MS.optionalPart), 'a list of backups', read);
 }

@@ -205,7 +205,8 @@ export async function readServerBackups(
         (place) => place,
         async (place) => withCompletion(quiet, await readUnlessRefused(place)),
       );
-      if (out.left.length > 0) throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`);
+      if (out.left.length > 0)
+        throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`, { about: 'backups' });
       return out;
     },
     { most, keepsOrder: true, chunk: isReport ? IN_REPORT.chunk : undefined },

@@ -3,7 +3,7 @@
 import { counted } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
-import { NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
@@ -101,7 +101,12 @@ export async function readCreationTimes(
   const creationTimes = out.results.flatMap(({ item, data: { data } }) =>
     data === undefined ? [] : [[item.guest.vmid, data] as const],
   );
-  return withGaps(new Map(creationTimes), truncationGaps(left > 0, why), out.gaps, ...out.results.map(({ data }) => data));
+  return withGaps(
+    new Map(creationTimes),
+    capGaps(left > 0, "some guests' creation times", why),
+    out.gaps,
+    ...out.results.map(({ data }) => data),
+  );
 }
 
 /** The vmids of the guests whose creation time was asked for, and didn't arrive in time. */

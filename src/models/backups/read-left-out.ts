@@ -1,7 +1,7 @@
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
@@ -76,8 +76,9 @@ export async function readLeftOut(
     opened.gaps,
     configs.gaps,
     patterns,
-    truncationGaps(
+    capGaps(
       wanted.length > capFor(call, MAX_CONFIGS),
+      'the other guests',
       `the excluded volumes were only read in full for ${MAX_CONFIGS} of ${wanted.length} guests; use node= or pool=`,
     ),
   );

@@ -2,7 +2,7 @@
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readCauses } from '../../pve/tasks/read-causes.ts';
@@ -67,8 +67,9 @@ export async function readLastStarts(
     out.gaps,
     ...out.results.map(({ data }) => data),
     causes,
-    truncationGaps(
+    capGaps(
       stopped.length > capFor(call, MAX_STOPPED),
+      "the other guests' last starts",
       `tasks were read for ${MAX_STOPPED} of ${stopped.length} stopped guests`,
     ),
   );

@@ -1,6 +1,6 @@
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readMetrics } from '../../pve/metrics/read-metrics.ts';
@@ -51,8 +51,9 @@ export async function readAbsences(
     results.flatMap(({ data }) => data.data ?? []),
     gaps,
     ...results.map(({ data }) => data),
-    truncationGaps(
+    capGaps(
       places.length > capFor(call, MAX_ABSENCES),
+      'the other storages',
       `history was read for ${MAX_ABSENCES} of ${places.length} absent storages`,
     ),
   );

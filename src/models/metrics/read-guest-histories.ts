@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { gather, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { gather, type Reading, capGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';
@@ -40,7 +40,7 @@ export async function readHistoriesOf(
   const left = [...data.read.left, ...guests.slice(budget)].map(({ vmid }) => vmid);
   const why = `${left.length} of ${guests.length} guests weren't compared with the rise: ${shortList(left, MAX_NAMED)}`;
   const histories = data.read.results.map(({ item, data }) => ({ guest: item, points: data }));
-  return withGaps(histories, gaps, truncationGaps(left.length > 0, why));
+  return withGaps(histories, gaps, capGaps(left.length > 0, "some guests' usage", why));
 }
 
 /** The same for the guests that are on a node now. */

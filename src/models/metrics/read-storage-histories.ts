@@ -1,6 +1,6 @@
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { mergeGaps, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, mergeGaps, type Reading } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { type Point, readMetrics } from '../../pve/metrics/read-metrics.ts';
@@ -42,9 +42,7 @@ export async function readStorageHistories(
     ({ node, storage }) => readMetrics(call, { kind: 'storage', node, storage: storage.storage }, 'month'),
   );
   const found = new Map(out.results.map((r) => [r.item.storage, r.data]));
-  const left = truncationGaps(
-    measured.length > asked.length,
-    `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`,
-  );
+  const why = `history was read only for the ${MAX_HISTORIES} fullest of ${measured.length} storages`;
+  const left = capGaps(measured.length > asked.length, 'the other storages', why);
   return { data: storages.map((storage) => ({ storage, points: found.get(storage) })), ...mergeGaps(out.gaps, left) };
 }

@@ -1,4 +1,4 @@
-import { attemptReading, NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readTasks } from '../../pve/tasks/read-tasks.ts';
@@ -30,7 +30,7 @@ export async function readTasksAt(
   if (data === undefined || data.answered === 0) return withGaps(undefined, gaps);
   const oldest = data.tasks.at(-1)?.start ?? Number.POSITIVE_INFINITY;
   const listedSince = data.more ? oldest : (data.keptSince.get(node) ?? 0);
-  const cut = truncationGaps(data.more && oldest > first, `only the newest ${MAX_TASKS} tasks of ${node} were read`);
+  const cut = capGaps(data.more && oldest > first, 'older tasks', `only the newest ${MAX_TASKS} tasks of ${node} were read`);
   const completeSince =
     gaps.hidden.length + gaps.problems.length === 0 && gaps.coverage !== 'unknown' ? listedSince : Number.POSITIVE_INFINITY;
   return withGaps({ tasks: data.tasks, completeSince }, gaps, cut);

@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { DiskKind } from '../../pve/guests/guest-disks.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -76,5 +76,5 @@ async function readUsersOf(call: Call, storage: string, guests: readonly Guest[]
   ]);
   const left = [...out.left, ...guests.slice(MAX_CONFIGS)].map(({ vmid }) => vmid);
   const why = `more guests wrote then, but weren't checked for disks on ${storage}: ${shortList(left, MAX_CONFIGS)}`;
-  return withGaps(new Map(users), out.gaps, truncationGaps(left.length > 0, why));
+  return withGaps(new Map(users), out.gaps, capGaps(left.length > 0, 'other writers', why));
 }

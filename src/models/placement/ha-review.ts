@@ -1,7 +1,7 @@
 /** Would HA work? The predictions for every guest that HA keeps running, sorted into what an administrator can mend. */
 
 import { counted, formatBytes, inSentence } from '../../answer/units.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isManaged } from '../../pve/inventory/guest-state.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -42,7 +42,7 @@ export async function readHaReview(
   const judged = (await judgeReplicas?.(call, model, managed)) ?? withGaps(model);
   const advice = onlyWith('search_inventory', '; search_inventory depends_on=node:NAME checks those of one node');
   const why = `only ${most} of ${managed.length} HA guests were checked${textFor(call.missing, advice)}`;
-  return withGaps(reviewHa(judged.data, managed), gaps, judged, truncationGaps(managed.length > most, why));
+  return withGaps(reviewHa(judged.data, managed), gaps, judged, capGaps(managed.length > most, 'the other HA guests', why));
 }
 
 export function reviewHa(model: Model, guests: readonly Guest[]): HaReview {

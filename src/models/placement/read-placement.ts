@@ -7,7 +7,7 @@ import {
   hiddenAs,
   NOT_ASKED,
   type Reading,
-  truncationGaps,
+  capGaps,
   withGaps,
 } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
@@ -207,9 +207,6 @@ async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promis
   const disks = new Map(read.results.map(({ item, data }) => [item, data.disks]));
   const snapshots = new Map(lists.results.map(({ item }): [number, SnapshotVolumes[]] => [item.vmid, []]));
   for (const entry of all) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
-  const cut = truncationGaps(
-    all.length > capFor(call, MAX_SNAPSHOT_READS),
-    `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`,
-  );
+  const cut = capGaps(all.length > capFor(call, MAX_SNAPSHOT_READS), 'the other snapshots', `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`);
   return withGaps({ snapshots }, lists.gaps, read.gaps, cut);
 }

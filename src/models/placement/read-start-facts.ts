@@ -6,7 +6,7 @@ import {
   NO_GAPS,
   NOT_ASKED,
   type Reading,
-  truncationGaps,
+  capGaps,
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
@@ -157,7 +157,7 @@ async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventor
   const { configs, gaps } = await scanGuestConfigs(call, otherVms.slice(0, MAX_OTHER_VMS), { current: true });
   const taken = await readDevicesInUse(call, { guest, config }, configs);
   const why = `only ${MAX_OTHER_VMS} of ${otherVms.length} running VMs were checked for its PCI devices`;
-  return withGaps(taken.data, taken, gaps, truncationGaps(otherVms.length > MAX_OTHER_VMS, why));
+  return withGaps(taken.data, taken, gaps, capGaps(otherVms.length > MAX_OTHER_VMS, 'the other VMs', why));
 }
 
 /**

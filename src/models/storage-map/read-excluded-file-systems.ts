@@ -2,7 +2,7 @@
 
 import { capFor } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, canQueryAgent, type FileSystem, readFileSystems, sparesAgents } from '../../pve/guests/read-agent.ts';
 import { agentEnabled } from '../../pve/guests/read-guest-config.ts';
@@ -32,6 +32,7 @@ export async function readExcludedFileSystems(
     ({ node, vmid }) => ({ node, vmid }),
     (guest) => readFileSystems(call, guest),
   );
-  const cut = truncationGaps(asked.length < vms.length, `${asked.length} of ${vms.length} VMs were asked for their file systems`);
+  const why = `${asked.length} of ${vms.length} VMs were asked for their file systems`;
+  const cut = capGaps(asked.length < vms.length, 'the other VMs', why);
   return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, cut);
 }

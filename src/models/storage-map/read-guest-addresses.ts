@@ -1,6 +1,6 @@
 /** Asks guests for the addresses that their configurations don't show, to find those that serve a storage. */
 
-import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, canQueryAgent, sparesAgents } from '../../pve/guests/read-agent.ts';
 import { agentEnabled, type GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -42,7 +42,7 @@ export async function readGuestAddresses(
   for (const [asked, { guest, config }] of askable.entries()) {
     if (isSettled()) break;
     if (asked === MAX_ASKED_GUESTS || failures.length === MAX_FAILURES) {
-      const cut = truncationGaps(true, `${asked} of ${askable.length} guests were asked for their addresses`);
+      const cut = capGaps(true, 'the other guests', `${asked} of ${askable.length} guests were asked for their addresses`);
       return withGaps(guestAddresses, ...failures, cut);
     }
     const live = guest.type === 'lxc' ? await readContainerAddresses(call, guest) : await readVmAddresses(call, guest, config);

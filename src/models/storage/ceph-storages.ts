@@ -1,6 +1,6 @@
 /** What Ceph's state means for the storages on it. */
 
-import { attemptReading, deniedAsHidden, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { CephSilent, readCephStatus } from '../../pve/ceph/read-ceph.ts';
 import { isAmiss, readCephMap } from '../../pve/ceph/read-ceph-map.ts';
@@ -92,5 +92,9 @@ export async function readGuestsForCeph(call: Call, inventory: Inventory): Promi
   const guests = readableGuests(inventory);
   const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });
   const unread = inventory.guests.length - configs.length;
-  return withGaps(configs, gaps, truncationGaps(unread > 0, `the pools of ${unread} of the guests were not checked`));
+  return withGaps(
+    configs,
+    gaps,
+    capGaps(unread > 0, "some guests' disks", `the pools of ${unread} of the guests were not checked`),
+  );
 }

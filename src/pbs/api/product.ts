@@ -31,6 +31,16 @@ export const pbs: Product<typeof endpoints> = {
   connectMs: LIMIT_MS.connectToBackupServer,
   authorization: (tokenId, secret) => `PBSAPIToken=${tokenId}:${secret}`,
   toError: errorFromResponse,
+  dataNames: [
+    [/\/tasks/, 'tasks'],
+    [/\/(?:groups|snapshots)$/, 'backups'],
+    [/datastore/, 'datastores'],
+    [/\/(?:admin|tape)\/|remote$/, 'jobs'],
+    [/\/access\//, 'permissions'],
+    [/\/zfs$/, 'ZFS pools'],
+    [/\/services$/, 'services'],
+    [/\/(?:status|time|version|ping)$/, 'the status'],
+  ],
   routeOf,
   help: {
     prefix: BACKUP_SERVER.prefix,

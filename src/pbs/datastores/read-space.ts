@@ -1,7 +1,7 @@
 import { within } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { hiddenGaps } from '../api/rights.ts';
 import { forecastOf, historySpanOf } from './forecast.ts';
@@ -51,10 +51,8 @@ async function readOneByOne(call: ServerCall, names: readonly string[]): Promise
     (datastore) => ({ datastore }),
     async (store) => rawOf((await call.get('/admin/datastore/{store}/status', { store })).data),
   );
-  const noForecast = truncationGaps(
-    results.length > 0,
-    'there are no forecasts, because the request for them opens every datastore, and some may not respond',
-  );
+  const why = 'there are no forecasts, because the request for them opens every datastore, and some may not respond';
+  const noForecast = capGaps(results.length > 0, 'datastore growth', why);
   return withGaps(new Map(results.map(({ item, data }) => [item, data])), gaps, noForecast);
 }
 

@@ -1,7 +1,7 @@
 /** Garbage collection notices a missing chunk, but marks no snapshot: only its log names the one that needs the chunk. */
 
 import { oncePerCall } from '../../api/ask-once.ts';
-import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, complete, type Reading, withGaps } from '../../api/reading.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { ServerCall } from '../api/call.ts';
@@ -42,7 +42,7 @@ export const readMissingChunks = oncePerCall(async (call: ServerCall): Promise<R
   );
   const missing = runs.flatMap((run) => (logs.get(run.upid)?.lines ?? []).flatMap(({ text }) => chunksNamedBy(text, run)));
   const isCut = missing.length > 0 && [...logs.values()].some(({ lines, total }) => lines.length < total);
-  const cut = truncationGaps(isCut, 'garbage collection reports more missing chunks than were read');
+  const cut = capGaps(isCut, 'further missing chunks', 'garbage collection reports more missing chunks than were read');
   return withGaps(
     groupBy(missing, ({ group }) => group),
     gaps,

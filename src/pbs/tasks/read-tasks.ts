@@ -1,5 +1,5 @@
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
-import { type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { hiddenGaps, type Rights, readRights } from '../api/rights.ts';
 import { parseUpid, type Upid } from '../api/upid.ts';
@@ -40,7 +40,7 @@ export async function readTasks(call: ServerCall, filter: TaskFilter, limit: num
     if (upid === undefined || parts === undefined) return [];
     return [{ ...parts, upid, end: timeOf(row['endtime']), status: textOf(row['status']) }];
   });
-  const cut = truncationGaps(rows.length >= limit, `only its newest ${limit} matching tasks were read`);
+  const cut = capGaps(rows.length >= limit, 'older tasks', `only its newest ${limit} matching tasks were read`);
   return withGaps(tasks, cut, seesAllTasks(rights) ? NO_GAPS : OTHERS_HIDDEN);
 }
 

@@ -1,5 +1,5 @@
 /** The first match counts. */
-const NAMES: readonly (readonly [RegExp, string])[] = [
+export const dataNames: readonly (readonly [RegExp, string])[] = [
   [/\/ceph\//, "Ceph's state"],
   [/\/firewall\//, 'the firewall'],
   [/\/agent\//, "the guest agent's data"],
@@ -11,23 +11,29 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/\/ha\//, "HA's state"],
   [/\/sdn\//, 'SDN'],
   [/\/backup/, 'backup jobs'],
+  [/\/vzdump\//, 'backup defaults'],
   [/\/notifications\//, 'notification settings'],
-  [/\/access\//, 'users and permissions'],
+  [/\/access\/|realm-sync/, 'users and permissions'],
   [/\/mapping\//, 'mappings'],
   [/\/hardware\//, 'devices'],
   [/\/disks\/zfs/, 'ZFS pools'],
   [/\/disks\/smart/, 'SMART data'],
   [/\/disks\//, 'disks'],
   [/\/storage/, 'storages'],
-  [/\/apt\//, 'packages'],
-  [/\/certificates\//, 'certificates'],
+  [/\/apt\/|version$/, 'packages'],
+  [/\/(?:certificates|acme)\//, 'certificates'],
   [/\/services$/, 'services'],
   [/\/snapshot$/, 'snapshots'],
-  [/\/(?:network|interfaces)$/, 'network interfaces'],
-  [/\/(?:config|pending)$/, 'the configuration'],
+  [/\/(?:network|interfaces|netstat)$/, 'network interfaces'],
+  [/\/(?:config|pending|feature)$|cloudinit/, 'the configuration'],
   [/\}\/status/, 'the status'],
+  [/\/(?:resources|status|nextid)$/, "the cluster's state"],
+  [/\/config\/|options$/, "the cluster's settings"],
+  [/\/log$/, 'the cluster log'],
+  [/\/metrics\//, 'metric servers'],
+  [/cpu|machines/, 'CPU and machine types'],
+  [/\/subscription$/, 'the subscription'],
+  [/\/(?:dns|hosts)$/, 'DNS settings'],
+  [/\/time$/, 'the clock'],
+  [/\/pools/, 'pools'],
 ];
-
-export function dataAt(path: string): string | undefined {
-  return NAMES.find(([pattern]) => pattern.test(path))?.[1];
-}

@@ -1,7 +1,7 @@
 import { rowsOf, textOf } from '../../api/lenient.ts';
 import type { Product } from '../../api/product.ts';
 import { clusterCommand } from '../../util/words/own-command.ts';
-import { dataAt } from './data-names.ts';
+import { dataNames } from './data-names.ts';
 import { endpoints } from './endpoints.ts';
 import { createHangGate } from './hang-gate.ts';
 import { errorFromResponse } from './http-error.ts';
@@ -21,7 +21,7 @@ export const pve: Product<typeof endpoints> = {
   versionPath: '/version',
   authorization: (tokenId, secret) => `PVEAPIToken=${tokenId}=${secret}`,
   toError: ({ path, params }, response, release) => errorFromResponse(path, params, response, release),
-  dataAt,
+  dataNames,
   routeOf,
   createGate(context) {
     const quorum = createQuorumGate(context.now);

@@ -157,5 +157,5 @@ async function readLog({ call, inventory }: Search, task: Task): Promise<BackupL
 }
 
 function soon<T>(call: Call, read: Promise<Reading<T>>): Promise<Reading<T | undefined>> {
-  return attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'The backup run', read);
+  return attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'the backup run', read);
 }

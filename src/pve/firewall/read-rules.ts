@@ -1,6 +1,6 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { boolOf, byText, intOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
 import { cleanText, oneLine } from '../../redact/plain-text.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { awaitAll } from '../../util/await-all.ts';
@@ -127,7 +127,7 @@ export async function readSecurityGroups(call: Call, only?: ReadonlySet<string>)
 }
 
 export function limitGaps(count: number, most: number, what: string): Gaps {
-  return truncationGaps(count > most, `only the first ${most} of ${count} ${what} were read`);
+  return capGaps(count > most, `the other ${what}`, `only the first ${most} of ${count} ${what} were read`);
 }
 
 /** A name, such as `SSH`, that rules can use in place of a service's ports. */

@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { type Gaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest } from '../inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
@@ -43,5 +43,5 @@ export async function withTemplatesKnown(
   const templates = configs.filter(({ config }) => config.values.get('template') === '1').map(({ guest }) => guest);
   const known = guests.map((guest) => (templates.includes(guest) ? { ...guest, template: true } : guest));
   const why = "on a node that isn't reporting, some of the guests may be templates";
-  return withGaps(known, gaps, truncationGaps(configs.length < unreported.length, why));
+  return withGaps(known, gaps, capGaps(configs.length < unreported.length, 'which guests are templates', why));
 }

@@ -1,5 +1,5 @@
 import { counted, shareOf, shortList } from '../../answer/units.ts';
-import { type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
@@ -92,14 +92,15 @@ function systemOf(
 const MAX_NAMED = 20;
 
 function unseenGaps(why: string, vmids: readonly number[]): Gaps {
-  return truncationGaps(vmids.length > 0, `${why}: ${shortList(vmids, MAX_NAMED)}`);
+  return capGaps(vmids.length > 0, "guests' file systems", `${why}: ${shortList(vmids, MAX_NAMED)}`);
 }
 
 /** Before 9.0, querying agents requires VM.Monitor, which also gives access to the QEMU monitor, so don't suggest granting it. */
 function agentPrivilegeGaps(privilege: string, machines: number): Gaps {
   if (privilege === 'VM.Monitor')
-    return truncationGaps(
+    return capGaps(
       true,
+      'file systems inside VMs',
       `${counted(machines, 'running VM')} can't be checked: before 9.0 that needs VM.Monitor, which allows far more than reading`,
     );
   return { ...NO_GAPS, coverage: 'partial', hidden: [{ what: 'file systems inside VMs', privilege, path: '/vms' }] };

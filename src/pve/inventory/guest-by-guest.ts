@@ -104,5 +104,5 @@ export async function readByGuest<G extends Guest, T>(
 /** If even the first guest of a page takes too long, it is reported and skipped; otherwise the cursor would never advance. */
 function lost({ node, vmid }: Guest): Gaps {
   const message = phrase`Guest ${variable('vmid', vmid)} was not read in time.`;
-  return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message }], coverage: 'partial' };
+  return { ...NO_GAPS, problems: [{ where: { node, vmid }, kind: 'timeout', message, about: ['details'] }], coverage: 'partial' };
 }

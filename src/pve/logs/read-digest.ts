@@ -3,7 +3,7 @@
 import { counted, isoTime } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { digestOf } from '../../logs/make-digest.ts';
 import { createTally } from '../../logs/tally.ts';
@@ -160,7 +160,7 @@ export function extentOf(node: string, reach: JournalReach, period: Period): Rea
     { node, from, isWhole },
     isCut ? reach.gaps : NO_GAPS,
     truncationGaps(isCut, cutText(node, reach), `${node}'s journal${isBlank(reach) ? '' : ` before ${isoTime(reach.reached)}`}`),
-    ...skipped.map((part) => truncationGaps(true, skippedText(node, part, period))),
+    ...skipped.map((part) => capGaps(true, 'part of the journal', skippedText(node, part, period))),
   );
 }
 

@@ -1,7 +1,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
 import { byText, intOf, listOf, numberOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, mergeGaps, truncationGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Gaps, mergeGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
@@ -127,7 +127,7 @@ export async function readClusterLog(
       total: filtered || lines.length < max ? lines.length : undefined,
       since: query.since,
     },
-    gaps: mergeGaps(gaps, truncationGaps(hasDropped, `the cluster log only goes back to ${isoTime(oldest)}`)),
+    gaps: mergeGaps(gaps, capGaps(hasDropped, 'older log entries', `the cluster log only goes back to ${isoTime(oldest)}`)),
   };
 }
 

@@ -4,7 +4,7 @@ import { counted } from '../../answer/units.ts';
 import { addToBacklog, backlogFirst } from '../../api/backlog.ts';
 import { toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { complete, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, complete, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { type Disk, readDisks } from './read-disks.ts';
 import { isUnreadable, readSmart } from './read-smart.ts';
@@ -32,7 +32,7 @@ export async function readAwakeDisks(call: Call, node: string): Promise<Reading<
   return withGaps(
     data,
     gaps,
-    truncationGaps(awake.length > MAX_SMART, `SMART was not read for ${awake.length - MAX_SMART} disks on ${node}`),
+    capGaps(awake.length > MAX_SMART, 'the other disks', `SMART was not read for ${awake.length - MAX_SMART} disks on ${node}`),
   );
 }
 

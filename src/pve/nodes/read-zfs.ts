@@ -3,7 +3,7 @@ import { capFor } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, rowsOf } from '../../api/lenient.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 
 export interface ZfsPool {
@@ -49,8 +49,9 @@ export async function readZfsPools(
   return withGaps(
     pools.map((pool) => ({ ...pool, detail: out.byItem.get(pool) })),
     out.gaps,
-    truncationGaps(
+    capGaps(
       wanted.length > capFor(call, MAX_DETAILS),
+      "the other pools' disks",
       `device errors were not read for ${wanted.length - MAX_DETAILS} ZFS pools on ${node}`,
     ),
   );

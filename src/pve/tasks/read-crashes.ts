@@ -1,7 +1,7 @@
 /** Finds the boots that no shutdown preceded. A node runs the task `startall` when it boots, and `stopall` when it shuts down. */
 
 import { eachOnItsNode } from '../../api/fan-out.ts';
-import { type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY, HOUR, MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
@@ -58,7 +58,11 @@ export async function readCrashes(
     const { tasks, more } = reading.data;
     const isCut = more && tasks.every(({ start = 0 }) => start >= boot);
     const crashes = crashesIn(tasks, boot).filter((time) => now - time < CRASH_SPAN);
-    return withGaps(crashes, reading, truncationGaps(isCut, `the tasks of ${node} before its last boot were not read`));
+    return withGaps(
+      crashes,
+      reading,
+      capGaps(isCut, 'earlier crashes', `the tasks of ${node} before its last boot were not read`),
+    );
   });
   const readings = out.results.map(({ data }) => data);
   return withGaps(new Map(out.results.map(({ item, data }) => [item.node, data.data])), out.gaps, ...readings);

@@ -1,4 +1,4 @@
-import { attempt, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
@@ -78,7 +78,7 @@ export async function readLastDayTasks(
     { running: running.sort(newestTaskFirst), trouble: trouble.sort(newestTaskFirst), latest: latest.sort(newestTaskFirst), cut },
     audited,
     ...archives,
-    truncationGaps(cut.length > 0, `only the newest tasks of ${cut.join(', ')} were read`),
+    capGaps(cut.length > 0, 'older tasks', `only the newest tasks of ${cut.join(', ')} were read`),
   );
 }
 

@@ -57,7 +57,8 @@ describe('check_backup_coverage', () => {
     expect(of(100)).toMatchObject({ days: 'b'.repeat(14), reason: 'its backups lack scsi1 (500 GiB)' });
     expect(of(122)?.['days']).toMatch(/^b+o+$/);
     expect(of(122)?.['reason']).toMatch(/^failed \d+ times: not running after/);
-    expect(of(124)).toMatchObject({ days: expect.stringMatching(/n$/), reason: 'not in any job' });
+    // pbs-offsite can't be read.
+    expect(of(124)).toMatchObject({ days: '?'.repeat(14), reason: 'not in any job' });
     expect(of(131)?.['days']).toBe('?'.repeat(14));
   });
 

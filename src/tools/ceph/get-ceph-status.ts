@@ -2,13 +2,13 @@ import { z } from 'zod';
 import { bool, bytes, int, list, percent, prose, rate, record, table, text, whole } from '../../answer/spec.ts';
 import {
   attempt,
+  capGaps,
   errorOf,
   gather,
   mergeGaps,
   NOT_ASKED,
   optional,
   type Reading,
-  truncationGaps,
   unreadGaps,
   withGaps,
 } from '../../api/reading.ts';
@@ -223,7 +223,7 @@ async function silentAnswer(call: Call, { message, monitors }: CephSilent, inven
  */
 async function present<T>(section: Section, read: () => Promise<CephReading<T>>): Promise<Reading<T | undefined>> {
   const { data, ...gaps } = await optional(read);
-  const unread = truncationGaps(data?.state === 'absent', `${section} not read, because none of the nodes checked has Ceph`);
+  const unread = capGaps(data?.state === 'absent', 'Ceph', `${section} not read, because none of the nodes checked has Ceph`);
   return withGaps(data?.state === 'present' ? data.data : undefined, gaps, unread);
 }
 

@@ -41,7 +41,7 @@ export async function scanGuests<T>(
     if (!isOnline(nodes, guest.node)) return withGaps(undefined);
     const reading = await read(guest);
     // A guest whose requests were cut short by the deadline belongs on the next page.
-    if (reading.problems.length > 0 && isOutOfTime(call)) throw lateError(`Guest ${guest.vmid}`);
+    if (reading.problems.length > 0 && isOutOfTime(call)) throw lateError(`Guest ${guest.vmid}`, 'details');
     return reading;
   }
   const counting: Call = { ...call, progress: (done) => call.progress(done, guests.length) };

@@ -75,12 +75,12 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
     inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
     change: isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
     history:
-      isDefault && !isBrief ? attemptPart(soon, 'Its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
+      isDefault && !isBrief ? attemptPart(soon, 'its history', readGuestHistory(call, inventory, guest, present)) : NOT_ASKED,
     digests:
       isDefault && isOnline(inventory.nodes, guest.node)
-        ? attemptPart(soon, `The journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
+        ? attemptPart(soon, `the journal of ${guest.node}`, readLastDayDigests(call, [guest.node]))
         : NOT_ASKED,
-    recovered: isBrief ? NOT_ASKED : attemptPart(soon, 'Whether HA has recovered it', readRecovery(call, question)),
+    recovered: isBrief ? NOT_ASKED : attemptPart(soon, 'whether HA has recovered it', readRecovery(call, question)),
   });
   const { trouble, inherited, change, history, digests, recovered } = data;
   const digest = digests?.[0];
@@ -108,7 +108,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
 
 function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {
   const soon = within(call, LIMIT_MS.optionalPart);
-  return attemptPart(soon, "Its node's load", readLoadsAround(call, evidence, examination));
+  return attemptPart(soon, "its node's load", readLoadsAround(call, evidence, examination));
 }
 
 function examine(call: Call, evidence: GuestEvidence, journal: GuestJournal | undefined): Promise<Reading<SubjectExamination>> {

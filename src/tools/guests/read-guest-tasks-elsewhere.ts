@@ -1,7 +1,7 @@
 /** A guest's tasks stay on the node where they ran, so those from before a migration are missing from its own node's list. */
 
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { RECENT, readTasksOn } from '../../pve/tasks/read-guest-tasks.ts';
@@ -41,7 +41,7 @@ export async function withTasksElsewhere(
   const elsewhere = listed.filter((task) => ranSince(task, earlier?.node === guest.node ? since : (earlier?.start ?? since)));
   const all = [...new Map([...elsewhere, ...own].map((task) => [task.upid, task])).values()].sort(newestTaskFirst);
   const why = `its earlier tasks were looked for on ${MAX_NODES} of ${candidates.length} other nodes`;
-  return withGaps(sinceCreation(all), latest, out.gaps, truncationGaps(candidates.length > MAX_NODES, why));
+  return withGaps(sinceCreation(all), latest, out.gaps, capGaps(candidates.length > MAX_NODES, 'the remaining nodes', why));
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Gaps, type Limit, mergeGaps, NO_GAPS, unreadGaps } from '../../api
 import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
 import type { ReusedData } from '../../health/engine/read-facts.ts';
-import { hiddenData, missingData } from '../../health/run/data-names.ts';
+import { hiddenData, INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { Examination } from '../../health/run/examine.ts';
 import { gapsOf, isReportedElsewhere, UNKNOWN_RULES } from '../../health/run/unchecked.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -69,7 +69,7 @@ function beyondReach(gaps: readonly Unchecked[]): readonly Limit[] {
 
 /** The reason is given only where nothing else says which part is missing. */
 function nameOf(gap: Unchecked): string {
-  const { skipped, what = 'some data', why, isUnread, nodes, places } = gap;
+  const { skipped, what = INVENTORY, why, isUnread, nodes, places } = gap;
   if (places !== undefined) return missingData([gap])[0] ?? what;
   const isUsual = nodes !== undefined || (skipped === 'unable' && what !== UNKNOWN_RULES);
   if (!isUsual) return `${what} (${why})`;

@@ -6,7 +6,7 @@ import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
 import { hasFailed, isNews, type Unchecked } from '../../health/engine/missing-data.ts';
-import { missingData } from '../../health/run/data-names.ts';
+import { INVENTORY, missingData } from '../../health/run/data-names.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
 import { NO_PRIVILEGES } from '../../pve/api/outages.ts';
@@ -72,7 +72,7 @@ function absentStorages({ findings, accepted }: HealthVerdict): ReadonlySet<stri
 }
 
 function dataOf(gaps: readonly Unchecked[]): string {
-  const listed = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || 'some data';
+  const listed = (names: readonly string[]): string => inSentence(unique(names), 'and', MAX_NAMED) || INVENTORY;
   // All kinds of data are missing from a node, guest or storage that wasn't read, so it stands for them.
   const down = gaps.filter(({ isDown }) => isDown);
   const places = [

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
-import { NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { capGaps, NO_GAPS } from '../../api/reading.ts';
 import { onNode } from '../../findings/finding.ts';
 import { problemGroups } from '../../findings/groups.ts';
 import { healthChecks } from '../../health/all-checks.ts';
@@ -41,7 +41,7 @@ test('a privilege has one row for all its paths and data', () => {
 
 test("a privilege that a backup server's token lacks is news, and a limit of the program is not", () => {
   const hidden = [{ what: 'datastores', privilege: 'Datastore.Audit', path: '/datastore' }];
-  const omissions = [{ ...NO_GAPS, hidden }, truncationGaps(true, 'a limit')].flatMap(serverOmissions);
+  const omissions = [{ ...NO_GAPS, hidden }, capGaps(true, 'older entries', 'a limit')].flatMap(serverOmissions);
   const rows = unseenRows({ unchecked: omissions.flatMap((omission) => gapsOf(omission)) });
   expect(rows.map(({ by_design }) => by_design)).toEqual([false, true]);
 });

@@ -1,4 +1,4 @@
-import { attemptReading, deniedAsHidden, mergeGaps, type Reading, truncationGaps, unreadGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, deniedAsHidden, mergeGaps, type Reading, unreadGaps } from '../../api/reading.ts';
 import { flawOf } from '../../models/backups/backup-flaws.ts';
 import { bestCopy } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
@@ -72,8 +72,9 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
       unreadGaps(guests.some(isUnlisted), `this token can't list all backups, and the logs of the last ones are on ${node}`),
       server.gaps,
       details,
-      truncationGaps(
+      capGaps(
         server.stoppedAfter !== undefined,
+        "some guests' backups",
         `${guests.length - server.asked.size} guests were not checked on backup servers; use check_backup_coverage node=${node}`,
       ),
       deniedAsHidden(replication, 'replication jobs'),

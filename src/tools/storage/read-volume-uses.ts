@@ -1,4 +1,4 @@
-import { attemptReading, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { type PlacedDisk, type VolumeUse, volumeJudge } from '../../models/placement/volume-use.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
@@ -51,5 +51,5 @@ export async function readVolumeUses<V extends PlacedDisk>(
 }
 
 function tooMany(isCut: boolean) {
-  return truncationGaps(isCut, 'too many guests to look for orphaned disks here: check_health check=S11 does');
+  return capGaps(isCut, 'orphaned disks', 'too many guests to look for orphaned disks here: check_health check=S11 does');
 }

@@ -3,16 +3,7 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  errorOf,
-  type Gaps,
-  mergeGaps,
-  NOT_ASKED,
-  type Reading,
-  truncationGaps,
-  visiblePrefix,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, errorOf, type Gaps, mergeGaps, NOT_ASKED, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
@@ -209,7 +200,7 @@ export const listRecentTasks = defineTool({
         evidence,
         examined,
         lockHolder,
-        truncationGaps(reading.data.more, `only the newest ${ALL_TASKS} tasks of each node were read`),
+        capGaps(reading.data.more, 'older tasks', `only the newest ${ALL_TASKS} tasks of each node were read`),
       ),
       notes: [
         ...ofPeriod,

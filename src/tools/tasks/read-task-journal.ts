@@ -1,6 +1,6 @@
 /** What the journal says about a task's guests and their node while it ran. QEMU's own errors are there, and not in the task's log. */
 
-import { NOT_ASKED, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest, LineGroup } from '../../logs/digest.ts';
 import { type LoggedGuest, linesAboutGuest } from '../../models/related-lines/guest-lines.ts';
 import { cameIn, echoes, failedStartsSince, linesAtTheTime, linesOfBoot } from '../../models/related-lines/node-lines.ts';
@@ -38,7 +38,10 @@ export async function readTaskJournal(
   // Only the list of tasks says when one ended.
   const task = listed?.tasks.find((each) => each.upid === upid);
   if (listed === undefined || task?.end === undefined)
-    return withGaps(undefined, truncationGaps(true, "the journal wasn't searched, because the task's end isn't known"));
+    return withGaps(
+      undefined,
+      capGaps(true, "the task's journal lines", "the journal wasn't searched, because the task's end isn't known"),
+    );
   const subjects = guests.map(({ vmid }) => ({ vmid, config }));
   const lines = pickLines(digests.data, (digest) => linesOfTask(digest, task, subjects, listed));
   return withGaps(pickedText(lines, call.now()), digests);

@@ -1,7 +1,7 @@
 /** Finds the guests that went down without a task. The journal dates each such end; without it, a guest's history dates its last. */
 
 import { fanOut } from '../../api/fan-out.ts';
-import { attemptReading, deniedAsHidden, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
 import { endedUnasked } from '../../models/guests/last-change.ts';
 import { readLastStarts, standingStart } from '../../models/guests/read-last-starts.ts';
@@ -124,7 +124,7 @@ async function readLastDeaths(
     ends.filter((end) => starts.data.some(({ guest, task }) => guest === end.guest && does(task, 'start') && hasSucceeded(task))),
     deniedAsHidden(histories.gaps, 'metrics'),
     starts,
-    truncationGaps(stopped.length > MAX_HISTORIES, why),
+    capGaps(stopped.length > MAX_HISTORIES, 'the other stopped guests', why),
   );
 }
 

@@ -4,11 +4,11 @@ import { fanOut } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
+  capGaps,
   deniedAsHidden,
   type Gaps,
   NO_GAPS,
   type Reading,
-  truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
@@ -75,7 +75,11 @@ export async function readHangs(
     readings.flatMap(({ data }) => data ?? []),
     deniedAsHidden(statuses, 'live states of VMs'),
     ...readings,
-    truncationGaps(unchecked > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut), why),
+    capGaps(
+      unchecked > 0 && (vms.length > FULLY_CHECKED || suspects.length > MAX_SUSPECTS || statuses.isCut),
+      "some VMs' live state",
+      why,
+    ),
   );
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, repeated } from '../../../test/support/digest.ts';
 import { summaryOf } from '../../answer/summary.ts';
-import { type Gaps, NO_GAPS, truncationGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
 import { incidentsIn } from '../../models/incidents/incidents.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
@@ -19,7 +19,7 @@ test('an empty timeline is an all-clear only if the journal and everything else 
 
 test('routine events are no all-clear for a period that was read only in part', () => {
   const headlineOf = (gaps: Gaps) => summaryOf(timelineLines([ROUTINE], SPAN, { incidents: [], gaps, hasJournal: true }));
-  expect(headlineOf(truncationGaps(true, 'the journal of n1 begins later'))).not.toBe(headlineOf(NO_GAPS));
+  expect(headlineOf(capGaps(true, 'older entries', 'the journal of n1 begins later'))).not.toBe(headlineOf(NO_GAPS));
 });
 
 test("the page's title is an all-clear only if everything was read", () => {

@@ -70,9 +70,16 @@ describe('fields=', () => {
     expect(Object.keys(tableOf((await h.call('list_guests', { cursor })).text)[0] ?? {})).toEqual(['vmid', 'onboot']);
   });
 
-  test('a guest has no backup only if the lists show none', async () => {
-    const { text } = await h.as('full').call('list_guests', { fields: ['vmid', 'last_backup'], query: '105' });
-    expect(tableOf(text)).toContainEqual(expect.objectContaining({ vmid: '105', last_backup: 'none found' }));
+  test.each([
+    [true, 'unknown'],
+    [false, 'none found'],
+  ])('a guest has no backup only if all lists show none (a dead storage: %s)', async (hasDead, cell) => {
+    const lab = await openHarness({ role: 'full' });
+    const { world } = lab.demo;
+    Object.assign(world, { storages: world.storages.filter(({ storage }) => hasDead || storage !== 'pbs-offsite') });
+    const { text } = await lab.call('list_guests', { fields: ['vmid', 'last_backup'], query: '105' });
+    await lab.close();
+    expect(tableOf(text)).toContainEqual(expect.objectContaining({ vmid: '105', last_backup: cell }));
   });
 
   test('a secret stays hidden', async () => {

@@ -168,7 +168,7 @@ async function listRuns(search: Search, node: string): Promise<readonly Task[]> 
   const { call, inventory, now, jobs, maxAge = DAY } = search;
   const completeSince = now - Math.max(maxAge, ...jobs.map(allowedAge));
   const read = readTasks(call, inventory, { node, type: 'vzdump', perNode: ALL_TASKS, completeSince });
-  const { data, ...gaps } = await attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'The list of backup tasks', read, {
+  const { data, ...gaps } = await attemptPart(withinUnlessReport(call, LIMIT_MS.backupRun), 'the list of backup tasks', read, {
     node,
   });
   const isListed = data?.answered === 1 && gaps.problems.length === 0;
@@ -191,7 +191,7 @@ async function readLog(search: Search, task: Task): Promise<void> {
   if ([...tried].filter((one) => one.node === node).length >= capFor(call, MAX_LOGS)) spent.add(node);
   const read = readBackupLog(call, task).then(complete);
   const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - RESERVE_MS);
-  const { data: log, ...gaps } = await attemptPart(withinUnlessReport(call, ms), 'The log of a backup task', read, { node });
+  const { data: log, ...gaps } = await attemptPart(withinUnlessReport(call, ms), 'the log of a backup task', read, { node });
   search.gaps.push(gaps);
   if (gaps.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) spent.add(node);
   if (log === undefined) return;

@@ -1,7 +1,7 @@
 /** Reads the snapshots of guests' groups. A server opens a file for each, so one answer reads only so many. */
 
 import { within } from '../../../api/call.ts';
-import { type Reading, truncationGaps, withGaps } from '../../../api/reading.ts';
+import { capGaps, type Reading, withGaps } from '../../../api/reading.ts';
 import { backupServersOf, onServer } from '../../../pbs/api/call.ts';
 import { countOf, readSnapshotsOf, SNAPSHOT_BUDGET } from '../../../pbs/snapshots/read-snapshots.ts';
 import type { Call } from '../../../pve/api/call.ts';
@@ -59,5 +59,9 @@ export async function readGuestSnapshots(
     return filled.length === 0 || filled.some((group) => wanted.has(group));
   });
   const why = `verification was read for only ${opened.length} of ${all.length} guests`;
-  return withGaps(listingWith(listing, snapshots), ...readings, truncationGaps(opened.length < all.length, why));
+  return withGaps(
+    listingWith(listing, snapshots),
+    ...readings,
+    capGaps(opened.length < all.length, "the other guests' snapshots", why),
+  );
 }
