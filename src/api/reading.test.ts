@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { ApiError } from './errors.ts';
 import {
   attempt,
+  capGaps,
   deniedAsHidden,
   type Gaps,
   gapFrom,
@@ -11,7 +12,6 @@ import {
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
-  capGaps,
   unreadGaps,
   withGaps,
 } from './reading.ts';
@@ -94,7 +94,9 @@ test('merged reasons name their places only if all of them do', () => {
 });
 
 test('a limit stays one beside other reasons', () => {
-  const gaps = deniedAsHidden(mergeGaps(capGaps(true, 'older entries', 'only 40 were read'), unreadGaps(true, 'not read in time')));
+  const gaps = deniedAsHidden(
+    mergeGaps(capGaps(true, 'older entries', 'only 40 were read'), unreadGaps(true, 'not read in time')),
+  );
   expect(gaps.why?.map((clause) => isLimit(gaps, clause))).toEqual([true, false]);
 });
 

@@ -255,7 +255,7 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  *
  * @param what names the part that is missing: `older tasks`
  */
-export function truncationGaps(cut: boolean, why: string, what: string): Gaps {
+export function truncationGaps(cut: boolean, why: string, what = why): Gaps {
   return cut ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
 }
 
@@ -304,7 +304,8 @@ export async function hiddenAs<R extends Gaps>(what: string, read: R | Promise<R
 
 /** Returns a generic label, so that permission errors for several nodes or guests merge into one line that lists their paths. */
 function genericLabel({ where: { vmid, storage, node }, about = [] }: ReadProblem): string {
-  if (about.length > 0) return about.join(', ');
+  if (about.length === 1) return about.join();
+  if (about.length > 1) return `details (${about.join(', ')})`;
   if (vmid !== undefined) return 'some guest data';
   if (storage !== undefined) return 'some storage data';
   return node === undefined ? 'some data' : 'some node data';

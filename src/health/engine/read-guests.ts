@@ -358,12 +358,12 @@ function problemOmissions(problems: readonly ReadProblem[]): readonly Omission[]
     const vmids = [...new Set(same.flatMap(({ where }) => where.vmid ?? []))].sort((a, b) => a - b);
     const who = vmids.length === 0 ? '' : `${vmids.length === 1 ? 'guest' : 'guests'} ${shortList(vmids, 3)}: `;
     const [problem] = same.sort((a, b) => (a.where.vmid ?? 0) - (b.where.vmid ?? 0));
-    const { needs, kind, message, broken } = problem;
+    const { needs, kind, message, broken, about } = problem;
     if (needs !== undefined) return { why: `${who}needs ${requirementText(needs)}`, needs };
     const nodes = unique(same.flatMap(({ where }) => where.node ?? []));
     // Each kind of data concerns other guests, and would get a line of its own.
-    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken };
+    if (kind === 'node-unreachable' && nodes.length === 1) return { why: asClause(message), nodes, kind, broken, about };
     const why = `${who}${asClause(message)}`;
-    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken };
+    return isNotApplicable(problem) ? { why, skipped: 'unable' } : { why, kind, broken, about };
   });
 }

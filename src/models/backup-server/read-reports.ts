@@ -3,7 +3,7 @@
 import { counted } from '../../answer/units.ts';
 import { capFor } from '../../api/call.ts';
 import type { ErrorKind } from '../../api/errors.ts';
-import { complete, type Gaps, gather, mergeGaps, type Reading, capGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, complete, type Gaps, gather, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { onServer, type ServerCall } from '../../pbs/api/call.ts';
 import type { Identity } from '../../pbs/api/read-identity.ts';
 import { covers } from '../../pbs/datastores/place.ts';
@@ -76,7 +76,11 @@ export async function readReports(calls: readonly ServerCall[], selection: Selec
   const opened = withinBudget(await readUrgentFirst(survey));
   const advice = textFor(calls[0]?.missing, onlyWith('list_backup_snapshots', '; list_backup_snapshots pages through all'));
   const read = await readReportsOn(survey, opened, selection);
-  const left = capGaps(opened.length < survey.groups.length, 'the other backup groups', `${unopenedText(survey, opened)} were not read${advice}`);
+  const left = capGaps(
+    opened.length < survey.groups.length,
+    'the other backup groups',
+    `${unopenedText(survey, opened)} were not read${advice}`,
+  );
   return { ...read, gaps: { ...read.gaps, backups: mergeGaps(read.gaps.backups, left) } };
 }
 

@@ -1,6 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { eachGuest } from '../../api/fan-out.ts';
-import { gather, type Reading, capGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type Consolidation, readMetrics, type Timeframe } from '../../pve/metrics/read-metrics.ts';

@@ -1,15 +1,6 @@
 import { capFor } from '../../api/call.ts';
 import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
-import {
-  attemptReading,
-  type Gaps,
-  gather,
-  hiddenAs,
-  NOT_ASKED,
-  type Reading,
-  capGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
@@ -207,6 +198,10 @@ async function readSnapshotVolumes(call: Call, guests: readonly Guest[]): Promis
   const disks = new Map(read.results.map(({ item, data }) => [item, data.disks]));
   const snapshots = new Map(lists.results.map(({ item }): [number, SnapshotVolumes[]] => [item.vmid, []]));
   for (const entry of all) snapshots.get(entry.guest.vmid)?.push({ name: entry.name, disks: disks.get(entry) });
-  const cut = capGaps(all.length > capFor(call, MAX_SNAPSHOT_READS), 'the other snapshots', `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`);
+  const cut = capGaps(
+    all.length > capFor(call, MAX_SNAPSHOT_READS),
+    'the other snapshots',
+    `only ${MAX_SNAPSHOT_READS} of ${all.length} snapshots were read`,
+  );
   return withGaps({ snapshots }, lists.gaps, read.gaps, cut);
 }

@@ -1,15 +1,6 @@
 import { shortList } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import {
-  attemptReading,
-  gather,
-  NO_GAPS,
-  NOT_ASKED,
-  type Reading,
-  capGaps,
-  unreadGaps,
-  withGaps,
-} from '../../api/reading.ts';
+import { attemptReading, capGaps, gather, NO_GAPS, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
 import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';

@@ -162,7 +162,7 @@ describe('get_node_status', () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     const { text } = await blind.call('get_node_status', { node: 'pve1' });
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Node pve1 is online, but this token can't read its status. This token has a limited view of guests and some node data."`,
+      `"Node pve1 is online, but this token can't read its status. This token has a limited view of guests and details (the status, services, the clock)."`,
     );
     expect(text).toContain('needs Sys.Audit on /nodes/pve1');
     expect(text).not.toContain('## status');

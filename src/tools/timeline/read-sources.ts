@@ -3,6 +3,7 @@ import { eachOnItsNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
+  capGaps,
   deniedAsHidden,
   gather,
   hiddenAs,
@@ -10,7 +11,6 @@ import {
   NO_GAPS,
   NOT_ASKED,
   type Reading,
-  capGaps,
   withGaps,
 } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
@@ -197,8 +197,16 @@ async function readJobBackups(
     ({ upid }) => readTaskLogForSearch(call, node, upid),
   );
   const backups = out.results.flatMap(({ item: task, data: { lines } }) => jobBackupOf(task, lines, vmid) ?? []);
-  const more = capGaps(jobs.length > MAX_JOB_LOGS, 'the other backup runs', `only ${MAX_JOB_LOGS} of ${jobs.length} runs of backup jobs were read, failed ones first`);
-  const older = capGaps(listed.data.more, 'older backup tasks', `only the newest ${TASKS_PER_NODE} backup tasks of ${node} were read`);
+  const more = capGaps(
+    jobs.length > MAX_JOB_LOGS,
+    'the other backup runs',
+    `only ${MAX_JOB_LOGS} of ${jobs.length} runs of backup jobs were read, failed ones first`,
+  );
+  const older = capGaps(
+    listed.data.more,
+    'older backup tasks',
+    `only the newest ${TASKS_PER_NODE} backup tasks of ${node} were read`,
+  );
   return withGaps(backups, listed, out.gaps, more, older);
 }
 
@@ -209,7 +217,11 @@ async function readLog(call: Call, from: number): Promise<Reading<readonly Clust
   });
   const times = (data.log ?? []).flatMap(({ time }) => time ?? []);
   const oldest = times.length < LOG_ENTRIES ? from : Math.min(...times);
-  return withGaps(data.log, gaps, capGaps(oldest > from, 'older log entries', `the cluster log only goes back to ${isoTime(oldest)}`));
+  return withGaps(
+    data.log,
+    gaps,
+    capGaps(oldest > from, 'older log entries', `the cluster log only goes back to ${isoTime(oldest)}`),
+  );
 }
 
 async function readConfig(call: Call, guest: Guest, online: readonly string[]): Promise<Reading<GuestConfig | undefined>> {
@@ -230,7 +242,11 @@ async function readAllMetrics(
       : [{ kind: 'guest', node: guest.node, vmid: guest.vmid, type: guest.type }];
   const timeframe = finestTimeframe(await call.release(), query.from, call.now() / 1000);
   const out = await eachOnItsNode(call, targets, (_, target) => readHistory(call, target, timeframe));
-  const more = capGaps(guest === undefined && nodes.length > MAX_METRICS, 'the other nodes', `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`);
+  const more = capGaps(
+    guest === undefined && nodes.length > MAX_METRICS,
+    'the other nodes',
+    `only the metrics of the first ${MAX_METRICS} of ${nodes.length} nodes were read (use node= for the others)`,
+  );
   const hasGap = (points: readonly Point[]): boolean => observe(points, 'guest', query).some((one) => isGap(one) && !one.isFirst);
   const readings = out.results.map(({ data }) => data);
   const host =

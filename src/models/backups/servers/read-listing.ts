@@ -130,7 +130,8 @@ function serversFor(reference: ServerReference, servers: readonly SyncSetup[]): 
 }
 
 function unjoined(why: string, gapsOf = truncationGaps): Reading<undefined> {
-  return withGaps(undefined, gapsOf(true, `${why}, so only the cluster lists its backups`));
+  const clause = `${why}, so only the cluster lists its backups`;
+  return withGaps(undefined, gapsOf(true, clause, `a backup server's own list (${clause})`));
 }
 
 function joinOf(
