@@ -9,7 +9,7 @@ import { lastWordsIn } from './service-programs.ts';
 import { isSpawnFailure } from './spawn-failures.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isTransient, isTrouble, reportsProblem } from './tone.ts';
+import { isProblem, isTransient, reportsProblem } from './tone.ts';
 
 interface BootLines {
   /** They are judged like the lines of any other time. */
@@ -48,10 +48,10 @@ export function classifyBootLines(session: BootSession, previous: BootSession | 
   const before = new Set(previous?.boot.map(({ template }) => template.shape));
   const isNew = ({ template }: Bucket): boolean => !before.has(template.shape);
   const isComparable = before.size > 0 && session.boot.filter(isNew).length <= session.boot.length * MAX_SHARE_OF_NEW;
-  // A second reboot within a day is often an attempt to mend what the first one broke.
+  // A second reboot within a day is often an attempt to fix what the first one broke.
   const isSameDay = (session.bootedAt ?? 0) - (previous?.bootedAt ?? 0) < DAY;
   const goingOn = stillSaidAfterBoot(session);
-  const complaints = new Set(session.boot.filter(({ template }) => isTrouble(template.tone) && !NEVER_NEWS.test(template.text)));
+  const complaints = new Set(session.boot.filter(({ template }) => isProblem(template.tone) && !NEVER_NEWS.test(template.text)));
   const ofKernel = [...complaints].filter(({ template }) => template.family === 'kernel');
   const keptAt = keptAtIn(ofKernel);
   const lastWords = lastWordsIn(session.boot);
@@ -60,7 +60,7 @@ export function classifyBootLines(session: BootSession, previous: BootSession | 
 
   function kindOf(bucket: Bucket): keyof BootLines | undefined {
     const { fault, tone, family, program, text } = bucket.template;
-    if (fault !== undefined || (isTrouble(tone) && goingOn.has(bucket.template))) return 'significant';
+    if (fault !== undefined || (isProblem(tone) && goingOn.has(bucket.template))) return 'significant';
     if (family === 'kernel' && isSlowLink(bucket.template)) return 'significant';
     const isSuspect = family === 'kernel' && complaints.has(bucket) && (bucket.place > probed || keptAt.has(bucket));
     // It asks every ten seconds, so what it says only once or twice was merely not up yet.
@@ -100,7 +100,7 @@ function isFaultAtAnyBoot({ template: { family, program, tone, text } }: Bucket)
     return KERNEL_LACKS.test(text) || (STORAGE_OR_NETWORK_DRIVER.test(text) && DRIVER_GAVE_UP.test(text));
   }
   if (family === 'systemd') return UNIT_FAILED.test(text) || isSpawnFailure(text);
-  if (!isTrouble(tone) || isTransient(text) || WHILE_STARTING.test(text)) return false;
+  if (!isProblem(tone) || isTransient(text) || WHILE_STARTING.test(text)) return false;
   // Many daemons report their progress with the priority of a warning.
   if (tone === 'warning' && !reportsProblem(text)) return false;
   // These two complain of every device that they can't use.

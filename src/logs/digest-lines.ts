@@ -21,11 +21,11 @@ export function beginsOrEndsIn({ first, last }: LineGroup, { from, to }: Period)
 }
 
 /** Without the lines that are only unusual. */
-export function troubleIn(groups: readonly LineGroup[]): readonly LineGroup[] {
+export function problemLinesIn(groups: readonly LineGroup[]): readonly LineGroup[] {
   return groups.filter(({ level }) => level !== 'info');
 }
 
-/** Like {@link troubleIn}, and with the faults that a request has revealed. A guest agent that didn't answer is not one of those. */
+/** Like {@link problemLinesIn}, and with the faults that a request has revealed. A guest agent that didn't answer is not one of those. */
 export function complaintsIn(groups: readonly LineGroup[]): readonly LineGroup[] {
   return groups.filter(({ level, isProvoked, example = '' }) => (isProvoked ? !isTransient(example) : level !== 'info'));
 }

@@ -6,7 +6,7 @@ import { classifyBootLines } from './boot-noise.ts';
 import type { BootSession } from './boot-sessions.ts';
 import { linesIn } from './line-group.ts';
 import type { Bucket } from './tally.ts';
-import { isTransient, isTrouble } from './tone.ts';
+import { isProblem, isTransient } from './tone.ts';
 
 interface Ending {
   /** The last line outside a call trace, and the most telling ones before it. Oldest first. */
@@ -49,7 +49,7 @@ export function endingOf(session: BootSession, next: BootSession): Ending {
     ...newestFirst.slice(0, 1).map((bucket) => (noise.has(bucket) ? asRoutine(bucket) : bucket)),
     ...recent.filter(({ template }) => template.fault !== undefined),
     ...unfinished.slice(0, 1),
-    ...seldom.filter(({ template }) => isTrouble(template.tone)),
+    ...seldom.filter(({ template }) => isProblem(template.tone)),
     ...seldom,
     ...notable.filter(isQuoted),
     ...notable.filter(isSeldom),
@@ -79,5 +79,5 @@ function isQuoted({ template }: Bucket): boolean {
 }
 
 function complains({ template: { tone, text } }: Bucket): boolean {
-  return isTrouble(tone) && !isTransient(text);
+  return isProblem(tone) && !isTransient(text);
 }

@@ -1,6 +1,6 @@
 import type { LineGroup } from './digest.ts';
 import { FAULTS, faultIn } from './faults.ts';
-import { isTrouble, toneOf, WARNING_PRIORITY } from './tone.ts';
+import { isProblem, toneOf, WARNING_PRIORITY } from './tone.ts';
 
 interface Line extends Pick<LineGroup, 'program' | 'priority' | 'family'> {
   readonly text: string | undefined;
@@ -14,5 +14,5 @@ export function gradeOf(line: Line): LineGroup['level'] {
   const tone = toneOf(line, family, text);
   if (priority !== undefined && priority < WARNING_PRIORITY) return 'error';
   if (tone === 'error' && (priority ?? WARNING_PRIORITY) === WARNING_PRIORITY) return 'error';
-  return fault !== undefined || isTrouble(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
+  return fault !== undefined || isProblem(tone) || priority === WARNING_PRIORITY ? 'warning' : 'info';
 }

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
 import { DAY, HOUR, MINUTE } from '../util/time/durations.ts';
 import type { Digest } from './digest.ts';
-import { groupText, troubleIn } from './digest-lines.ts';
+import { groupText, problemLinesIn } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]): Digest => digestOfRows([...ordinaryDays(), ...rows]);
 const examples = ({ news }: Digest) => news.map(({ example }) => example);
@@ -47,7 +47,7 @@ describe('what is news', () => {
   test("a container's starts are no warning if they are spread over the day, or if another program tells of them", () => {
     const start = 'Started PVE LXC Container: 140.';
     expect(digest(...repeated(11, 12 * HOUR, HOUR, () => `systemd[1]: ${start}`)).news).toMatchObject([{ level: 'info' }]);
-    expect(troubleIn(digest(...repeated(40, 3_000, 60, () => `widget[7]: ${start}`)).news)).toEqual([]);
+    expect(problemLinesIn(digest(...repeated(40, 3_000, 60, () => `widget[7]: ${start}`)).news)).toEqual([]);
   });
 
   test('a single new line is shown, but not as trouble', () => {
@@ -103,7 +103,7 @@ describe('what is news', () => {
   test('one mistyped password is no trouble, and many are', () => {
     const logins = (count: number) =>
       repeated(count, 900, 5, () => 'pvedaemon[7]: authentication failure; rhost=192.0.2.4 user=x');
-    expect([1, 30].map((count) => troubleIn(digest(...logins(count)).news).length)).toEqual([0, 1]);
+    expect([1, 30].map((count) => problemLinesIn(digest(...logins(count)).news).length)).toEqual([0, 1]);
   });
 
   test('an error that runs through a short journal is not called ordinary', () => {

@@ -5,7 +5,7 @@ import { HOUR, MINUTE } from '../util/time/durations.ts';
 import type { Period } from '../util/time/period.ts';
 import { lastWordsIn, programOf } from './service-programs.ts';
 import type { Bucket } from './tally.ts';
-import { isTrouble, reportsProblem } from './tone.ts';
+import { isProblem, reportsProblem } from './tone.ts';
 
 /** Without the instances of templates, which stop and start with every log-in and container. */
 const SERVICE_CHANGE = /^(Stopping|Started) ([\w.-]+\.service)/;
@@ -57,7 +57,7 @@ export function echoesOfPlannedWork(buckets: readonly Bucket[]): ReadonlySet<Buc
   }
 
   const lastWords = lastWordsIn(buckets);
-  const complaints = buckets.filter(({ template }) => isTrouble(template.tone) && template.fault === undefined);
+  const complaints = buckets.filter(({ template }) => isProblem(template.tone) && template.fault === undefined);
   const isOfRestart = (bucket: Bucket): boolean => (isDuringRestart(bucket) || isGreeting(bucket)) && !lastWords.has(bucket);
   return new Set(complaints.filter((bucket) => isOfRestart(bucket) || isBeforeHandover(bucket) || isWhilePeerLeaves(bucket)));
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../test/support/digest.ts';
 import { DAY } from '../util/time/durations.ts';
-import { troubleIn } from './digest-lines.ts';
+import { problemLinesIn } from './digest-lines.ts';
 
 const up = (ago: number, mode: string, port = 'eno2'): Row => [ago, `kernel: igc ${port}: NIC Link is Up ${mode}`];
 const FAST = up(2 * DAY, '2500 Mbps Full Duplex');
@@ -10,7 +10,9 @@ const BOOT: Row = [3_010, 'kernel: Linux version 6.14.0'];
 const LATER: Row = [5, 'systemd[1]: Starting fstrim.service - Discard unused blocks...'];
 
 function slowLinksIn(rows: readonly Row[]) {
-  return troubleIn(digestOfRows([...ordinaryDays(), ...rows, LATER]).news).filter(({ example }) => example?.includes('is Up'));
+  return problemLinesIn(digestOfRows([...ordinaryDays(), ...rows, LATER]).news).filter(({ example }) =>
+    example?.includes('is Up'),
+  );
 }
 
 test.each([SLOW, '- 10Mbps/Full', '2500 Mbps Half Duplex'])('a port that was faster and boots at %s is trouble', (mode) => {

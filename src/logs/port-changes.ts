@@ -4,7 +4,7 @@ import { groupBy } from '../util/collections/group-by.ts';
 import { MINUTE } from '../util/time/durations.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isTrouble } from './tone.ts';
+import { isProblem } from './tone.ts';
 
 const LINK = /\blink (?:is )?(?:up|down)\b/i;
 const SPEED = /\blink (?:is )?up\b\D{0,12}([\d.]+) ?([MG])b/i;
@@ -35,7 +35,7 @@ function explains({ template, first, last, lastPlace }: Bucket, leave: Bucket): 
   if (first - leave.last > LASTING_SECONDS || leave.first - last > LASTING_SECONDS) return false;
   if (template.family === 'kernel') return lastPlace > leave.lastPlace && JOINS.test(template.text);
   // systemd reports the guest's end, and Proxmox's daemons report its tasks and changes.
-  return template.family === 'systemd' || !isTrouble(template.tone);
+  return template.family === 'systemd' || !isProblem(template.tone);
 }
 
 function slowdownsIn(buckets: readonly Bucket[]): readonly Bucket[] {

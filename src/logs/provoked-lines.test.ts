@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../test/support/digest.ts';
 import { DAY, HOUR } from '../util/time/durations.ts';
-import { complaintsIn, groupText, troubleIn } from './digest-lines.ts';
+import { complaintsIn, groupText, problemLinesIn } from './digest-lines.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
 const often = (line: string, count = 20): Row[] => repeated(count, 3_000, 5, () => line);
@@ -20,7 +20,9 @@ test.each([
 });
 
 test('a failure of timedated is real', () => {
-  expect(troubleIn(digest([900, "systemd[1]: systemd-timedated.service: Failed with result 'timeout'."]).news)).toHaveLength(1);
+  expect(problemLinesIn(digest([900, "systemd[1]: systemd-timedated.service: Failed with result 'timeout'."]).news)).toHaveLength(
+    1,
+  );
 });
 
 test.each([PING, 'VM 140 qga command failed - unable to open monitor socket'])('%s is no trouble and no fault', (text) => {
@@ -72,5 +74,5 @@ test('a fault that a restarted daemon repeats stands once', () => {
 
 test("what Ceph's manager logs when it is asked about an OSD is no problem", () => {
   const line = 'ceph-mgr[7]: 7f2a -1 mgr.server reply reply (16) Device or resource busy unsafe to stop osd(s) at this time';
-  expect(troubleIn(digest([900, line, 3]).news)).toEqual([]);
+  expect(problemLinesIn(digest([900, line, 3]).news)).toEqual([]);
 });

@@ -8,7 +8,7 @@ import { groupOf } from './line-group.ts';
 import { journalShapeOf } from './line-shape.ts';
 import type { Bucket } from './tally.ts';
 import type { Template } from './templates.ts';
-import { isTrouble } from './tone.ts';
+import { isProblem } from './tone.ts';
 import type { Candidate, Scope } from './unusual-lines.ts';
 
 const ANSWERS_REQUESTS = /^pve(?:daemon|proxy)$/;
@@ -30,7 +30,7 @@ const ONLY_OF_REQUEST = /vanished client|systemd-timedated|org\.freedesktop\.tim
 export function withProvokedMarked(buckets: readonly Bucket[]): readonly Bucket[] {
   const templates = [...new Set(buckets.map(({ template }) => template))];
   // pvestatd asks every ten seconds what a client asks now and then.
-  const ofStatus = new Set(templates.filter(({ program, tone }) => program === 'pvestatd' && isTrouble(tone)).map(wordingOf));
+  const ofStatus = new Set(templates.filter(({ program, tone }) => program === 'pvestatd' && isProblem(tone)).map(wordingOf));
   const provoked = new Set(templates.filter((template) => canBeProvoked(template, ofStatus)));
   return buckets.map((bucket) =>
     bucket.task === undefined && provoked.has(bucket.template)

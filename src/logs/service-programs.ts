@@ -2,7 +2,7 @@
 
 import { groupBy } from '../util/collections/group-by.ts';
 import type { Bucket } from './tally.ts';
-import { isTransient, isTrouble } from './tone.ts';
+import { isProblem, isTransient } from './tone.ts';
 
 const FAILED = /^([\w.-]+)(?:@\S*)?\.service: Failed with result/;
 const LAST_SECONDS = 10;
@@ -31,7 +31,7 @@ export function lastWordsIn(buckets: readonly Bucket[]): ReadonlySet<Bucket> {
   return new Set(
     buckets.filter(({ template: { program, tone, text }, first, last }) => {
       const ofService = failures.get(program);
-      if (ofService === undefined || !isTrouble(tone) || isTransient(text)) return false;
+      if (ofService === undefined || !isProblem(tone) || isTransient(text)) return false;
       return ofService.some((failure) => failure.last >= first && failure.first - last < LAST_SECONDS);
     }),
   );

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row } from '../../test/support/digest.ts';
-import { troubleIn } from './digest-lines.ts';
+import { problemLinesIn } from './digest-lines.ts';
 
 const NOW = digestOfRows([[0, 'kernel: widget failed']]).news[0]?.first ?? 0;
 const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
@@ -19,7 +19,7 @@ const fails = (pid: number, ago: number, program = 'pvedaemon'): Row => [ago, `$
 /** For each complaint, its guests and whether it is a task's. */
 function owners(...rows: readonly Row[]) {
   const { news } = digestOfRows([...ordinaryDays(), ...rows]).linesAbout(({ example }) => example === 'widget is locked');
-  return troubleIn(news)
+  return problemLinesIn(news)
     .toSorted((a, b) => a.first - b.first)
     .map(({ vmids, isOfTask }) => [...vmids, isOfTask]);
 }

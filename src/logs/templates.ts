@@ -10,7 +10,7 @@ import { firstLineOf, guestNamedIn, journalShapeOf, namesIn, processNamedIn } fr
 import { familyOf, type ProgramFamily, programNameOf } from './quoted-programs.ts';
 import { isChildOfSystemd, isSpawnFailure } from './spawn-failures.ts';
 import { stateKeyOf } from './state-lines.ts';
-import { isTrouble, soundsBad, type Tone, toneOf } from './tone.ts';
+import { isProblem, soundsBad, type Tone, toneOf } from './tone.ts';
 
 /** A log template: the lines of one program that differ only in their numbers, and name the same devices and guests. */
 export interface Template {
@@ -137,7 +137,7 @@ function generalised(template: Template): Template {
 
 function roomFor({ fault, tone }: Template): number {
   if (fault !== undefined) return ROOM_FOR_FAULTS;
-  return isTrouble(tone) ? ROOM_FOR_PROBLEMS : 1;
+  return isProblem(tone) ? ROOM_FOR_PROBLEMS : 1;
 }
 
 function severityKeyOf(message: string): string {

@@ -170,7 +170,7 @@ function isOnlyInformed(family: ProgramFamily | undefined, priority: number | un
 
 /** Whether a line's words do, whatever its priority. */
 export function reportsProblem(message: string): boolean {
-  return isTrouble(toneOfWords(message));
+  return isProblem(toneOfWords(message));
 }
 
 /** Whether a line is trouble only if it comes again and again: a mistyped password, an agent that isn't up yet, a restart's echo. */
@@ -183,7 +183,7 @@ export function soundsBad(message: string): boolean {
   return /error|fail|unable|cannot|time(?:d )?out|down|lost|reset|disconnect|not respond/i.test(message);
 }
 
-export function isTrouble(tone: Tone): boolean {
+export function isProblem(tone: Tone): boolean {
   return tone === 'warning' || tone === 'error';
 }
 

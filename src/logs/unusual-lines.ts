@@ -8,7 +8,7 @@ import { startsContainer } from './guests-of-lines.ts';
 import { type Buckets, groupOf, linesIn } from './line-group.ts';
 import { historyOf, keepsComing, type Novelty, noveltyOf } from './novelty.ts';
 import type { Bucket } from './tally.ts';
-import { isRefusal, isTransient, isTrouble, WARNING_PRIORITY } from './tone.ts';
+import { isProblem, isRefusal, isTransient, WARNING_PRIORITY } from './tone.ts';
 
 /** A group, with what is needed to fold and rank it. */
 export interface Candidate {
@@ -41,7 +41,7 @@ export function unusualIn(buckets: readonly Bucket[], scope: Scope): readonly Ca
     const byDevice = [
       ...groupBy(ofShape, (bucket) => `${bucket.template.names} ${bucket.template.tone} ${whose(bucket, scope)}`).values(),
     ];
-    const reportsProblem = ofShape.some(({ template }) => isTrouble(template.tone) || startsContainer(template));
+    const reportsProblem = ofShape.some(({ template }) => isProblem(template.tone) || startsContainer(template));
     const groupsByDevice = reportsProblem && byDevice.length <= MAX_DEVICES;
     const shared = groupsByDevice ? undefined : noveltyOf(ofShape, scope.period, scope.read);
     return byDevice.flatMap((ofDevice) => candidateOf(ofDevice, shared, scope) ?? []);
@@ -91,7 +91,7 @@ function categoryOf(buckets: Buckets, novelty: Novelty, knowsOrdinaryDays: boole
     const many = startsContainer(buckets[0].template) ? MANY_CONTAINER_STARTS : MANY_ROUTINE_LINES;
     return tone === 'routine' && lines < many ? undefined : novelty.is;
   }
-  if (!isTrouble(tone) && !isFlood) return undefined;
+  if (!isProblem(tone) && !isFlood) return undefined;
   if (knowsOrdinaryDays || isTransient(text)) return 'chronic';
   // What runs through all of a short read can as well be an outage that began before it.
   return isFlood ? 'burst' : 'rare';

@@ -35,8 +35,8 @@ test('what is saved is all that the next report needs', () => {
 
 test('what was held back, doubted or counted is saved', () => {
   const unsure = [{ check: 'PVE-T01', nodes: ['pve1'], reasons: [] }];
-  const mending = { check: 'PVE-B14', on: 'x', label: 'x', what: '', severity: 'warning', isBeingFixed: true } as const;
-  const checked = { ...data.checked, unsure, findings: [...data.checked.findings, mending] };
+  const beingFixed = { check: 'PVE-B14', on: 'x', label: 'x', what: '', severity: 'warning', isBeingFixed: true } as const;
+  const checked = { ...data.checked, unsure, findings: [...data.checked.findings, beingFixed] };
   const { saved, isNews } = reportOf({ ...data, checked }, first.saved);
   expect([isNews, saved?.unsure, saved?.findings.at(-1)?.toldAs]).toEqual([false, unsure, 'nothing']);
   expect(data.checked.backups).toEqual(expect.arrayContaining([...(saved?.backups ?? [])]));

@@ -16,18 +16,18 @@ const BAD_STATES: readonly unknown[] = [
   ...['doubtful', 'stuck', 'stale', 'older-failed', 'misleading-ok', 'warning'],
 ];
 
-function isTroubled(row: Row): boolean {
+function hasProblem(row: Row): boolean {
   return BAD_STATES.includes(row['state']);
 }
 
 function worstFirst(all: readonly Row[]): readonly Row[] {
-  const rank = (row: Row): number => (isTroubled(row) ? BAD_STATES.indexOf(row['state']) : BAD_STATES.length);
+  const rank = (row: Row): number => (hasProblem(row) ? BAD_STATES.indexOf(row['state']) : BAD_STATES.length);
   return [...all].sort((a, b) => rank(a) - rank(b));
 }
 
 function stateColumn(answer: Answer): Column {
   const alarms = alarmsOf(answer);
-  const classOf = (row: Row) => (isTroubled(row) ? alarms('any', text(row, 'finding_on')) : 'm');
+  const classOf = (row: Row) => (hasProblem(row) ? alarms('any', text(row, 'finding_on')) : 'm');
   return ['State', (row) => h('span', { class: classOf(row) }, plainWords(text(row, 'state') ?? '').toLowerCase())];
 }
 
@@ -40,7 +40,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const groups = worstFirst(rows(answer, 'server_groups'));
     const good = groups.filter((row) => row['state'] === 'ok').length;
-    const troubled = groups.filter(isTroubled).length;
+    const troubled = groups.filter(hasProblem).length;
     const isOneServer = new Set(groups.map((row) => row['server'])).size === 1;
     const where = (row: Row): string => {
       const place = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
@@ -66,7 +66,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
 export function serverJobsPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Jobs', reply, (answer) => {
     const jobs = worstFirst(rows(answer, 'server_jobs'));
-    const troubled = jobs.filter(isTroubled).length;
+    const troubled = jobs.filter(hasProblem).length;
     const body = table(
       [
         ['Job', (row) => [text(row, 'name'), ' ', h('small', text(row, 'kind'))]],

@@ -44,7 +44,7 @@ function stuckTasks(report: ServerReport): readonly ServerFinding[] {
   const { survey, datastores } = report;
   const ofJobs = new Set(allJobs(report).map(({ job }) => job.last?.upid));
   const unselected = survey.datastores.filter((name) => datastores.every(({ datastore }) => datastore !== name));
-  const findings = survey.troubles.flatMap((task): ServerFinding[] => {
+  const findings = survey.problemTasks.flatMap((task): ServerFinding[] => {
     const { hang, type, upid } = task;
     const datastore = datastoreOf(task) ?? '';
     if (hang === undefined || type === 'backup' || ofJobs.has(upid) || unselected.includes(datastore)) return [];

@@ -5,7 +5,7 @@ import { capFor } from '../../api/call.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { attempt } from '../../api/reading.ts';
 import type { Fault } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { FAULTS, problemName } from '../../logs/faults.ts';
 import { canEndNode } from '../../logs/incidents.ts';
 import type { LoggedStates } from '../../logs/states.ts';
@@ -113,7 +113,7 @@ async function readCrashCauses({ call, base, brief, once }: ReadContext): Promis
     const { data } = await readBootDigest(call, node, { from: boot - SAME_BOOT, to: boot + SAME_BOOT });
     const [logged] = data.flatMap(({ boots }) => boots).sort((a, b) => Math.abs(a.time - boot) - Math.abs(b.time - boot));
     if (logged === undefined) return [];
-    const lines = troubleIn(logged.lastLines).filter(canEndNode);
+    const lines = problemLinesIn(logged.lastLines).filter(canEndNode);
     const faults = lines.filter(({ fault }) => fault !== undefined);
     const problems = unique((faults.length > 0 ? faults : lines).map(problemName));
     const end = logged.lastSeen ?? logged.time;

@@ -1,4 +1,4 @@
-/** What the next report may take for vanished, or for mended. */
+/** What the next report may take for vanished, or for fixed. */
 import type { ServerWorld } from 'fake-proxmox/pbs/types.ts';
 import { describe, expect, test } from 'vitest';
 import { backup, place } from '../../../test/support/backup-facts.ts';

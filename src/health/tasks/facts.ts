@@ -54,7 +54,7 @@ const failureLogs = audited(
   'logs of failed tasks',
   MAX_CAUSES,
   async ({ call, base, once }) => {
-    const explain = taskStreaks((await once(tasks.read)).data?.trouble ?? [], FAILURES).map(({ last }) => last);
+    const explain = taskStreaks((await once(tasks.read)).data?.problemTasks ?? [], FAILURES).map(({ last }) => last);
     return readEvidence(call, base.inventory.guests, { explain, max: capFor(call, MAX_CAUSES) });
   },
   { from: [tasks], ...SOURCE_ONLY },
@@ -101,7 +101,7 @@ const onlyLocalMail = derivedFact(notifications, reliesOnLocalMail, { when: 'nev
 export const taskFacts = {
   running: derivedFact(tasks, (day) => day.running, LISTING),
   /** Tasks from the last day that didn't finish cleanly. */
-  ended: derivedFact(tasks, (day) => day.trouble, LISTING),
+  ended: derivedFact(tasks, (day) => day.problemTasks, LISTING),
   latestTasks: derivedFact(tasks, (day) => day.latest, EXTRA),
   /** The tasks that died on the nodes of guests with a stale lock, newest first. It costs nothing until there is one. */
   deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
@@ -112,8 +112,8 @@ export const taskFacts = {
     'logs of repeated backups',
     0,
     async ({ call, once }) => {
-      const { trouble = [], latest = [] } = (await once(tasks.read)).data ?? {};
-      return readSavedElsewhere(call, streaksOf(trouble, latest, 'failed'), capFor(call, MAX_REPEATED));
+      const { problemTasks = [], latest = [] } = (await once(tasks.read)).data ?? {};
+      return readSavedElsewhere(call, streaksOf(problemTasks, latest, 'failed'), capFor(call, MAX_REPEATED));
     },
     { from: [tasks], ...EXTRA },
   ),

@@ -52,8 +52,8 @@ function fitsSample(groups: readonly ServerGroup[]): boolean {
 }
 
 /** Returns names such as `pbs main vm/100`: a task names no namespace. A verify job names groups only in its log. */
-async function readNamedByFailures({ server, call, rights, troubles }: ServerSurvey): Promise<readonly string[]> {
-  const failed = troubles.filter(({ status }) => outcomeOf(status) === 'failed');
+async function readNamedByFailures({ server, call, rights, problemTasks }: ServerSurvey): Promise<readonly string[]> {
+  const failed = problemTasks.filter(({ status }) => outcomeOf(status) === 'failed');
   const verifications = seesAllTasks(rights) ? failed.filter(({ type }) => type.startsWith('verif')) : [];
   // A log that can't be read changes only the order, and the answer says which groups it left.
   const { data: logs } = await readReasons(

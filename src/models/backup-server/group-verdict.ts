@@ -212,7 +212,7 @@ function surroundingsOf(server: ServerSurvey, now: number) {
     currentOwners.set(placeText(group), (currentOwners.get(placeText(group)) ?? new Set<string | undefined>()).add(group.owner));
   }
   const tasks = groupBy(
-    server.troubles.filter(({ type }) => type === 'backup'),
+    server.problemTasks.filter(({ type }) => type === 'backup'),
     (task) => taskKey(datastoreOf(task), groupOf(task), task.user),
   );
   /** A task names no namespace, so a failure can't be attributed if the same user has that group in several. */

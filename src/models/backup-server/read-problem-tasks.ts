@@ -26,6 +26,6 @@ export async function readProblemTasks(call: ServerCall): Promise<Reading<readon
   const tasks = [...new Map([...data.recent, ...older].map((task) => [task.upid, task])).values()];
   const long = tasks.filter((task) => runsLong(call, task)).map(({ upid }) => upid);
   const logs = await readLogs(call, long.slice(0, capFor(call, MAX_LOGS)));
-  const troubles = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
-  return withGaps(troubles, gaps, logs);
+  const problemTasks = tasks.map((task) => ({ ...task, hang: hangOf(call, task, logs.data.get(task.upid)) }));
+  return withGaps(problemTasks, gaps, logs);
 }

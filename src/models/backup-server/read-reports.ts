@@ -155,7 +155,9 @@ async function readParts(server: ServerSurvey, selection: Selection, now: number
     onServer(call, async (): Promise<Reading<readonly DatastoreReport[]>> => {
       const { data, ...gaps } = await gather({ spaces: readSpace(call, stores), rows: readCollectionRows(call, stores) });
       const collections = await judge(
-        stores.flatMap(({ datastore }) => collectionOf(datastore, data.rows, data.spaces.get(datastore), server.troubles) ?? []),
+        stores.flatMap(
+          ({ datastore }) => collectionOf(datastore, data.rows, data.spaces.get(datastore), server.problemTasks) ?? [],
+        ),
       );
       const reports = stores.map((store) => ({
         ...store,

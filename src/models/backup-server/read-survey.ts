@@ -34,7 +34,7 @@ interface Activity {
   readonly verifyJobs: readonly VerifyJob[] | undefined;
   readonly pruneJobs: readonly PruneJob[] | undefined;
   /** The running tasks, and those of the last week that weren't OK, newest first. */
-  readonly troubles: readonly ProblemTask[];
+  readonly problemTasks: readonly ProblemTask[];
 }
 
 /** Its `stores` are the selected datastores, and those that they are synced with. */
@@ -106,25 +106,25 @@ export function isSelected(
   return covers(scope, { datastore: place.datastore, namespace: place.namespace });
 }
 
-const NO_ACTIVITY: Activity = { node: undefined, utcOffset: 0, verifyJobs: undefined, pruneJobs: undefined, troubles: [] };
+const NO_ACTIVITY: Activity = { node: undefined, utcOffset: 0, verifyJobs: undefined, pruneJobs: undefined, problemTasks: [] };
 
 async function readActivity({ call, syncJobs }: ServerSetup): Promise<Reading<Activity>> {
   const { data, ...gaps } = await gather({
     verify: attemptReading(() => readVerifyJobs(call)),
     prune: attemptReading(() => readPruneJobs(call)),
-    troubles: attemptReading(() => readProblemTasks(call)),
+    problemTasks: attemptReading(() => readProblemTasks(call)),
     zone: optional(() => readZone(call)),
   });
-  const { verify, prune, troubles, zone } = data;
+  const { verify, prune, problemTasks, zone } = data;
   const jobs = [...(verify ?? []), ...(prune ?? []), ...syncJobs];
   const runs = jobs.flatMap(({ last }) => parseUpid(last?.upid) ?? []);
-  const node = [...runs, ...(troubles ?? [])].sort((a, b) => b.start - a.start)[0]?.node;
+  const node = [...runs, ...(problemTasks ?? [])].sort((a, b) => b.start - a.start)[0]?.node;
   const activity = {
     node,
     utcOffset: zone?.offsetAt(call.now() / 1000) ?? 0,
     verifyJobs: verify,
     pruneJobs: prune,
-    troubles: troubles ?? [],
+    problemTasks: problemTasks ?? [],
   };
   return withGaps(activity, gaps);
 }

@@ -3,8 +3,8 @@ import { type Hang, hangOf } from './hung.ts';
 import type { ServerSurvey } from './read-survey.ts';
 
 /** Whether a job's current run hangs. A token that can't see its task still sees when it began. */
-export function hangOfJob({ kind, last }: Job, { troubles, call }: ServerSurvey): Hang | undefined {
+export function hangOfJob({ kind, last }: Job, { problemTasks, call }: ServerSurvey): Hang | undefined {
   if (last?.start === undefined || last.status !== undefined) return undefined;
-  const task = troubles.find(({ upid }) => upid === last.upid);
+  const task = problemTasks.find(({ upid }) => upid === last.upid);
   return task === undefined ? hangOf(call, { type: kind, start: last.start, status: undefined }, undefined) : task.hang;
 }

@@ -2,7 +2,7 @@
 
 import { attempt, deniedAsHidden, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
-import { chronicText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
+import { chronicText, problemLinesIn, summaryLines } from '../../logs/digest-lines.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { hostPaths } from '../../pve/guests/claimed-devices.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -94,7 +94,7 @@ async function readLines(
   digest: NodeDigest,
   { target, tasks }: Circumstances,
 ): Promise<Reading<Pick<OnsetJournal, 'lines' | 'chronic'>>> {
-  if (target.kind !== 'guest') return withGaps({ lines: digest.news, chronic: troubleIn(digest.chronic) });
+  if (target.kind !== 'guest') return withGaps({ lines: digest.news, chronic: problemLinesIn(digest.chronic) });
   const { node, vmid } = target;
   const guest = inventory.guests.find((each) => each.vmid === vmid);
   const needsConfig = guest !== undefined && digest.news.some(namesStorage);
@@ -104,7 +104,7 @@ async function readLines(
   // A bind mount, a backup or a move can reach a storage that the configuration doesn't name.
   const mayUseOthers = config === undefined || hostPaths(config).length > 0 || tasks === undefined || tasks.some(movesData);
   const around = mayUseOthers ? ofNode : ofNode.filter((group) => !namesStorage(group));
-  const lines = [...new Set([...troubleIn(own), ...troubleIn(around), ...own])];
+  const lines = [...new Set([...problemLinesIn(own), ...problemLinesIn(around), ...own])];
   return withGaps({ lines, chronic }, deniedAsHidden(read, "the guest's configuration"));
 }
 

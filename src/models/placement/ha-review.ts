@@ -1,4 +1,4 @@
-/** Would HA work? The predictions for every guest that HA keeps running, sorted into what an administrator can mend. */
+/** Would HA work? The predictions for every guest that HA keeps running, sorted into what an administrator can fix. */
 
 import { counted, formatBytes, inSentence } from '../../answer/units.ts';
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';

@@ -21,7 +21,7 @@ export interface GuestPast {
   /** Its tasks on this node. */
   readonly tasks: readonly Task[];
   /** When it was in trouble, going by anything but the journal. */
-  readonly troubles: readonly Period[];
+  readonly problemTimes: readonly Period[];
   /** Whether it last went down without a task. */
   readonly isUnasked: boolean;
   /** Whether it went down with its node, and is set to start with it. */
@@ -32,13 +32,13 @@ export function guestJournalIn(digest: Digest, about: GuestLines, past: GuestPas
   const { guest, since, tasks } = past;
   const own = complaintsIn(about.own).filter(({ last }) => last > since);
   // What every day has concerns a guest only if it is in trouble.
-  const below = complaintsIn(about.below).filter(({ category }) => category !== 'chronic' || past.troubles.length > 0);
+  const below = complaintsIn(about.below).filter(({ category }) => category !== 'chronic' || past.problemTimes.length > 0);
   const stoppedAt = digest.guestStops.get(guest.vmid);
   const change = digest.settingChanges.get(guest.vmid);
   const boot = digest.boots.at(-1);
 
   const onsets = own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const times = [...past.troubles, ...timeOfStop(stoppedAt, past), ...onsets];
+  const times = [...past.problemTimes, ...timeOfStop(stoppedAt, past), ...onsets];
   const then = linesAtTheTime(about.ofNode, times).filter((group) => !echoes(group, tasks));
   const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
   const ofAnyVmThen = ofAnyVm.filter((group) => times.some((time) => cameIn(group, time)));

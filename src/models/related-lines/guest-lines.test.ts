@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { digestOfRows, ordinaryDays, type Row, repeated } from '../../../test/support/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { parseDisks } from '../../pve/nodes/read-disks.ts';
 import { parseMappings } from '../../pve/nodes/read-mappings.ts';
@@ -11,7 +11,7 @@ import { type LoggedGuest, linesAboutGuest } from './guest-lines.ts';
 const FOUND: Row = [2 * DAY, 'kernel: usb 2-4: New USB device found, idVendor=12ab, idProduct=0001'];
 const linesOf = (guest: Partial<LoggedGuest>, ...rows: readonly Row[]) =>
   linesAboutGuest(digestOfRows([...ordinaryDays(), FOUND, ...rows]), { vmid: 140, ...guest });
-const own = (guest: Partial<LoggedGuest>, ...rows: readonly Row[]) => troubleIn(linesOf(guest, ...rows).own);
+const own = (guest: Partial<LoggedGuest>, ...rows: readonly Row[]) => problemLinesIn(linesOf(guest, ...rows).own);
 const vm = (values: object) => ({ config: parseGuestConfig(values, 'qemu') });
 const ct = (values: object) => ({ config: parseGuestConfig(values, 'lxc') });
 
@@ -93,7 +93,7 @@ test.each([
   'usb 2-4: usbfs: process 88 (kvm) did not claim interface 0 before use',
   'libceph: osd3 (1)192.0.2.3:6801 socket closed (con state OPEN)',
 ])('a healthy device logs: %s', (line) => {
-  expect(troubleIn(digestOfRows([...ordinaryDays(), [500, `kernel: ${line}`, 4]]).news)).toEqual([]);
+  expect(problemLinesIn(digestOfRows([...ordinaryDays(), [500, `kernel: ${line}`, 4]]).news)).toEqual([]);
 });
 
 test("another guest's trouble on the same storage is neither this one's nor its node's", () => {

@@ -1,7 +1,7 @@
 /** The one judge of which lines of a node's journal concern a guest. */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { faultTypeOf } from '../../logs/faults.ts';
 import { isTransient } from '../../logs/tone.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -41,13 +41,13 @@ export function linesAboutGuest(digest: Digest, guest: LoggedGuest) {
   const named = news.map((group) => (isOfProcess(group, guest) ? { ...group, vmids: [guest.vmid] } : group));
   return {
     /** The news about the guest itself, its storages and the devices that it was given. */
-    own: [...new Set([...troubleIn(named), ...named])],
+    own: [...new Set([...problemLinesIn(named), ...named])],
     /** The news about what those stand on. */
     below: linesThatAre('below').news,
     /** The rest of the node's news, without that of other guests, of tasks and of requests. */
     ofNode: linesThatAre('node').news,
     /** The frequent complaints about the guest itself that ordinary days have too. */
-    chronic: troubleIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
+    chronic: problemLinesIn(chronic).filter(({ count, example = '' }) => count >= MIN_CHRONIC_LINES && !isTransient(example)),
   };
 }
 

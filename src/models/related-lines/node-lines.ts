@@ -1,7 +1,7 @@
 /** The lines of a node that name nothing of a guest, but came when it was in trouble. They needn't be the cause. */
 
 import type { Digest, LineGroup } from '../../logs/digest.ts';
-import { beginsOrEndsIn, troubleIn } from '../../logs/digest-lines.ts';
+import { beginsOrEndsIn, problemLinesIn } from '../../logs/digest-lines.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -28,7 +28,7 @@ export function linesAtTheTime(ofNode: readonly LineGroup[], times: readonly Per
   const around = times.map((time) => widened(time, AROUND_FAULT));
   const moments = times.filter((time) => lengthOf(time) <= MAX_MOMENT);
   const faults = ofNode.filter((group) => isSeriousFault(group) && around.some((time) => cameIn(group, time)));
-  const others = troubleIn(ofNode).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
+  const others = problemLinesIn(ofNode).filter((group) => moments.some((time) => beginsOrEndsIn(group, time)));
   return [...new Set([...faults, ...others])];
 }
 
@@ -64,7 +64,7 @@ export function linesOfBoot(digest: Digest, boot: number, starts: readonly Task[
     group.vmids.length === 0 && group.first >= boot && group.first - boot <= BOOT_SECONDS && !echoes(group, starts);
   const named = digest.linesAbout((group) => isOfBoot(group) && isNamed(group));
   const others = digest.linesAbout((group) => isOfBoot(group) && !isNamed(group));
-  return troubleIn([...named.news, ...others.news]);
+  return problemLinesIn([...named.news, ...others.news]);
 }
 
 function wordsOfUnitsIn(line: string): readonly string[] {

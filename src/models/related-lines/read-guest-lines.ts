@@ -2,7 +2,7 @@
 
 import { attempt, attemptReading, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
 import { claimedDevices, hostPaths } from '../../pve/guests/claimed-devices.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -48,11 +48,11 @@ export async function readGuestLines(
  */
 export async function readLoggedGuest(call: Call, digest: Digest, known: GuestFacts): Promise<Reading<LoggedGuest>> {
   const { guest, config, live, network, needs } = known;
-  const complaints = troubleIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
+  const complaints = problemLinesIn([...digest.news, ...digest.chronic]).filter(({ vmids }) => vmids.length === 0);
   const isMapped = config !== undefined && claimedDevices(config).some(({ mapping }) => mapping !== undefined);
   const ownDisks = config === undefined ? [] : hostPaths(config).map(({ device }) => device);
   const hasDiskById = [...ownDisks, ...needs.flatMap(({ devices = [] }) => devices)].some(isNamedById);
-  const namesDisk = troubleIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
+  const namesDisk = problemLinesIn(digest.news).some(({ names }) => names.some((name) => DISK_NAME.test(name)));
   const { data, ...gaps } = await gather({
     mappings: hiddenAs(
       'resource mappings',

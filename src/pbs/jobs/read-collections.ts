@@ -57,7 +57,7 @@ export function collectionOf(
   datastore: string,
   rows: CollectionRows,
   space: Space | undefined,
-  troubles: readonly Task[],
+  problemTasks: readonly Task[],
 ): CollectionJob | undefined {
   const [status, config] = [rows.status.get(datastore), rows.config.get(datastore)];
   if (status === undefined && config === undefined) return undefined;
@@ -66,7 +66,7 @@ export function collectionOf(
   // It would look as if it had never run.
   if (goodRun === undefined && rows.unread.includes(datastore)) return undefined;
   const goodStart = parseUpid(goodRun)?.start;
-  const task = troubles.find(
+  const task = problemTasks.find(
     ({ type, id, start }) => type === 'garbage_collection' && id === datastore && start >= (goodStart ?? 0),
   );
   const amount = (key: string): number => numberOf(figures[key]) ?? 0;

@@ -122,7 +122,7 @@ function withMissingChunks(snapshots: readonly Snapshot[], chunks: readonly Miss
   });
 }
 
-/** The snapshot that needs a missing chunk. Removing it mends nothing, so its nearest relative then takes its place. */
+/** The snapshot that needs a missing chunk. Removing it fixes nothing, so its nearest relative then takes its place. */
 function snapshotNeeding({ time, foundAt }: MissingChunk, newestFirst: readonly Snapshot[]): Snapshot | undefined {
   const finished = newestFirst.filter((snapshot) => snapshot.finished);
   const next = finished.findLast((snapshot) => snapshot.time >= time);

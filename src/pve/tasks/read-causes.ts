@@ -9,7 +9,7 @@ import { FAILURES, type Task } from './read-tasks.ts';
 import { backupOutcomes, causeIn, type GuestOutcome, isVague } from './task-failure.ts';
 
 /** Whether a task failed, died or warned. */
-export function isTroubled({ state }: Pick<Task, 'state'>): boolean {
+export function hasProblem({ state }: Pick<Task, 'state'>): boolean {
   return state === 'warning' || FAILURES.includes(state);
 }
 

@@ -5,7 +5,7 @@ import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { explainsLock, hasLeftOverLock } from './left-over-lock.ts';
-import { isTroubled, readEvidence } from './read-causes.ts';
+import { hasProblem, readEvidence } from './read-causes.ts';
 import { droppedTaskGaps, readKeptSince } from './read-kept-since.ts';
 import { newestTaskFirst, parseTasks, ranSince, type Task, taskVmid, withLiveStates } from './read-tasks.ts';
 import { does, isHaRequest, stopsGuest } from './task-types.ts';
@@ -70,7 +70,7 @@ export function isAtWork(task: Task): boolean {
 
 /** The newest task whose log can explain the guest's state: one that is still at work, or that failed or warned. */
 export function taskToQuote(tasks: readonly Task[]): Task | undefined {
-  return openTasks(tasks).find((task) => isAtWork(task) || isTroubled(task));
+  return openTasks(tasks).find((task) => isAtWork(task) || hasProblem(task));
 }
 
 /** HA refuses requests for a guest in its error state, so they say nothing about how the guest got there. */
@@ -94,7 +94,7 @@ export function openTasks(tasks: readonly Task[]): readonly Task[] {
 export async function readGuestExcerpt(call: Call, guest: Guest, inventory: Inventory): Promise<Reading<string | undefined>> {
   if (!call.logExcerpts || !onlineNodes(inventory).includes(guest.node)) return withGaps(undefined);
   const tasks = await readGuestTasks(call, guest, inventory);
-  const quote = openTasks(withoutRefusedRequests(guest, recentTasks(tasks.data ?? [], call.now() / 1000))).find(isTroubled);
+  const quote = openTasks(withoutRefusedRequests(guest, recentTasks(tasks.data ?? [], call.now() / 1000))).find(hasProblem);
   const evidence = await readEvidence(call, inventory.guests, { explain: [], quote });
   return withGaps(evidence.data.excerpt, tasks, evidence);
 }

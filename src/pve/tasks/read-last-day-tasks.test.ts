@@ -45,7 +45,7 @@ describe('failed tasks in the last 24 hours', () => {
       ...many(2, 'b', HOUR, 'x'),
     ]);
     const { data, coverage } = await readLastDayTasks(call, inventory);
-    expect(failed(data?.trouble)).toBe(35);
+    expect(failed(data?.problemTasks)).toBe(35);
     expect(data?.cut).toEqual([]);
     expect(coverage).toBe('complete');
     expect(asked).toEqual(['a']);
@@ -60,15 +60,15 @@ describe('failed tasks in the last 24 hours', () => {
       ...many(9, 'a', 400 * HOUR, 'x'),
     ]);
     const { data } = await readLastDayTasks(call, inventory);
-    expect([data?.running.length, failed(data?.trouble), asked]).toEqual([1, 20, []]);
+    expect([data?.running.length, failed(data?.problemTasks), asked]).toEqual([1, 20, []]);
   });
 
   test('include a task that began days before', async () => {
     const late = task('a', now - 200 * HOUR, 'job errors', { end: now - HOUR });
-    expect(failed((await readLastDayTasks(clusterOf([late]).call, inventory)).data?.trouble)).toBe(1);
-    expect(failed((await readLastDayTasks(clusterOf([late, ...many(40, 'a', HOUR, 'OK')]).call, inventory)).data?.trouble)).toBe(
-      1,
-    );
+    expect(failed((await readLastDayTasks(clusterOf([late]).call, inventory)).data?.problemTasks)).toBe(1);
+    expect(
+      failed((await readLastDayTasks(clusterOf([late, ...many(40, 'a', HOUR, 'OK')]).call, inventory)).data?.problemTasks),
+    ).toBe(1);
   });
 
   test('are listed with a task that ran for days, and without the short ones since then', async () => {
@@ -81,13 +81,13 @@ describe('failed tasks in the last 24 hours', () => {
   test('are incomplete if a busy node does not respond or exceeds the task limit', async () => {
     const busy = many(30, 'a', HOUR, 'x');
     const mute = await readLastDayTasks(clusterOf(busy, false).call, inventory);
-    expect([failed(mute.data?.trouble), mute.data?.cut, mute.coverage]).toEqual([25, ['a'], 'partial']);
+    expect([failed(mute.data?.problemTasks), mute.data?.cut, mute.coverage]).toEqual([25, ['a'], 'partial']);
     const full = await readLastDayTasks(clusterOf(many(501, 'a', HOUR, 'x')).call, inventory);
     expect([full.data?.cut, full.why]).toEqual([['a'], ['only the newest tasks of a were read']]);
   });
 
   test('leave out consoles, which end with an error when someone closes them', async () => {
     const consoles = ['vncproxy', 'termproxy'].map((type) => task('a', now - HOUR, 'connection timed out', { type }));
-    expect((await readLastDayTasks(clusterOf(consoles).call, inventory)).data?.trouble).toEqual([]);
+    expect((await readLastDayTasks(clusterOf(consoles).call, inventory)).data?.problemTasks).toEqual([]);
   });
 });

@@ -17,13 +17,13 @@ import {
 /** Maximum number of tasks to read from each busy node. */
 const PER_NODE = 500;
 /** Task states that count as a problem. */
-const TROUBLE: readonly TaskState[] = ['failed', 'warning', 'unknown'];
+const PROBLEM_STATES: readonly TaskState[] = ['failed', 'warning', 'unknown'];
 
 /** Running tasks and recent problems, newest first. */
 export interface LastDayTasks {
   readonly running: readonly Task[];
   /** Tasks that ended with a problem in the last 24 hours. */
-  readonly trouble: readonly Task[];
+  readonly problemTasks: readonly Task[];
   /** The newest tasks of each node that have ended, in any state. */
   readonly latest: readonly Task[];
   /** Nodes whose list of problem tasks (`trouble`) may be incomplete. */
@@ -62,20 +62,25 @@ export async function readLastDayTasks(
   const archives = await Promise.all(
     busy.map(async (name) => ({
       name,
-      ...(await readTasks(call, inventory, { node: name, since, states: TROUBLE, perNode: PER_NODE })),
+      ...(await readTasks(call, inventory, { node: name, since, states: PROBLEM_STATES, perNode: PER_NODE })),
     })),
   );
   const whole = archives.filter(({ data }) => data.answered > 0);
   const archived = whole.flatMap(({ data }) => data.tasks);
   const known = new Set(archived.map(({ upid }) => upid));
-  const trouble = [
-    ...recent.filter((task) => TROUBLE.includes(task.state) && ranSince(task, since) && !known.has(task.upid)),
+  const problemTasks = [
+    ...recent.filter((task) => PROBLEM_STATES.includes(task.state) && ranSince(task, since) && !known.has(task.upid)),
     ...archived,
   ];
   const latest = recent.filter((task) => task.state !== 'running');
   const cut = busy.filter((name) => !whole.some((archive) => archive.name === name && !archive.data.more));
   return withGaps(
-    { running: running.sort(newestTaskFirst), trouble: trouble.sort(newestTaskFirst), latest: latest.sort(newestTaskFirst), cut },
+    {
+      running: running.sort(newestTaskFirst),
+      problemTasks: problemTasks.sort(newestTaskFirst),
+      latest: latest.sort(newestTaskFirst),
+      cut,
+    },
     audited,
     ...archives,
     capGaps(cut.length > 0, 'older tasks', `only the newest tasks of ${cut.join(', ')} were read`),

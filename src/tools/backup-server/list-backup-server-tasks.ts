@@ -248,7 +248,7 @@ async function readRows(call: ServerCall, { filter, isWanted, failures, quotes }
   const runs = [...groupBy(listed, (task) => (failures ? `${subjectOf(task)} ${task.status}` : task.upid)).values()];
   const latest = runs.map(([task]) => task);
   // A list of all tasks doesn't dwell on a failure that is over.
-  const troubled = latest.find((task) => isTroubled(task) && (failures || laterOk(task) === undefined));
+  const troubled = latest.find((task) => hasProblem(task) && (failures || laterOk(task) === undefined));
   const wanted = [...(quotes && troubled ? [troubled] : []), ...long, ...latest.filter(({ status }) => needsLog(status))];
   const logs = await readLogs(call, [...new Set(wanted.map(({ upid }) => upid))].slice(0, MAX_LOGS));
   const row = (task: Task): TaskRow => rowOf(task, call, logs.data.get(task.upid));
@@ -266,7 +266,7 @@ function subjectOf({ type, id, user }: Task): string {
   return `${type} ${id} ${type === 'backup' ? user : ''}`;
 }
 
-function isTroubled({ status }: Pick<Task, 'status'>): boolean {
+function hasProblem({ status }: Pick<Task, 'status'>): boolean {
   return status !== undefined && status !== 'OK';
 }
 

@@ -16,7 +16,7 @@ import { timesText } from '../tasks/repeats.ts';
 import { littleDiskTraffic } from './guest-figures.ts';
 import { moveEvents } from './guest-moves-text.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { describeLogged, type LoggedProblem } from './read-logged-trouble.ts';
+import { describeLogged, type LoggedProblem } from './read-logged-problems.ts';
 
 const MAX_TASKS = 3;
 const SETTINGS_CHARS = 140;

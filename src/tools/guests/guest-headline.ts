@@ -30,7 +30,7 @@ import { isOffline } from './get-guest-status.ts';
 import { endOfLastRun, lastChangeText, loopText, settingChangeText } from './guest-events.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { describeLogged, isSerious } from './read-logged-trouble.ts';
+import { describeLogged, isSerious } from './read-logged-problems.ts';
 import { sectionSummaries } from './section-summaries.ts';
 
 /** A name can be far longer than a line. */

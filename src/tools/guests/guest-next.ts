@@ -17,7 +17,7 @@ import { isOffline, offlineNodeHint } from './get-guest-status.ts';
 import { worstFault } from './guest-headline.ts';
 import { tasksHere } from './read-guest-details.ts';
 import type { GuestReview } from './read-guest-review.ts';
-import { isSerious } from './read-logged-trouble.ts';
+import { isSerious } from './read-logged-problems.ts';
 
 const MAX_STEPS = 3;
 

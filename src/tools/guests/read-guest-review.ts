@@ -34,12 +34,12 @@ import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
 import { type Inherited, readInherited } from './read-guest-inherited.ts';
 import { readLastChange } from './read-guest-last-change.ts';
 import { type Recovered, readRecovery } from './read-guest-recovery.ts';
-import { type GuestTaskTrouble, readTaskTrouble } from './read-guest-task-trouble.ts';
+import { type GuestTaskProblems, readTaskProblems } from './read-guest-task-problems.ts';
 import { idFreedAt } from './read-guest-tasks-elsewhere.ts';
-import { isSerious } from './read-logged-trouble.ts';
+import { isSerious } from './read-logged-problems.ts';
 
 /** What is known of a guest besides the health checks' findings. */
-interface GuestEvidence extends GuestQuestion, GuestTaskTrouble {
+interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
   readonly nowMs: number;
   readonly inherited: Inherited;
   /** Its live figures that stand out. */
@@ -71,7 +71,7 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   };
   const soon = within(call, LIMIT_MS.optionalPart);
   const { data, ...unread } = await gather({
-    trouble: readTaskTrouble(call, question),
+    taskProblems: readTaskProblems(call, question),
     inherited: readInherited(assumingFullView(call), guest, details, (section) => wants(question, section) && !isBrief),
     change: isDefault && !(isBrief && isLongUp) ? readLastChange(call, guest, inventory, details.tasks) : NOT_ASKED,
     history:
@@ -82,13 +82,13 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
         : NOT_ASKED,
     recovered: isBrief ? NOT_ASKED : attemptPart(soon, 'whether HA has recovered it', readRecovery(call, question)),
   });
-  const { trouble, inherited, change, history, digests, recovered } = data;
+  const { taskProblems, inherited, change, history, digests, recovered } = data;
   const digest = digests?.[0];
   const since = idFreedAt(details.tasks ?? []);
   const loggedStarts = digest?.containerStarts.get(guest.vmid)?.filter((time) => time > since) ?? [];
   const evidence = {
     ...question,
-    ...trouble,
+    ...taskProblems,
     nowMs: call.now(),
     inherited,
     figures,
@@ -136,7 +136,7 @@ async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence
     guest,
     since,
     tasks: tasksHere(guest, details),
-    troubles: timesOfTrouble(evidence),
+    problemTimes: timesOfProblems(evidence),
     isUnasked: wentDownUnasked(lastChange),
     isDueAtBoot: wentDownWithNode(lastChange) && startsByItself(details.config, guest),
   };
@@ -144,9 +144,9 @@ async function readJournalOf(call: Call, digest: Digest, evidence: GuestEvidence
 }
 
 /** The times to hold its node's journal against. */
-function timesOfTrouble(evidence: GuestEvidence): readonly Period[] {
+function timesOfProblems(evidence: GuestEvidence): readonly Period[] {
   const { guest, failed, logged, history, lastChange, nowMs } = evidence;
-  const isUndated = hasUndatedTrouble(evidence);
+  const isUndated = hasUndatedProblem(evidence);
   const lastStart = isUndated && guest.status !== 'stopped' ? (lastChange?.task ?? []) : [];
   const tasks = [...failed, ...logged.map(({ task }) => task), lastStart].flat();
   return [
@@ -156,7 +156,7 @@ function timesOfTrouble(evidence: GuestEvidence): readonly Period[] {
   ];
 }
 
-function hasUndatedTrouble({ guest, details, figures, lastChange }: GuestEvidence): boolean {
+function hasUndatedProblem({ guest, details, figures, lastChange }: GuestEvidence): boolean {
   // If it went down on another node, this node's journal can't tell why.
   const ranHere = (lastChange?.earlierStart?.node ?? guest.node) === guest.node;
   if (wentDownUnasked(lastChange) && ranHere) return lastChange?.time === undefined || guest.status !== 'stopped';

@@ -3,7 +3,7 @@
 import { formatAge } from '../../answer/units.ts';
 import { gather, type Reading, withGaps } from '../../api/reading.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
-import { bootText, groupText, summaryLines, troubleIn } from '../../logs/digest-lines.ts';
+import { bootText, groupText, problemLinesIn, summaryLines } from '../../logs/digest-lines.ts';
 import { isCpuRise } from '../../models/metrics/cpu-rise.ts';
 import type { Explained } from '../../models/metrics/explain.ts';
 import { historyLine } from '../../models/metrics/observation-text.ts';
@@ -42,7 +42,7 @@ export async function readNodePast(call: Call, inventory: Inventory, node: strin
   const isOut = inventory.nodes.some((one) => one.node === node && isOutsider(one));
   // Once corosync is gone, the complaints of all that need it outnumber its own last lines.
   const ofCorosync = (group: LineGroup): number => (isOut && isAbout(group, COROSYNC) ? group.last : 0);
-  const lines = troubleIn(digest?.news ?? []).toSorted((a, b) => ofCorosync(b) - ofCorosync(a));
+  const lines = problemLinesIn(digest?.news ?? []).toSorted((a, b) => ofCorosync(b) - ofCorosync(a));
   const journal = digest && { lines, boots: digest.boots, isWhole: digest.isWhole };
   return withGaps({ history: data.history, journal }, gaps);
 }

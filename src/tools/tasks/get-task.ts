@@ -16,7 +16,7 @@ import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { taskExcerpt } from '../../pve/tasks/failure-reason.ts';
 import { guestRows, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
-import { isTroubled, isUnexplained } from '../../pve/tasks/read-causes.ts';
+import { hasProblem, isUnexplained } from '../../pve/tasks/read-causes.ts';
 import { isLogOfHa, readRequestOutcome } from '../../pve/tasks/read-ha-tasks.ts';
 import { readTaskLogForSearch, readTaskLogHead, readTaskLogTail, type TaskLog } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, hasSucceeded, parseUpid, readTaskStatus, type TaskStatus } from '../../pve/tasks/read-tasks.ts';
@@ -117,7 +117,7 @@ export const getTask = defineTool({
     const searched = whole?.data?.lines ?? [];
     const survived = survivedErrors(searched);
     const underOk = hasSucceeded(status) ? survived : [];
-    const troubled = isTroubled(status) || underOk.length > 0;
+    const troubled = hasProblem(status) || underOk.length > 0;
     const wanted = args.lines ?? DEFAULT_LINES;
     const quotes = call.logExcerpts && args.grep === undefined;
     const excerpt =

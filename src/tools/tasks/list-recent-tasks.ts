@@ -13,7 +13,7 @@ import { type Inventory, readInventory } from '../../pve/inventory/read-inventor
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { withJournal } from '../../pve/inventory/steps.ts';
-import { isTroubled, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { hasProblem, isUnexplained, readCauses, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
@@ -105,7 +105,7 @@ export const listRecentTasks = defineTool({
     if (args.node !== undefined) requireOnlineNode(inventory, args.node);
     const { from, to, notes: ofPeriod } = await readPeriod(call, args, page.asked);
     // Look further back for problems, because a run of failures may have begun before the requested time span.
-    const since = from === undefined || !isTrouble(args.state) ? from : from - ROW_SPAN;
+    const since = from === undefined || !isProblem(args.state) ? from : from - ROW_SPAN;
     // Without a period, the answer is about all that the nodes have kept.
     const period = { since, until: to, completeSince: args.state === 'running' ? Number.POSITIVE_INFINITY : (from ?? 0) };
     // A lower limit wouldn't be faster, because a node scans its whole list anyway.
@@ -116,11 +116,11 @@ export const listRecentTasks = defineTool({
     const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
     const isSurvey = [state, args.type, args.vmid].every((filter) => filter === undefined);
-    const streaks = isTrouble(state) ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
+    const streaks = isProblem(state) ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
     // These logs are read for every page, so that all pages join the same rows.
     const ofJobs = joinable(streaks).map(({ last }) => last);
     const known = await readCauses(call, ofJobs, inventory.guests, MAX_CAUSES);
-    const rows = isTrouble(state)
+    const rows = isProblem(state)
       ? joinByCause(streaks, known.data, alike)
       : foldRoutine(tasks, isSurvey && from !== undefined ? (to ?? page.asked) - from : 0);
     const keyed = rows.map((row) => ({ ...row, ...row.last })).sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
@@ -168,7 +168,7 @@ export const listRecentTasks = defineTool({
     const named = newestFirst.find((task) => FAILURES.includes(task.state)) ?? newestFirst[0];
     const latest = named && latestText(named, inventory, call.now());
     const reason =
-      named && isTroubled(named) && after === undefined
+      named && hasProblem(named) && after === undefined
         ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
         : undefined;
     const oldest = newestFirst.slice(1).at(-1)?.start;
@@ -190,7 +190,7 @@ export const listRecentTasks = defineTool({
       },
       // Who started a task doesn't tell why it failed, and its upid has the user.
       inText:
-        isTrouble(state) && page.fields === undefined
+        isProblem(state) && page.fields === undefined
           ? { tasks: { rows: keyed.map((row) => ({ ...rowOf(row), user: undefined })), key: sortKey } }
           : undefined,
       inExport: { tasks: { rows: everyRun, key: sortKey } },
@@ -249,7 +249,7 @@ function stepToSettings(user: string, since: number): Words {
 
 /** The newest task that failed or warned. A list of all tasks doesn't dwell on a failure that is over. */
 function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Task & Streak) | undefined {
-  const troubled = rows.filter((row) => isTroubled(row) && (isTrouble(state) || row.recovery === undefined));
+  const troubled = rows.filter((row) => hasProblem(row) && (isProblem(state) || row.recovery === undefined));
   return troubled.toSorted(newestTaskFirst)[0];
 }
 
@@ -310,7 +310,7 @@ function statesOf(state: Filters['state']): readonly TaskState[] | undefined {
   return state === 'problem' ? FAILURES : state && [state];
 }
 
-function isTrouble(state: Filters['state']): boolean {
+function isProblem(state: Filters['state']): boolean {
   return state !== undefined && state !== 'running' && state !== 'ok';
 }
 

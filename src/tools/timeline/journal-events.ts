@@ -2,7 +2,7 @@
 
 import { sum } from '../../answer/units.ts';
 import type { Boot, LineGroup } from '../../logs/digest.ts';
-import { beginAlike, complaintsIn, groupText, troubleIn } from '../../logs/digest-lines.ts';
+import { beginAlike, complaintsIn, groupText, problemLinesIn } from '../../logs/digest-lines.ts';
 import { FAULTS } from '../../logs/faults.ts';
 import { canEndNode } from '../../logs/incidents.ts';
 import { journalShapeOf } from '../../logs/line-shape.ts';
@@ -85,12 +85,12 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   const about = linesAboutGuest(digest, subject);
   const failures = tasks.filter(({ state }) => FAILURES.includes(state)).map(timeOfTask);
   const errors = about.own.filter(({ level }) => level === 'error').map(({ first }) => ({ from: first, to: first }));
-  const troubles = [...failures, ...errors].map(({ from, to }) => ({ from: from - LEAD_UP, to }));
+  const problemTimes = [...failures, ...errors].map(({ from, to }) => ({ from: from - LEAD_UP, to }));
   const stop = digest.guestStops.get(guest.vmid) ?? 0;
   const isUnasked = !tasks.map(timeOfTask).some(({ from, to }) => from <= stop && stop <= to);
-  const past = { guest, since: 0, tasks, troubles, isUnasked, isDueAtBoot };
+  const past = { guest, since: 0, tasks, problemTimes, isUnasked, isDueAtBoot };
   const { own, below, ofBoot, nearby } = guestJournalIn(digest, about, past);
-  const faults = troubleIn(about.ofNode).filter(canHitAnyGuest);
+  const faults = problemLinesIn(about.ofNode).filter(canHitAnyGuest);
   const ofAnyVm = guest.type === 'qemu' ? about.ofNode.filter(isOfUnknownVm) : [];
   const boots = digest.boots.filter(({ time, lastSeen = time }) => wasThere(lastSeen));
   const beforeEnds = boots.flatMap((boot) => problemsBefore(boot, about.ofNode));
@@ -99,7 +99,7 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
   const all = [...own, ...below, ...ofBoot, ...beforeEnds, ...nearby, ...faults, ...about.own, ...ofAnyVm];
   const kept = groupBy(all.filter(isOfItsTime), keyOf);
   const news = [...kept.values()].map(([first]) => first);
-  const otherProblems = troubleIn(about.ofNode).filter(
+  const otherProblems = problemLinesIn(about.ofNode).filter(
     (group) => !kept.has(keyOf(group)) && group.family !== 'mail' && isOfItsTime(group),
   );
   return { ...digest, vmid: guest.vmid, boots, news, chronic: about.chronic, otherProblems };
@@ -108,7 +108,7 @@ export function focused(digest: NodeDigest, { guest, subject, tasks, isDueAtBoot
 /** What ends a node ends its guests, whatever it names. */
 function problemsBefore({ after, lastSeen }: Boot, lines: readonly LineGroup[]): readonly LineGroup[] {
   if (after !== 'abrupt' || lastSeen === undefined) return [];
-  const last = troubleIn(lines).filter((group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen);
+  const last = problemLinesIn(lines).filter((group) => canEndNode(group) && group.vmids.length === 0 && group.first <= lastSeen);
   return last.filter(({ first }) => lastSeen - first <= BEFORE_END).slice(0, MAX_BEFORE_END);
 }
 

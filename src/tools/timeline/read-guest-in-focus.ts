@@ -2,7 +2,7 @@
 
 import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import type { LineGroup } from '../../logs/digest.ts';
-import { troubleIn } from '../../logs/digest-lines.ts';
+import { problemLinesIn } from '../../logs/digest-lines.ts';
 import { needsOfGuest } from '../../models/needs/needs.ts';
 import { readDependencies } from '../../models/needs/read-dependencies.ts';
 import type { LoggedGuest } from '../../models/related-lines/guest-lines.ts';
@@ -42,7 +42,7 @@ export async function readGuestInFocus(
 }
 
 function unclaimedIn(digest: NodeDigest): readonly LineGroup[] {
-  return troubleIn(digest.linesAbout(({ vmids }) => vmids.length === 0).news);
+  return problemLinesIn(digest.linesAbout(({ vmids }) => vmids.length === 0).news);
 }
 
 async function readOnNode(

@@ -24,7 +24,7 @@ import { type ClusterLogEntry, clusterLogCoverage, parseClusterLog } from '../..
 import { type AptRun, readAptRuns } from '../../pve/maintenance/read-apt-history.ts';
 import { type MetricsTarget, type Point, readHistory } from '../../pve/metrics/read-metrics.ts';
 import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
-import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { FAILURES, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -127,7 +127,7 @@ export async function readTimelineSources(
   const { crashes, ha, replication, metrics, updates } = others.data;
   const runs = foldRoutine(tasks.data?.tasks ?? [], to - from).toSorted((a, b) => (a.since ?? 0) - (b.since ?? 0));
   const explain = runs.map(({ last }) => last);
-  const quote = guest && tasks.data?.tasks.find(isTroubled);
+  const quote = guest && tasks.data?.tasks.find(hasProblem);
   const inPeriod = tasks.data?.tasks ?? [];
   const onNodes = guests.filter(({ node }) => nodes.includes(node));
   const [{ data: details, ...gaps }, config] = await Promise.all([

@@ -213,7 +213,7 @@ test.each([
   ["by another job's schedule", { start: NOW - 2 * HOUR }, false],
   ['on another node', { start: NOW - HOUR / 2, node: 'n2' }, false],
   ['for one guest', { start: NOW - HOUR / 2, id: '100' }, false],
-])('whether a failed job is being mended by a backup that was started %s', (_, started, isBeingFixed) => {
+])('whether a failed job is being fixed by a backup that was started %s', (_, started, isBeingFixed) => {
   const own = job('own', { schedule: '02:00', nextRun: NOW + 19 * HOUR });
   const jobs = [own, job('other', { schedule: '05:00', nextRun: NOW + 22 * HOUR })];
   const failedRuns = [{ job: own, last: task('vzdump'), count: 1, since: NOW - DAY, isWhole: true, guests: [] }];

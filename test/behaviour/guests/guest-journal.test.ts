@@ -14,7 +14,7 @@ const SOUND: GuestPast = {
   guest: { vmid: 140, type: 'qemu', status: 'stopped' },
   since: 0,
   tasks: [],
-  troubles: [],
+  problemTimes: [],
   isUnasked: false,
   isDueAtBoot: false,
 };
@@ -37,18 +37,18 @@ const whole = (tasks: readonly Task[]) => ({ tasks, more: false });
 
 describe("a node's fault", () => {
   const hang = (ago: number): Row => [ago, 'kernel: INFO: task sync:9 blocked for more than 122 seconds.'];
-  const troubles = [{ from: NOW - 3_000, to: NOW - 2_900 }];
+  const problemTimes = [{ from: NOW - 3_000, to: NOW - 2_900 }];
 
   test('is quoted only beside trouble of that time', () => {
-    expect(journalOf({ troubles }, hang(2_800))).toMatchObject({ nearby: [{ fault: 'hang' }] });
-    expect(journalOf({ troubles }, hang(9_000))).toMatchObject({ nearby: [] });
+    expect(journalOf({ problemTimes }, hang(2_800))).toMatchObject({ nearby: [{ fault: 'hang' }] });
+    expect(journalOf({ problemTimes }, hang(9_000))).toMatchObject({ nearby: [] });
     expect(journalOf({}, hang(2_800))).toMatchObject({ nearby: [] });
   });
 
   test('that goes on is of that time, and one that came before and after is not', () => {
     const steady = repeated(30, 9_000, 300, () => hang(0)[1]);
-    expect(journalOf({ troubles }, ...steady).nearby).toHaveLength(1);
-    expect(journalOf({ troubles }, hang(9_000), hang(100)).nearby).toEqual([]);
+    expect(journalOf({ problemTimes }, ...steady).nearby).toHaveLength(1);
+    expect(journalOf({ problemTimes }, hang(9_000), hang(100)).nearby).toEqual([]);
   });
 
   test("is quoted beside the guest's own errors", () => {
@@ -116,16 +116,16 @@ test("a failed task shows its node's trouble of that moment, but not its own sta
 
 test("a line about an unknown VM's virtual CPU is shown only beside a VM's trouble", () => {
   const trap: Row = [900, 'kernel: x86/split lock detection: #AC: CPU 1/KVM/6044 took a split_lock trap'];
-  const troubles = [{ from: NOW - DAY, to: NOW }];
-  expect(journalOf({ troubles }, trap)).toMatchObject({ own: [], nearby: [{ program: 'kernel' }] });
+  const problemTimes = [{ from: NOW - DAY, to: NOW }];
+  expect(journalOf({ problemTimes }, trap)).toMatchObject({ own: [], nearby: [{ program: 'kernel' }] });
   expect(journalOf({}, trap).nearby).toEqual([]);
-  expect(journalOf({ troubles, guest: { ...SOUND.guest, type: 'lxc' } }, trap).nearby).toEqual([]);
+  expect(journalOf({ problemTimes, guest: { ...SOUND.guest, type: 'lxc' } }, trap).nearby).toEqual([]);
 });
 
 test('a daily complaint about what a guest stands on is shown only if the guest is in trouble', () => {
   const read = digest(repeated(5, 4 * DAY + HOUR, DAY, () => 'kernel: igc eno7: NIC Link is Down'));
   const about = linesAboutGuest(read, { vmid: 140, links: ['eno7'] });
-  const chronicWith = (troubles) => guestJournalIn(read, about, { ...SOUND, troubles }).below.length;
+  const chronicWith = (problemTimes) => guestJournalIn(read, about, { ...SOUND, problemTimes }).below.length;
   expect([chronicWith([]), chronicWith([{ from: NOW - DAY, to: NOW }])]).toEqual([0, 1]);
 });
 
@@ -136,7 +136,7 @@ test.each([
   const read = digest([4, 3, 2, 1, 0].flatMap((days) => repeated(perDay, days * DAY + HOUR, 2, () => line)));
   const about = linesAboutGuest(read, { vmid: 140, links: ['eno7'] });
   expect(read.chronic).toHaveLength(1);
-  expect(guestJournalIn(read, about, { ...SOUND, troubles: [{ from: NOW - DAY, to: NOW }] })).toMatchObject({
+  expect(guestJournalIn(read, about, { ...SOUND, problemTimes: [{ from: NOW - DAY, to: NOW }] })).toMatchObject({
     below: [],
     chronic: [],
   });
@@ -151,7 +151,7 @@ describe("a task's error", () => {
       [599, `pvedaemon[500]: ${text}`, 3],
     ];
   };
-  const troubles = [{ from: NOW - 610, to: NOW - 590 }];
+  const problemTimes = [{ from: NOW - 610, to: NOW - 590 }];
 
   test.each([
     ['qmstart:141', LOCKED],
@@ -159,7 +159,7 @@ describe("a task's error", () => {
     ['vzdump:', "unable to find command 'sendmail'"],
   ])('of %s is shown neither with another guest nor with its task: %s', (subject, text) => {
     const rows = worker(subject, text);
-    expect(journalOf({ troubles }, ...rows)).toMatchObject({ own: [], below: [], nearby: [] });
+    expect(journalOf({ problemTimes }, ...rows)).toMatchObject({ own: [], below: [], nearby: [] });
     const [task] = starts([600, 'start failed']);
     expect(task && linesOfTask(digest(rows), task, [{ vmid: 140 }], whole([task]))).toEqual([]);
   });

@@ -2,7 +2,7 @@
 
 import { giveJournal, type JournalRow } from 'fake-proxmox/world/journal.ts';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { troubleIn } from '../../../src/logs/digest-lines.ts';
+import { problemLinesIn } from '../../../src/logs/digest-lines.ts';
 import { guestJournalIn } from '../../../src/models/related-lines/guest-journal.ts';
 import { linesAboutGuest } from '../../../src/models/related-lines/guest-lines.ts';
 import { isAbout } from '../../../src/models/related-lines/read-lines-about.ts';
@@ -12,13 +12,13 @@ import { type Harness, openHarness } from '../../support/harness.ts';
 
 const digest = (...rows: readonly Row[]) => digestOfRows([...ordinaryDays(), ...rows]);
 const about = (...rows: readonly Row[]) =>
-  troubleIn(linesAboutGuest(digest(...rows), { vmid: 140 }).own).map(({ example }) => example);
+  problemLinesIn(linesAboutGuest(digest(...rows), { vmid: 140 }).own).map(({ example }) => example);
 const stop = (ago: number, vmid = 140): Row => [ago, `systemd[1]: ${vmid}.scope: Deactivated successfully.`];
 
 test("a thread's crash just before a VM's end is shown with it, as a line of its node", () => {
   const read = digest([900, 'kernel: iou-wrk[5120]: segfault at 8 ip 55aa sp 7ffc error 6'], stop(899));
   const guest = { vmid: 140, type: 'qemu', status: 'stopped' } as const;
-  const past = { guest, since: 0, tasks: [], troubles: [], isUnasked: true, isDueAtBoot: false };
+  const past = { guest, since: 0, tasks: [], problemTimes: [], isUnasked: true, isDueAtBoot: false };
   expect(guestJournalIn(read, linesAboutGuest(read, guest), past)).toMatchObject({
     own: [],
     nearby: [{ example: expect.stringContaining('segfault') }],

@@ -79,7 +79,7 @@ test.each([
   const day = (await readLastDayTasks(call, inventory)).data;
   const listed = await readTasks(call, inventory, { perNode: 50 });
   const [own] = await Promise.all(inventory.guests.map((guest) => readGuestTasks(call, guest, inventory)));
-  const seen = [state === 'running' ? day?.running : day?.trouble, listed.data.tasks, own?.data];
+  const seen = [state === 'running' ? day?.running : day?.problemTasks, listed.data.tasks, own?.data];
   expect(seen).toMatchObject(Array(3).fill([{ state }]));
   expect(day?.running.length).toBe(Number(state === 'running'));
 });

@@ -63,7 +63,7 @@ const withRestores = (...ids: string[]): GivenFacts =>
       node: 'pbs1',
       hang: { runningFor: 9 * DAY, silence: undefined },
     });
-    return { survey: { ...survey, troubles: ids.map(restore) } };
+    return { survey: { ...survey, problemTasks: ids.map(restore) } };
   });
 
 const moreDamage = changed(({ groups }) => ({
@@ -110,7 +110,7 @@ const refusing = {
 const repaired = changed(({ survey, datastores, jobs, groups }) => {
   const space = { used: 1, free: 9, total: 10 };
   return {
-    survey: { ...survey, troubles: [] },
+    survey: { ...survey, problemTasks: [] },
     host: {
       ...host,
       certificateExpires: NOW + 300 * DAY,

@@ -81,7 +81,7 @@ it.each([
   ['DatastoreReader on one datastore', [...both('/', 'Audit'), ...both('/datastore/main', 'DatastoreReader')]],
   ['a NoAccess entry of its user', [...both('/', 'Audit'), ...both('/datastore/main/prod', 'NoAccess').slice(0, 1)]],
   ['a deeper entry that replaces the inherited roles', [...both('/', 'Audit'), ...both('/system', 'TapeAudit')]],
-])('the commands that it prints mend a token with %s', async (_, acl) => {
+])('the commands that it prints fix a token with %s', async (_, acl) => {
   setAcl(acl);
   const [before] = (await check(SERVER)).backup_servers;
   expect(before.exit_code).toBe(1);

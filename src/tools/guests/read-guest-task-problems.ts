@@ -6,19 +6,19 @@ import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
-import { isTroubled, readEvidence } from '../../pve/tasks/read-causes.ts';
+import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
 import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { readBeforeTask } from '../tasks/read-before-task.ts';
 import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
 import { type GuestQuestion, tasksHere, wants } from './read-guest-details.ts';
-import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-trouble.ts';
+import { type Logged, NOTHING_LOGGED, readLoggedProblems } from './read-logged-problems.ts';
 
 /** Maximum number of logs that are read to explain its tasks. */
 const MAX_LOGS = 2;
 
-export interface GuestTaskTrouble extends Logged {
+export interface GuestTaskProblems extends Logged {
   /** Its latest tasks that are running, or had problems and haven't succeeded since. */
   readonly open: readonly Task[];
   /** Those of them that failed in the last week. */
@@ -33,7 +33,7 @@ export interface GuestTaskTrouble extends Logged {
   readonly lockHolder: { readonly task: Task; readonly failed: FailedTask } | undefined;
 }
 
-export async function readTaskTrouble(call: Call, question: GuestQuestion): Promise<Reading<GuestTaskTrouble>> {
+export async function readTaskProblems(call: Call, question: GuestQuestion): Promise<Reading<GuestTaskProblems>> {
   const { guest, inventory, details, sections, isBrief } = question;
   const { config } = details;
   const now = call.now() / 1000;
@@ -49,22 +49,22 @@ export async function readTaskTrouble(call: Call, question: GuestQuestion): Prom
   const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
   const { data, ...gaps } = await gather({
     start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
-    evidence: readEvidence(call, inventory.guests, { explain: open.filter(isTroubled), max: MAX_LOGS, quote }),
+    evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote }),
     logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
     lockHolder: isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
   });
   const { start, evidence, logged, lockHolder } = data;
   const { causes, excerpt: text } = evidence;
   const excerpt = quote && call.logExcerpts ? { of: quote, text } : undefined;
-  const trouble = { ...logged, open, failed, causes, excerpt, start, lockHolder };
-  return withGaps(trouble, gaps);
+  const taskProblems = { ...logged, open, failed, causes, excerpt, start, lockHolder };
+  return withGaps(taskProblems, gaps);
 }
 
 async function readLockHolderOf(
   call: Call,
   inventory: Inventory,
   open: readonly Task[],
-): Promise<Reading<GuestTaskTrouble['lockHolder']>> {
+): Promise<Reading<GuestTaskProblems['lockHolder']>> {
   const newest = open.find(({ state }) => state === 'failed');
   if (newest?.start === undefined || !metLock(newest.status)) return NOT_ASKED;
   const failed = { ...newest, start: newest.start };
