@@ -19,11 +19,6 @@ import type { SlotOptions } from './workers/limiter.ts';
 import { createNodeLedger, type NodeLedger } from './workers/node-ledger.ts';
 
 /**
- * If a tool call ends while still waiting for a component, the component is marked as unresponsive, provided that the wait lasted
- * at least this many milliseconds.
- */
-const FAIR_WAIT_MS = 8_000;
-/**
  * Only failures that take longer than this many milliseconds trip the circuit breaker. Retrying a request that fails quickly costs
  * little.
  */
@@ -83,7 +78,7 @@ export function createConnection(
   const ledger = createNodeLedger(settings, clock);
   const blockingRequests = createBlockingRequests(entryNodes, ledger, clock);
   const slowMs = Math.min(timeoutMs * 0.5, SLOW_MS);
-  const fairWaitMs = Math.min(timeoutMs * 0.8, FAIR_WAIT_MS);
+  const fairWaitMs = Math.min(timeoutMs * 0.8, LIMIT_MS.fairWait);
   /** When any request last got a response, by the stopwatch. */
   let lastResponseAt = Number.NEGATIVE_INFINITY;
   let awaited: Promise<unknown> = Promise.resolve();

@@ -194,10 +194,9 @@ function createListener(
 ): { server: Server | TlsServer; stopTls: () => void } {
   const limits = {
     maxHeaderSize: MAX_HEADER_BYTES,
-    headersTimeout: 10_000,
-    requestTimeout: 30_000,
-    // Longer than a load balancer's idle timeout, so that the load balancer closes idle connections first.
-    keepAliveTimeout: 75_000,
+    headersTimeout: LIMIT_MS.client.headers,
+    requestTimeout: LIMIT_MS.client.request,
+    keepAliveTimeout: LIMIT_MS.idleClient,
     connectionsCheckingInterval: CHECK_CONNECTIONS_MS,
   };
   if (tls === undefined) return { server: createServer(limits, listener), stopTls: () => {} };
@@ -209,7 +208,7 @@ function createListener(
   });
   let server: TlsServer;
   try {
-    server = createTlsServer({ ...limits, handshakeTimeout: 10_000, ...read() }, listener);
+    server = createTlsServer({ ...limits, handshakeTimeout: LIMIT_MS.client.headers, ...read() }, listener);
   } catch (thrown) {
     throw unusable('--tls-cert', thrown, 'a PEM certificate chain and its key');
   }
@@ -234,7 +233,7 @@ function createListener(
 
 function createMetricsServer(metrics: Metrics): Server {
   return createServer(
-    { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: 10_000, requestTimeout: 10_000 },
+    { maxHeaderSize: MAX_HEADER_BYTES, headersTimeout: LIMIT_MS.client.headers, requestTimeout: LIMIT_MS.client.headers },
     (request, response) => {
       const name = hostName(request.headers.host ?? '')?.replace(/^\[|\]$/g, '');
       if (name === undefined || !isLoopback(name)) plain(request, response, 403, 'forbidden\n');

@@ -6,11 +6,6 @@ import type { ApiResponse } from '../../api/response.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { perServer, type Silence, type UnguardedCall } from './server-call.ts';
 
-/**
- * A shorter wait, as at the end of a call, is no silence. A server that has lost a worker can take 3 s to notice a request. A large
- * datastore that has responded has no such limit, because cold disks can take longer than a call to list it.
- */
-const FAIR_WAIT_MS = { unopened: 3_000, small: 8_000, server: 5_000 };
 /** How long a silent datastore is left alone. The pause doubles each time, because every lost request keeps one of some hundred threads. */
 const PAUSE_MS = { first: 8_000, longest: 3_600_000 };
 /** Stands for the server itself. No datastore can have this name. */
@@ -90,9 +85,9 @@ export function createWatch(call: UnguardedCall): Watch {
   /** A part that answers other requests meanwhile is only busy. */
   function isOverdue({ part, since }: Wait): boolean {
     const waited = call.now() - Math.max(since, answeredAt.get(part) ?? since);
-    if (part === SERVER) return waited >= FAIR_WAIT_MS.server;
-    if (!answeredAt.has(part)) return waited >= FAIR_WAIT_MS.unopened;
-    return small.has(part) && waited >= FAIR_WAIT_MS.small;
+    if (part === SERVER) return waited >= LIMIT_MS.backupServerSilence.server;
+    if (!answeredAt.has(part)) return waited >= LIMIT_MS.backupServerSilence.unopened;
+    return small.has(part) && waited >= LIMIT_MS.backupServerSilence.small;
   }
 
   function noteSilence(part: string, error: ApiError): void {
@@ -125,7 +120,7 @@ export function createWatch(call: UnguardedCall): Watch {
       return Promise.allSettled(first.map((wait) => within(call, left(wait)).wait(wait.response)));
     },
     async hasStopped() {
-      if (ping !== undefined && !isSilent(SERVER)) await within(call, FAIR_WAIT_MS.server).wait(ping);
+      if (ping !== undefined && !isSilent(SERVER)) await within(call, LIMIT_MS.backupServerSilence.server).wait(ping);
       return isSilent(SERVER);
     },
     throwIfSilent(store) {

@@ -33,6 +33,8 @@ export const LIMIT_MS = {
   backupRun: 3_000,
   /** The log of a run over many guests has many pages. */
   backupLog: 10_000,
+  /** Left for the reads that follow the search of those logs. */
+  afterBackupLogs: 1_000,
   /** A refusal comes at once, so a slow first answer needn't hold up the other guests. */
   previewRefusal: 500,
   /** People look at their backups when the cluster is down, so it must not hold up the answer. */
@@ -67,6 +69,13 @@ export const LIMIT_MS = {
   nodeCheck: 4_000,
   /** Without a response by then, a backup server is asked whether it still responds at all. */
   beforePing: 2_000,
+  /** If a call ends while it waits for a component, only a wait this long marks that as unresponsive. */
+  fairWait: 8_000,
+  /**
+   * The same for a backup server, which can take 3 s to notice a request after losing a worker. A large datastore that has
+   * responded has no such limit, because cold disks can take longer than a call to list it.
+   */
+  backupServerSilence: { unopened: 3_000, small: 8_000, server: 5_000 },
   /** A node or component that was silent probably still is, so a call hardly waits for it. */
   recovery: 1_000,
   /** A read that the gate makes on no call's behalf has no other deadline. */
@@ -81,6 +90,10 @@ export const LIMIT_MS = {
   // Outside any call
   /** Shutdown waits for running calls slightly longer than any can take. */
   drain: 25_000,
+  /** An HTTP client that sends slowly must not hold a connection. */
+  client: { headers: 10_000, request: 30_000 },
+  /** Longer than a load balancer's idle timeout, so that the load balancer closes idle connections first. */
+  idleClient: 75_000,
   /** Callers wait meanwhile for their login to be verified. */
   identityProvider: 5_000,
   /** Somebody at a terminal is waiting to see the certificate. */

@@ -32,8 +32,6 @@ import {
 
 /** Maximum number of logs to read per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;
-/** Left for the reads that follow. */
-const RESERVE_MS = 1_000;
 
 export interface LoggedBackups {
   readonly copies: readonly BackupCopy[];
@@ -181,7 +179,7 @@ async function listRuns(search: Search, node: string): Promise<readonly Task[]> 
 }
 
 function isReadable({ call, tried, spent }: Search, task: Task): boolean {
-  return !tried.has(task) && !spent.has(task.node) && call.remaining() > RESERVE_MS;
+  return !tried.has(task) && !spent.has(task.node) && call.remaining() > LIMIT_MS.afterBackupLogs;
 }
 
 async function readLog(search: Search, task: Task): Promise<void> {
@@ -190,7 +188,7 @@ async function readLog(search: Search, task: Task): Promise<void> {
   tried.add(task);
   if ([...tried].filter((one) => one.node === node).length >= capFor(call, MAX_LOGS)) spent.add(node);
   const read = readBackupLog(call, task).then(complete);
-  const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - RESERVE_MS);
+  const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
   const { data: log, ...gaps } = await attemptPart(withinUnlessReport(call, ms), 'the log of a backup task', read, { node });
   search.gaps.push(gaps);
   if (gaps.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) spent.add(node);
