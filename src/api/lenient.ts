@@ -32,7 +32,8 @@ const MAX_COMPARED = 2_000;
  * @throws ApiError `malformed-answer` if the value isn't a list
  */
 export function listOf(value: unknown, what: string): readonly Raw[] {
-  if (!Array.isArray(value)) throw new ApiError('malformed-answer', `The API response for ${what} is not a list.`);
+  if (!Array.isArray(value))
+    throw new ApiError('malformed-answer', `The API response for ${what} is not a list.`, { about: what });
   const rows = value.filter(isRaw);
   // Rows that differ in one field needn't be compared in full. The points of a history have a time instead of an id.
   const haveOwnIds = new Set(rows.map((row) => textOf(row['id'] ?? row['time']))).size === rows.length;

@@ -2,13 +2,13 @@ import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, listOf, textOf, vmidOf } from '../../api/lenient.ts';
 import {
   attempt,
+  capGaps,
   deniedAsHidden,
   gather,
   mergeGaps,
   NO_GAPS,
   optional,
   type Reading,
-  truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -173,8 +173,9 @@ export async function readNetworks(call: Call, inventory: Inventory): Promise<Re
   const online = onlineNodes(inventory);
   const asked = online.slice(0, MAX_NETWORK_READS);
   const out = await eachNode(call, asked, readNodeNetwork);
-  const left = truncationGaps(
+  const left = capGaps(
     online.length > asked.length,
+    'the other nodes',
     `only the interfaces of ${asked.length} of ${online.length} nodes were read`,
   );
   return {

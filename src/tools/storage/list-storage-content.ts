@@ -3,16 +3,7 @@ import type { Answer } from '../../answer/answer.ts';
 import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts';
 import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import {
-  type Gaps,
-  type Hidden,
-  mergeGaps,
-  NO_GAPS,
-  type Reading,
-  truncationGaps,
-  visiblePrefix,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { withCompletion } from '../../pve/backups/read-completion.ts';
@@ -267,8 +258,9 @@ async function readLocations(call: Call, args: Filters, inventory: Inventory, st
         })),
       },
       offlineGaps(inventory, new Set(offline)),
-      truncationGaps(
+      capGaps(
         alive.length > MAX_LOCATIONS,
+        'the other storages',
         `${alive.length - MAX_LOCATIONS} storages were not read: give storage= or node=`,
       ),
     ),
