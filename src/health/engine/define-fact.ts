@@ -247,7 +247,7 @@ export async function askNodes<T>(
 ): Promise<Fact<PerNode<T>>> {
   const out = await fanOut(context.call, nodes, (node) => ({ node }), read);
   return unknownIfEmpty({
-    data: new Map(out.results.map((r) => [r.item, r.data])),
+    data: out.byItem,
     omissions: [
       ...offlineOmissions(context),
       ...out.gaps.problems.map(omissionOf),

@@ -1,6 +1,6 @@
 /** Finds the guests that ran until their node went down, and have stayed off since it came back. */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import { lastChangeOf } from '../../models/guests/last-change.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -75,17 +75,12 @@ function backAfter(stop: Task | undefined, around: readonly Task[]): number | un
 
 /** A crash leaves no task, and nor does a shutdown from inside long before it. Only their histories tell the two apart. */
 async function readRanToTheEnd(call: Call, guests: readonly Guest[], boot: number): Promise<Reading<readonly Guest[]>> {
-  const out = await fanOut(
-    call,
-    guests,
-    ({ node, vmid }) => ({ node, vmid }),
-    async ({ node, vmid, type }) => {
-      const ofNode = await readMetrics(call, { kind: 'node', node }, 'week');
-      const ofGuest = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
-      const end = ofNode.findLast(({ time, values }) => time < boot && values.has('cpu'))?.time ?? boot;
-      return ofGuest.some(({ time, values }) => time >= end && values.has('cpu'));
-    },
-  );
+  const out = await eachGuest(call, guests, async (_, { node, vmid, type }) => {
+    const ofNode = await readMetrics(call, { kind: 'node', node }, 'week');
+    const ofGuest = await readMetrics(call, { kind: 'guest', node, vmid, type }, 'week');
+    const end = ofNode.findLast(({ time, values }) => time < boot && values.has('cpu'))?.time ?? boot;
+    return ofGuest.some(({ time, values }) => time >= end && values.has('cpu'));
+  });
   return withGaps(
     out.results.filter(({ data }) => data).map(({ item }) => item),
     out.gaps,

@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest, fanOut } from '../../api/fan-out.ts';
 import { boolOf, listOf, rawOf, rowsOf, textOf, vmidOf } from '../../api/lenient.ts';
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -60,12 +60,7 @@ export async function readLeftOut(
     .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
   for (const { vmid } of [...unread, ...unsure]) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
   const wanted = guests.filter(({ vmid, node }) => leftOut.has(vmid) && isOnline(nodes, node));
-  const configs = await fanOut(
-    call,
-    wanted.slice(0, capFor(call, MAX_CONFIGS)),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readRunningConfig(call, guest),
-  );
+  const configs = await eachGuest(call, wanted.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({
     guest: item,
     config: withSkippedVolumes(data, item, exclusions),

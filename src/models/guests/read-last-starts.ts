@@ -1,7 +1,7 @@
 /** Tells guests that someone stopped from those that are down although the last order was to start them. */
 
 import { capFor } from '../../api/call.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
@@ -46,11 +46,8 @@ export async function readLastStarts(
   inventory: Inventory,
   stopped: readonly Guest[],
 ): Promise<Reading<readonly LastStart[]>> {
-  const out = await fanOut(
-    call,
-    stopped.slice(0, capFor(call, MAX_STOPPED)),
-    ({ node, vmid }) => ({ node, vmid }),
-    ({ node, vmid }) => readTasks(call, inventory, { node, vmid, perNode: MAX_TASKS }),
+  const out = await eachGuest(call, stopped.slice(0, capFor(call, MAX_STOPPED)), (_, { node, vmid }) =>
+    readTasks(call, inventory, { node, vmid, perNode: MAX_TASKS }),
   );
   const starts = out.results.flatMap(({ item: guest, data: { data } }) => {
     const task = standingStart(guest, data.tasks, inventory.readAt);

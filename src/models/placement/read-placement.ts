@@ -1,5 +1,5 @@
 import { capFor } from '../../api/call.ts';
-import { eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
+import { eachGuest, eachNode, fanOut, readByNode } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -171,16 +171,14 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {
   const configured = configuredGuests({ facts }, moving);
   const withoutUid = configured.filter(({ config }) => !hasUid(config)).map(({ guest }) => guest);
-  const pending = await fanOut(
+  const pending = await eachGuest(
     call,
     withoutUid.filter((guest) => guest.type === 'lxc' && isActive(guest)),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readPending(call, guest),
+    readPending,
   );
   const changedContainers = new Set(pending.results.filter(({ data }) => data.changes.length > 0).map(({ item }) => item.vmid));
   const isNeeded = withoutUid.length < configured.length || changedContainers.size > 0;
-  const { results, gaps } = await eachNode(call, isNeeded ? onlineNodes(facts.inventory) : [], readNodeRelease);
-  const releases = new Map(results.map(({ item, data }) => [item, data]));
+  const { byItem: releases, gaps } = await eachNode(call, isNeeded ? onlineNodes(facts.inventory) : [], readNodeRelease);
   return withGaps({ releases, changedContainers }, pending.gaps, gaps);
 }
 

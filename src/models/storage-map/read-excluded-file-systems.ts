@@ -1,7 +1,7 @@
 /** Asks VMs what is mounted on the disks that their backups leave out. */
 
 import { capFor } from '../../api/call.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { agentPrivilege, canQueryAgent, type FileSystem, readFileSystems, sparesAgents } from '../../pve/guests/read-agent.ts';
@@ -26,12 +26,7 @@ export async function readExcludedFileSystems(
     .map(({ guest }) => guest);
   const mayAsk = vms.length > 0 && !sparesAgents(call) && (await agentPrivilege(call)).held !== false;
   const asked = mayAsk ? vms.slice(0, capFor(call, MAX_EXCLUDING_VMS)) : [];
-  const { results, gaps } = await fanOut(
-    call,
-    asked,
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readFileSystems(call, guest),
-  );
+  const { results, gaps } = await eachGuest(call, asked, readFileSystems);
   const why = `${asked.length} of ${vms.length} VMs were asked for their file systems`;
   const cut = capGaps(asked.length < vms.length, 'the other VMs', why);
   return withGaps(new Map(results.map(({ item, data }) => [item.vmid, data])), gaps, cut);

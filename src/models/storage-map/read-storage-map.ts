@@ -1,4 +1,4 @@
-import { fanOut } from '../../api/fan-out.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
@@ -24,12 +24,7 @@ export async function readStorageMap(
 ): Promise<Reading<StorageMap>> {
   const [definitions, pools, scan, seen] = await Promise.all([
     attemptReading(() => readStorageDefinitions(call)),
-    fanOut(
-      call,
-      nodes,
-      ({ node }) => ({ node }),
-      (known) => readPools(call, known),
-    ),
+    eachOnItsNode(call, nodes, readPools),
     scanGuestConfigs(call, guests, { current: true }),
     guestCoverage(call),
   ]);

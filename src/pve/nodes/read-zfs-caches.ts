@@ -1,5 +1,5 @@
 import { shortList } from '../../answer/units.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachNode } from '../../api/fan-out.ts';
 import { listOf, numberOf, timeOf } from '../../api/lenient.ts';
 import { complete, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
@@ -15,11 +15,8 @@ export type ZfsCaches = ReadonlyMap<string, number>;
  */
 export async function readZfsCaches(call: Call, nodes: readonly string[]): Promise<Reading<ZfsCaches>> {
   if (!atLeast(await call.release(), '9.0')) return complete(new Map());
-  const out = await fanOut(
-    call,
-    nodes,
-    (node) => ({ node }),
-    async (node) => latestCache((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
+  const out = await eachNode(call, nodes, async (_, node) =>
+    latestCache((await call.get('/nodes/{node}/rrddata', { node }, { timeframe: 'hour', cf: 'AVERAGE' })).data),
   );
   const caches = new Map(out.results.flatMap(({ item, data }) => (data === undefined ? [] : [[item, data] as const])));
   return withGaps(

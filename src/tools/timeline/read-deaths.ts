@@ -1,6 +1,6 @@
 /** Finds the guests that went down without a task. The journal dates each such end; without it, a guest's history dates its last. */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, deniedAsHidden, type Reading, withGaps } from '../../api/reading.ts';
 import { gradeOfDeath } from '../../health/guests/guest-intent.ts';
 import { endedUnasked } from '../../models/guests/last-change.ts';
@@ -56,13 +56,7 @@ export async function readDeaths(
     attemptReading(() => readLastDeaths(call, inventory, scope, boots)),
   ]);
   const ends = readings.flatMap(({ data }) => data ?? []);
-  const { results, gaps } = await fanOut(
-    call,
-    unique(ends.map(({ guest }) => guest)),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readGuestConfig(call, guest),
-  );
-  const configs = new Map(results.map(({ item, data }) => [item, data]));
+  const { byItem: configs, gaps } = await eachGuest(call, unique(ends.map(({ guest }) => guest)), readGuestConfig);
   const deaths = ends.map((end) => ({ ...end, grade: gradeOfDeath(end.guest, configs.get(end.guest)) }));
   return withGaps(deaths, ...readings, gaps);
 }
@@ -103,11 +97,8 @@ async function readLastDeaths(
   boots: ReadonlyMap<string, number>,
 ): Promise<Reading<readonly End[]>> {
   const stopped = guests.filter((guest) => guest.status === 'stopped' && boots.has(guest.node) && !wasShutDown(guest, tasks, to));
-  const histories = await fanOut(
-    call,
-    stopped.slice(0, MAX_HISTORIES),
-    ({ node, vmid }) => ({ node, vmid }),
-    (guest) => readLastActivity(call, guest, { from, to: inventory.readAt }, (values) => values.has('cpu')),
+  const histories = await eachGuest(call, stopped.slice(0, MAX_HISTORIES), (_, guest) =>
+    readLastActivity(call, guest, { from, to: inventory.readAt }, (values) => values.has('cpu')),
   );
   const ends = histories.results.flatMap(({ item: guest, data: last }): End[] => {
     if (last === undefined || last.from <= (boots.get(guest.node) ?? 0)) return [];

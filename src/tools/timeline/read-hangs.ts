@@ -1,6 +1,6 @@
 /** Finds the VMs that are frozen, crashed inside or paused now, as the health checks judge it, and since when. */
 
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
@@ -89,12 +89,7 @@ async function readStatuses(call: Call, vms: readonly Guest[]): Promise<Statuses
   const gaps: Gaps[] = [];
   const unasked = [...vms];
   while (unasked.length > 0 && [...data.values()].filter(({ isGuessed }) => isGuessed).length < MAX_SUSPECTS) {
-    const asked = await fanOut(
-      call,
-      unasked.splice(0, MAX_SUSPECTS),
-      ({ node, vmid }) => ({ node, vmid }),
-      (guest) => readGuestStatus(call, guest),
-    );
+    const asked = await eachGuest(call, unasked.splice(0, MAX_SUSPECTS), readGuestStatus);
     for (const result of asked.results) data.set(result.item.vmid, result.data);
     gaps.push(asked.gaps);
   }
