@@ -1,6 +1,6 @@
 /** Records a release's surface, and files as its users save them: npm run record-release -- NAME [BUILT CHECKOUT] */
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { csvColumns } from './csv-columns.ts';
@@ -44,8 +44,16 @@ save(
   }),
 );
 save('callers.json', json({ callers: [JSON.parse(caller?.[1] ?? '')] }));
-if (surface.flags.includes('report --previous')) save('report.html', output(root, 'report', '--demo'));
+if (surface.flags.includes('report --previous')) save('report.html', reportPage());
 if (surface.flags.includes('accept --all-warnings')) save('accepted.json', acceptedFile());
+
+/** With a link on the PATH, the page's commands say `mcp-proxmox`, and not where the checkout lies. */
+function reportPage(): string {
+  const bin = mkdtempSync(join(tmpdir(), 'record-'));
+  symlinkSync(program(root), join(bin, 'mcp-proxmox'));
+  const args = [program(root), 'report', '--demo', '--fail-on', 'never'];
+  return execFileSync(process.execPath, args, { encoding: 'utf8', env: { PATH: bin } });
+}
 
 /** What `accept` writes for the demo cluster. */
 function acceptedFile(): string {

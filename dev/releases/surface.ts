@@ -61,7 +61,7 @@ export async function surfaceOf(root: string, withFields: boolean): Promise<Surf
     const fields: string[] = [];
     for (const { name } of withFields ? params.filter(({ key }) => key === 'fields') : []) {
       const refusal = JSON.stringify(await client.callTool({ name, arguments: { fields: ['?'] } }));
-      fields.push(...(/Allowed: ([\w, ]+)[,.]/.exec(refusal)?.[1]?.split(', ') ?? []).map((field) => `${name} ${field}`));
+      fields.push(...(/Allowed: (\w+(?:, \w+)*)[,.]/.exec(refusal)?.[1]?.split(', ') ?? []).map((field) => `${name} ${field}`));
     }
     const read = (file: string): string => readFileSync(join(root, file), 'utf8');
     return {
