@@ -18,6 +18,7 @@ import { openAuthFile } from '../../../src/server/http/auth-file.ts';
 import { coerceArguments } from '../../../src/toolkit/coerce.ts';
 import { systemClock } from '../../../src/util/time/clock.ts';
 import { parseSavedFindings } from '../../../src/view/saved-findings.ts';
+import { unescapeHtml } from '../../../src/view/tree.ts';
 import { toolNamed } from '../../support/tool-named.ts';
 
 const SAVED = 'test/contract/releases/saved';
@@ -105,6 +106,10 @@ describe.each(readdirSync(SAVED))('release %s', (release) => {
     expect(healthChecks.map(({ id }) => id)).toEqual(expect.arrayContaining(entries.map(({ id }) => id)));
   });
 
+  it.runIf(existsSync(file('report.html')))("its report doesn't say where it was recorded", () => {
+    expect(readFileSync(file('report.html'), 'utf8')).not.toContain('dist/mcp-proxmox.mjs');
+  });
+
   it.runIf(existsSync(file('state')))('its record of an unanswered request still belongs to that server and datastore', () => {
     const stateFolder = mkdtempSync(join(tmpdir(), 'state-'));
     onTestFinished(() => rmSync(stateFolder, { recursive: true }));
@@ -120,6 +125,19 @@ describe.each(readdirSync(SAVED))('release %s', (release) => {
     expect(requestsTo('https://127.0.0.1:18007')).toMatchObject([{ state: 'left', detail: { stores: ['main'] } }]);
     expect(requestsTo('https://pbs.example.com:8007')).toEqual([]);
   });
+});
+
+/** 0.6.0 wrote these keys, but didn't read them either. */
+const NEVER_READ = ['counted', 'uncounted', 'notReporting', 'needs'];
+
+it.each(['report.html', 'undelivered.html'])('all that 0.6.0 stored in %s for the next report is read', (name) => {
+  const html = readFileSync(`${SAVED}/3fd7657e/${name}`, 'utf8');
+  const [, stored = ''] = /"mcp-proxmox-findings" content="([^"]*)"/.exec(html) ?? [];
+  const json = unescapeHtml(stored).replaceAll('"untoldFor":', '"unannouncedFor":');
+  const { format, ...saved } = JSON.parse(json, (key, value) => (NEVER_READ.includes(key) ? undefined : value));
+  const read = JSON.stringify(parseSavedFindings(html), (_, value) => (value instanceof Map ? Object.fromEntries(value) : value));
+  expect(format).toBe(5);
+  expect(JSON.parse(read)).toMatchObject(saved);
 });
 
 it('an earlier check id is never given to another check', () => {

@@ -1,0 +1,25 @@
+/** The first report after an upgrade from 0.6.0, against the one that 0.6.0 saved of the demo cluster. */
+import { readFileSync } from 'node:fs';
+import { assert, expect, test } from 'vitest';
+import { parseSavedFindings } from '../../../src/view/saved-findings.ts';
+import { dataOf, reportOf } from '../../support/reports.ts';
+import { letWeeklyBackupsSucceed } from './earlier-demo.ts';
+
+async function reportOn(release: '9.2.11' | '9.3') {
+  const before = parseSavedFindings(readFileSync('test/contract/releases/saved/3fd7657e/report.html', 'utf8'));
+  assert(before);
+  const cluster = { release, now: before.asOf * 1000, crash: true, systemLog: true, backupServer: {} };
+  const data = await dataOf(cluster, ({ demo }) => letWeeklyBackupsSucceed(demo.world));
+  return reportOf(data, before);
+}
+
+test('the upgrade alone is no news', async () => {
+  const { changes, changed } = await reportOn('9.2.11');
+  expect({ changes, changed }).toEqual({ changes: [], changed: false });
+});
+
+test('with an update to 9.3, no finding is new, worse, better or resolved', async () => {
+  const { changes } = await reportOn('9.3');
+  expect(changes).toContain('unchecked PVE-B10 105');
+  expect(changes?.filter((change) => /^(?:new|worse|better|resolved) /.test(change))).toEqual([]);
+});
