@@ -40,11 +40,9 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .command('setup')
     .summary('Connect a cluster and a client, step by step.')
     .description('Connect a cluster and a client, step by step. Asks before it writes anything.')
-    .option('--schedule [settings-file]', "only the last step: messages on your phone, and the scheduler's entry")
-    .action(async ({ schedule }: { schedule?: string | true }) => {
-      const { runSchedule, runSetup } = await import('./setup/setup.ts');
-      if (schedule === undefined) done(await runSetup());
-      else done(await runSchedule(schedule === true ? undefined : schedule));
+    .action(async () => {
+      const { runSetup } = await import('./setup/setup.ts');
+      done(await runSetup());
     });
 
   program

@@ -1,6 +1,4 @@
 import * as clack from '@clack/prompts';
-import { systemClock } from '../../util/time/clock.ts';
-import { LIMIT_MS } from '../../util/time/limits.ts';
 
 /** An option in a multiple-choice prompt. */
 interface Choice<T extends string> {
@@ -24,8 +22,6 @@ export interface Dialog {
   secret(message: string, fault: (text: string) => string | undefined): Promise<string>;
   choose<T extends string>(message: string, choices: readonly Choice<T>[], first?: T): Promise<T>;
   confirm(message: string, yes?: boolean): Promise<boolean>;
-  /** Asks about an optional last step. No answer means no, so a script that doesn't expect the question still finishes. */
-  offer(message: string): Promise<boolean>;
 }
 
 interface TextQuestion {
@@ -37,7 +33,7 @@ interface TextQuestion {
   readonly fault: (text: string) => string | undefined;
 }
 
-/** The user cancelled (Ctrl-C, Esc). */
+/** The user cancelled (Ctrl-C, Esc), or the input has ended. */
 export class Cancelled extends Error {
   override readonly name = 'Cancelled';
 }
@@ -60,45 +56,45 @@ export function terminalDialog(): Dialog {
     error: (text) => clack.log.error(text),
     // Omit the vertical line and box that clack draws around messages, so that commands can be copied cleanly.
     show: (title, lines) => clack.log.message([title, ...lines.map((line) => `  ${line}`)].join('\n'), { withGuide: false }),
-    text: async ({ message, initial, placeholder, fault }) =>
-      answered(
-        await clack.text({
+    text: async ({ message, initial, placeholder, fault }) => {
+      const typed = await ask((signal) =>
+        clack.text({
           message,
+          signal,
           validate: (text) => fault((text ?? '').trim()),
           ...(initial === undefined ? {} : { initialValue: initial }),
           ...(placeholder === undefined ? {} : { placeholder }),
         }),
-      ).trim(),
-    secret: async (message, fault) =>
-      answered(
-        await clack.password({ message, mask: '', clearOnError: true, validate: (text) => fault((text ?? '').trim()) }),
-      ).trim(),
+      );
+      return typed.trim();
+    },
+    secret: async (message, fault) => {
+      const typed = await ask((signal) =>
+        clack.password({ message, signal, mask: '', clearOnError: true, validate: (text) => fault((text ?? '').trim()) }),
+      );
+      return typed.trim();
+    },
     choose: async (message, choices, first) => {
       const options: { value: string; label: string; hint?: string }[] = [...choices];
       const initialValue: string | undefined = first;
-      const chosen = answered(await clack.select({ message, options, ...(initialValue === undefined ? {} : { initialValue }) }));
+      const chosen = await ask((signal) =>
+        clack.select({ message, signal, options, ...(initialValue === undefined ? {} : { initialValue }) }),
+      );
       const found = choices.find(({ value }) => value === chosen);
       if (found === undefined) throw new Error('a choice that was not offered');
       return found.value;
     },
-    confirm: async (message, yes = true) => answered(await clack.confirm({ message, initialValue: yes })),
-    offer,
+    confirm: (message, yes = true) => ask((signal) => clack.confirm({ message, signal, initialValue: yes })),
   };
 }
 
-async function offer(message: string): Promise<boolean> {
-  const unanswered = new AbortController();
-  const giveUp = (): void => unanswered.abort();
-  const stopTimer = systemClock.after(LIMIT_MS.offer, giveUp, { inBackground: true });
-  // At the end of the input, clack stops reading but never returns.
-  process.once('beforeExit', giveUp);
-  const answer = await clack.confirm({ message, initialValue: false, signal: unanswered.signal });
-  process.off('beforeExit', giveUp);
-  stopTimer();
-  return answer === true;
-}
-
-function answered<T>(answer: T | symbol): Exclude<T, symbol> {
+async function ask<T>(prompt: (signal: AbortSignal) => Promise<T | symbol>): Promise<Exclude<T, symbol>> {
+  const asking = new AbortController();
+  const cancel = (): void => asking.abort();
+  // At the end of the input (Ctrl-D), clack stops reading but never returns.
+  process.once('beforeExit', cancel);
+  const answer = await prompt(asking.signal);
+  process.off('beforeExit', cancel);
   if (clack.isCancel(answer) || typeof answer === 'symbol') throw new Cancelled('cancelled');
   // Safe after the check above. The cast is needed because the compiler can't narrow a type parameter.
   return answer as Exclude<T, symbol>;

@@ -18,7 +18,7 @@ function dialogue(answers: unknown[], more = {}) {
     return answers.shift();
   };
   const confirm = async (_: string, yes = true) => (await answer()) ?? yes;
-  const ui = { info: vi.fn(), success: vi.fn(), error: vi.fn(), show: vi.fn(), text: answer, offer: answer, confirm };
+  const ui = { info: vi.fn(), success: vi.fn(), error: vi.fn(), show: vi.fn(), text: answer, warn: vi.fn(), confirm };
   const job = { command: process.execPath, args: ['-e', RECORD, 'report'], folder, addressFile, hasCurl: true, ...more };
   const files = () => Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
   return { ui, addressFile, files, run: () => offerMessages(ui, job) };
@@ -26,13 +26,21 @@ function dialogue(answers: unknown[], more = {}) {
 
 test.each([
   [[false], {}],
+  [[undefined, ADDRESS, true], {}],
   [[true], {}],
-  [[true, ADDRESS, undefined], { address: `url = ${ADDRESS}\n` }],
-  [[true, ADDRESS, true], { address: `url = ${ADDRESS}\n`, ran: 'report --test' }],
+  [[true, ADDRESS, undefined], { address: `url = ${ADDRESS}\nlocation\nmax-redirs = 0\n` }],
+  [[true, ADDRESS, true], { address: `url = ${ADDRESS}\nlocation\nmax-redirs = 0\n`, ran: 'report --test' }],
 ])('saves and sends only what the answers %j ask for', async (answers, expected) => {
   const { run, files } = dialogue(answers);
+  expect([await run(), files()]).toEqual(['ran' in expected, expected]);
+});
+
+test.each([[[false]], [[]]])('after the answers %j, the lines to save by hand are shown', async (answers) => {
+  const { run, ui, addressFile } = dialogue(answers);
   await run();
-  expect(files()).toEqual(expected);
+  expect(ui.show.mock.calls).toEqual([
+    [expect.stringContaining(addressFile), [expect.stringMatching(/^url = .*-[\da-f]{16}$/), 'location', 'max-redirs = 0']],
+  ]);
 });
 
 test.skipIf(isWindows)('the suggested topic is shown, and saved in a private file', async () => {
@@ -40,7 +48,10 @@ test.skipIf(isWindows)('the suggested topic is shown, and saved in a private fil
   await run();
   const [, [topic]] = ui.show.mock.calls[0];
   expect(topic).toMatch(/^proxmox-[\da-f]{16}$/);
-  expect([files(), statSync(addressFile).mode & 0o777]).toEqual([{ address: `url = https://ntfy.sh/${topic}\n` }, 0o600]);
+  expect([files(), statSync(addressFile).mode & 0o777]).toEqual([
+    { address: `url = https://ntfy.sh/${topic}\nlocation\nmax-redirs = 0\n` },
+    0o600,
+  ]);
 });
 
 test.each([
@@ -72,13 +83,12 @@ test.each([{ args: ['-e', 'process.exit(1)', '--'] }, { command: 'no-such-node' 
   'a failed test is reported, and the address stays: %j',
   async (job) => {
     const { run, addressFile, ui } = dialogue([true, ADDRESS, true], job);
-    await run();
-    expect([existsSync(addressFile), ui.error.mock.calls.length]).toEqual([true, 1]);
+    expect([await run(), existsSync(addressFile), ui.error.mock.calls.length]).toEqual([false, true, 1]);
   },
 );
 
 test('without curl, the address is saved and no test is run', async () => {
-  const { run, files } = dialogue([true, ADDRESS, true], { hasCurl: false });
+  const { run, files, ui } = dialogue([true, ADDRESS, true], { hasCurl: false });
   await run();
-  expect(Object.keys(files())).toEqual(['address']);
+  expect([Object.keys(files()), ui.warn.mock.calls.length]).toEqual([['address'], 1]);
 });

@@ -4,14 +4,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { unescapeHtml } from '../../view/tree.ts';
-import { reportJob, scheduleSteps } from './schedule.ts';
+import { reportJob, scheduleSteps, testLine } from './schedule.ts';
 
 const SHOW_ARGUMENTS = ['-e', 'console.log(JSON.stringify(process.argv.slice(1)))', '--'];
 
 function stepsOn(platform: string, home: string, more = {}) {
   const launch = { command: process.execPath, args: SHOW_ARGUMENTS };
   const machine = { platform, home, launch, settingsFile: `${home}/lab.env`, curl: '/usr/bin/curl', ...more };
-  return scheduleSteps(machine, reportJob(machine)).map(({ lines }) => lines);
+  const job = reportJob(machine);
+  return [...scheduleSteps(machine, job).map(({ lines }) => lines), [testLine(machine, job)]];
 }
 
 const flagsIn = (home: string) => [
@@ -25,11 +26,12 @@ const shell = (line: string) => execFileSync('/bin/sh', ['-c', line], { encoding
 
 test.skipIf(process.platform === 'win32')("cron's entry works as printed, whatever is in a path", () => {
   const home = `/home/Jo's "100%" $HOME & co`;
-  const [[entry]] = stepsOn('linux', home);
+  const [[entry], [testing]] = stepsOn('linux', home);
   // As cron reads a line: the command ends at the first % that has no backslash.
   const [command] = entry.replace(/^0 6 \* \* \* /, '').split(/(?<!\\)%/);
   const given = JSON.parse(shell(command.replaceAll('\\%', '%')));
   expect(given.slice(0, -1)).toEqual(flagsIn(home));
+  expect(JSON.parse(shell(testing))).toEqual([...given, '--test']);
   const curlWords = shell(`printf '%s\\n' ${given.at(-1)}`)
     .trimEnd()
     .split('\n');
@@ -59,7 +61,7 @@ test('launchd gets each argument whole, as XML', () => {
 });
 
 test("the Task Scheduler's arguments are quoted for Windows, and then for PowerShell", () => {
-  const [[action]] = stepsOn('win32', "C:\\Users\\Jo O'Neil$1", {
+  const [[action], [testing]] = stepsOn('win32', "C:\\Users\\Jo O'Neil$1", {
     launch: { command: 'C:\\Program Files\\nodejs\\node.exe', args: ['C:\\my clone\\mcp-proxmox.mjs'] },
     settingsFile: "C:\\Users\\Jo O'Neil$1\\lab.env",
     curl: 'C:\\Program Files\\Git\\curl.exe',
@@ -71,4 +73,5 @@ test("the Task Scheduler's arguments are quoted for Windows, and then for PowerS
       `--remind 7d --heartbeat 7d --brief --send "curl.exe -fsS -K mcp-proxmox.curl ` +
       `-H \\"Title: %MCP_PROXMOX_TITLE%\\" -H \\"Priority: %MCP_PROXMOX_PRIORITY%\\" --data-binary @-"'`,
   );
+  expect(testing.split(' -ArgumentList ')[1]).toBe(action.split(' -Argument ')[1].replace(/'$/, " --test'"));
 });

@@ -60,6 +60,17 @@ export function scheduleSteps({ platform, home }: Machine, job: ReportJob): read
   return platform === 'darwin' ? launchdSteps(job, home) : cronSteps(job);
 }
 
+/** PowerShell 5 and 7 pass on quotation marks differently, except through Start-Process. */
+export function testLine({ platform }: Machine, { command, args, folder }: ReportJob): string {
+  const testArgs = [...args, '--test'];
+  if (platform !== 'win32') return shellLine(command, testArgs);
+  return `Start-Process ${powerShellWord(command)} -NoNewWindow -Wait -WorkingDirectory ${powerShellWord(folder)} -ArgumentList ${windowsArguments(testArgs)}`;
+}
+
+function shellLine(command: string, args: readonly string[]): string {
+  return [command, ...args].map(shellWord).join(' ');
+}
+
 /** Without `-f`, curl reports success even if the server refuses the message. */
 function curlCommand(curl: string, addressFile: string, variable: (name: string) => string): string {
   const headers = `-H "Title: ${variable('MCP_PROXMOX_TITLE')}" -H "Priority: ${variable('MCP_PROXMOX_PRIORITY')}"`;
@@ -77,7 +88,7 @@ function windowsSend(curl: string | undefined): string {
 }
 
 function cronSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
-  const line = [command, ...args].map(shellWord).join(' ');
+  const line = shellLine(command, args);
   if (Buffer.byteLength(escapedForCron(line)) <= CRON_BYTES) return [cronStep(line)];
   const script = posix.join(folder, `${name}-report.sh`);
   const saving = { title: `The report's command is too long for cron, so save it as ${script}:`, lines: [line] };
@@ -117,15 +128,19 @@ function launchdSteps({ command, args, name }: ReportJob, home: string): readonl
 }
 
 function taskSteps({ command, args, folder, name }: ReportJob): readonly Step[] {
-  // No shell reads these arguments, so only a space needs quoting.
-  const line = args.map((word) => (word.includes(' ') ? `"${word.replaceAll('"', '\\"')}"` : word)).join(' ');
   const task = [
-    `$action = New-ScheduledTaskAction -Execute ${powerShellWord(command)} -WorkingDirectory ${powerShellWord(folder)} -Argument ${powerShellWord(line)}`,
+    `$action = New-ScheduledTaskAction -Execute ${powerShellWord(command)} -WorkingDirectory ${powerShellWord(folder)} -Argument ${windowsArguments(args)}`,
     `$trigger = New-ScheduledTaskTrigger -Daily -At ${HOUR}:00`,
     '$settings = New-ScheduledTaskSettingsSet -StartWhenAvailable -AllowStartIfOnBatteries -DontStopIfGoingOnBatteries',
     `Register-ScheduledTask -TaskName ${powerShellWord(`${name} report`)} -Action $action -Trigger $trigger -Settings $settings -Force`,
   ];
   return [{ title: `For a report at ${HOUR}:00, while you are logged on, paste this into PowerShell:`, lines: task }];
+}
+
+/** No shell reads these arguments, so only a space needs quoting. */
+function windowsArguments(args: readonly string[]): string {
+  const words = args.map((word) => (word.includes(' ') ? `"${word.replaceAll('"', '\\"')}"` : word));
+  return powerShellWord(words.join(' '));
 }
 
 /** Between single quotes PowerShell expands nothing. It takes curly ones for quotes too. */

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { resolvePath } from '../../config/read-file.ts';
 import { ownCommand, ownWord } from '../../util/words/own-command.ts';
 import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
@@ -9,7 +8,7 @@ import { connect } from './connect.ts';
 import { Cancelled, type Dialog, terminalDialog } from './dialog.ts';
 import { offerBackupServer } from './offer-backup-server.ts';
 import { offerMessages } from './offer-messages.ts';
-import { reportJob, scheduleSteps, thisMachine } from './schedule.ts';
+import { reportJob, scheduleSteps, testLine, thisMachine } from './schedule.ts';
 import { readSettingsFile } from './settings-file.ts';
 import { CLUSTER } from './subjects.ts';
 import { askAndWriteSettings } from './write-settings.ts';
@@ -19,7 +18,7 @@ import { askAndWriteSettings } from './write-settings.ts';
  * before writing, and never changes anything on the cluster.
  */
 export async function runSetup(): Promise<ExitCode> {
-  if (!hasTerminal()) {
+  if (process.stdin.isTTY !== true || process.stdout.isTTY !== true) {
     process.stderr.write(
       'mcp-proxmox setup: this command is interactive and needs a terminal. Without one, write the settings file yourself (see .env.example), then:\n' +
         `  ${ownCommand('check --settings FILE')}\n  ${ownCommand('client-config CLIENT --settings FILE --write')}\n`,
@@ -34,22 +33,6 @@ export async function runSetup(): Promise<ExitCode> {
     ui.outro('Stopped. Nothing more was written.');
     return EXIT.failed;
   }
-}
-
-/** `mcp-proxmox setup --schedule`: only the wizard's last step. */
-export async function runSchedule(settingsFile: string = DEFAULT_ENV_FILE): Promise<ExitCode> {
-  const { path, text } = await readSettingsFile(settingsFile);
-  if (text === undefined)
-    throw new UnusableFile(
-      path,
-      `does not exist. Name your settings file after --schedule, or create one: ${ownCommand('setup')}`,
-    );
-  await scheduleReport(terminalDialog(), path);
-  return EXIT.ok;
-}
-
-function hasTerminal(): boolean {
-  return process.stdin.isTTY === true && process.stdout.isTTY === true;
 }
 
 async function runWizard(ui: Dialog): Promise<ExitCode> {
@@ -92,15 +75,11 @@ async function runWizard(ui: Dialog): Promise<ExitCode> {
 async function scheduleReport(ui: Dialog, settingsFile: string): Promise<void> {
   const machine = thisMachine(settingsFile);
   if (machine === undefined) {
-    ui.info('The image has no scheduler. For a daily report, use that of the host: see docs/report.md.');
+    ui.info('The image has no scheduler. For a daily report, schedule it on the host: see docs/report.md.');
     return;
   }
   const job = reportJob(machine);
-  if (hasTerminal()) await offerMessages(ui, job);
-  if (!job.hasCurl) ui.warn('curl was not found. No message can be sent until you install it.');
+  const isTested = await offerMessages(ui, job);
   for (const { title, lines } of scheduleSteps(machine, job)) ui.show(title, lines);
-  const purpose = existsSync(job.addressFile)
-    ? 'To send a test message later:'
-    : 'That entry needs an ntfy address (for mail or Gotify, see docs/report.md). To save one, run this in a terminal:';
-  ui.show(purpose, [ownCommand(`setup --schedule ${ownWord(settingsFile)}`)]);
+  if (!isTested) ui.show('To send a test message (for mail or Gotify, see docs/report.md):', [testLine(machine, job)]);
 }

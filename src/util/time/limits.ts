@@ -98,8 +98,6 @@ export const LIMIT_MS = {
   identityProvider: 5_000,
   /** Somebody at a terminal is waiting to see the certificate. */
   handshake: 5_000,
-  /** A person has read the question by then, and a script that doesn't know it will never answer. */
-  offer: 60_000,
   /** As long as any other request gets by default. */
   writeProbe: 10_000,
   /** A mail program that hangs must not keep the report from ending. */

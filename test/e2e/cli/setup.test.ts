@@ -38,8 +38,8 @@ afterEach(async () => {
   await rm(home, { recursive: true, force: true });
 });
 
-function start(...flags: string[]): TerminalSession {
-  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup', ...flags], { HOME: home }, home);
+function start(): TerminalSession {
+  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup'], { HOME: home }, home);
   return session;
 }
 
@@ -72,6 +72,23 @@ async function takeToolsets(t: TerminalSession): Promise<void> {
     await t.expect(`${use}. Add`);
     t.type(ENTER);
   }
+}
+
+/** The shortest way to the question about messages. */
+async function setUpBackupServer(t: TerminalSession): Promise<void> {
+  await giveUrl(t, new URL(server.url).host);
+  await t.expect('This is a Proxmox Backup Server');
+  await pinIt(t);
+  await t.expect('API token ID');
+  t.type(ENTER);
+  await t.expect('proxmox-backup-manager');
+  await t.expect("The token's secret");
+  t.type(server.token('auditor').secret + ENTER);
+  for (const question of ['Where should the settings be saved?', 'Write it?', 'Configure a client?']) {
+    await t.expect(question);
+    t.type(ENTER);
+  }
+  await t.expect('on your phone');
 }
 
 const Launched = z.object({ mcpServers: z.object({ proxmox: z.object({ command: z.string(), args: z.array(z.string()) }) }) });
@@ -167,19 +184,8 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
 
   it('recognises a backup server, also without https://, and the commands then work with it alone', async () => {
     const t = start();
-    await giveUrl(t, new URL(server.url).host);
-    await t.expect('This is a Proxmox Backup Server');
-    await pinIt(t);
-    await t.expect('API token ID');
+    await setUpBackupServer(t);
     t.type(ENTER);
-    await t.expect('proxmox-backup-manager');
-    await t.expect("The token's secret");
-    t.type(server.token('auditor').secret + ENTER);
-    for (const question of ['Where should the settings be saved?', 'Write it?', 'Configure a client?']) {
-      await t.expect(question);
-      t.type(ENTER);
-    }
-    // Like a script for an earlier release, this leaves the last question unanswered.
     expect(await t.ended).toBe(0);
     const variables = readFileSync(join(home, ENV_FILE), 'utf8').match(/^\w+(?==)/gm);
     expect(variables).toEqual(['PBS_URL', 'PBS_TOKEN_ID', 'PBS_TOKEN_SECRET', 'PBS_TLS_FINGERPRINT']);
@@ -298,50 +304,35 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
   });
 });
 
-describe('setup --schedule', () => {
-  function saveSettings(): void {
-    const { id, secret } = demo.token('auditor');
-    mkdirSync(join(home, '.config'));
-    const text = `PROXMOX_URL=${demo.url}\nPROXMOX_TOKEN_ID=${id}\nPROXMOX_TOKEN_SECRET=${secret}\n`;
-    writeFileSync(join(home, ENV_FILE), text, { mode: 0o600 });
-  }
-
+describe('messages on a phone', () => {
   it.runIf(hasTerminal && hasCurl).each([
     [200, 'has accepted the test message'],
+    [302, 'redirects'],
     [403, 'returned error: 403'],
   ])('sends a test, shows the outcome of a %i, and prints the entry', async (status, outcome) => {
     const requests: unknown[] = [];
     const ntfy = createServer(({ url, headers }, response) => {
       requests.push([url, headers['title'], headers['priority']]);
-      response.writeHead(status).end();
+      response.writeHead(status, { location: '/login' }).end();
     }).listen(0, '127.0.0.1');
     onTestFinished(() => void ntfy.close());
     await once(ntfy, 'listening');
     const address = `http://127.0.0.1:${ntfy.address().port}/lab`;
-    saveSettings();
-    const t = start('--schedule');
-    await t.expect('on your phone');
+    const t = start();
+    await setUpBackupServer(t);
     t.type('y');
     await t.expect('Where should messages go?');
     t.type(address + ENTER);
     await t.expect('Send a test message now?');
-    expect([readFileSync(join(home, '.config/mcp-proxmox.curl'), 'utf8'), requests]).toEqual([`url = ${address}\n`, []]);
+    expect([readFileSync(join(home, '.config/mcp-proxmox.curl'), 'utf8'), requests]).toEqual([
+      `url = ${address}\nlocation\nmax-redirs = 0\n`,
+      [],
+    ]);
     t.type('y');
     await t.expect(outcome);
     await t.expect('--brief');
     expect([await t.ended, requests]).toEqual([0, [['/lab', 'Proxmox: Test message', '3']]]);
-  });
-
-  it('without a terminal, only prints the entry, and says if curl is missing', async () => {
-    saveSettings();
-    const { code, stdout } = await runCli(['setup', '--schedule'], { HOME: home, PATH: '' });
-    expect([code, readdirSync(join(home, '.config'))]).toEqual([0, ['mcp-proxmox.env']]);
-    expect(stdout).toMatch(/curl was not found.*--brief/s);
-  });
-
-  it("refuses a settings file that doesn't exist", async () => {
-    const result = await runCli(['setup', '--schedule', join(home, 'lab.env')], { HOME: home });
-    expect(result).toEqual({ code: 1, stdout: '', stderr: expect.stringContaining('lab.env does not exist') });
+    expect(t.text().includes('To send a test message')).toBe(status !== 200);
   });
 });
 
