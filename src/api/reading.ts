@@ -269,6 +269,10 @@ export function unreadGaps(isUnread: boolean, why: string): Gaps {
   return isUnread ? { ...NO_GAPS, coverage: 'partial', why: [why] } : NO_GAPS;
 }
 
+export function hiddenGaps(hidden: readonly Hidden[]): Gaps {
+  return { problems: [], coverage: 'partial', hidden };
+}
+
 /**
  * Turns a problem into an error, for when there is no data to return.
  *

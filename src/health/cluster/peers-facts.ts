@@ -1,8 +1,7 @@
 /** The guests that the checks for duplicates compare with. */
 
 import { attemptReading, capGaps, withGaps } from '../../api/reading.ts';
-import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
-import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type Fact, type Facts, offlineOmissions, omissionsOf, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
@@ -44,10 +43,10 @@ async function readPeers(context: ReadContext): Promise<Fact<ConfigScan['configs
     .slice(0, MAX_PEERS)
     .sort((a, b) => a.vmid - b.vmid);
   const { data, ...gaps } = await attemptReading(async () => {
-    const scan = await scanGuestConfigs(call, asked, { current: true });
+    const scan = await readCurrentConfigs(call, asked);
     const why = `compared with the ${asked.length} likeliest of ${others.length} guests; omit vmid= to compare all`;
     const cut = capGaps(asked.length < others.length, 'the other guests', why);
-    return withGaps(scan.configs, scan.gaps, unreadGuestGaps(scan.stoppedAfter, asked), cut);
+    return withGaps(scan.data, scan, cut);
   });
   return { data, omissions: [...omissionsOf(gaps), ...offlineOmissions({ ...context, node: undefined })] };
 }

@@ -3,8 +3,7 @@
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { type ConfigScan, readableGuests, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
-import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { type ConfigScan, readableGuests, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import type { Check } from '../engine/define-check.ts';
@@ -45,14 +44,9 @@ export async function readOtherGuests(call: Call, guests: readonly Guest[], subj
   const others = guests.filter(({ vmid, template }) => !template && vmid !== subject.guest?.vmid);
   const likeliest = others.toSorted((a, b) => nearness(b, subject) - nearness(a, subject)).slice(0, MAX_OTHER_GUESTS);
   const asked = others.length <= FULLY_CHECKED ? others : likeliest.sort((a, b) => a.vmid - b.vmid);
-  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, asked, { current: true });
+  const { data: configs, ...gaps } = await readCurrentConfigs(call, asked);
   const why = `the configurations of only ${asked.length} of ${others.length} other guests were read`;
-  return withGaps(
-    configs,
-    gaps,
-    unreadGuestGaps(stoppedAfter, asked),
-    capGaps(asked.length < others.length, 'the remaining guests', why),
-  );
+  return withGaps(configs, gaps, capGaps(asked.length < others.length, 'the remaining guests', why));
 }
 
 /** A restored or copied guest keeps its name. A guest that is down can be the server of a storage that is away. */

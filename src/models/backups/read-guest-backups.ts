@@ -4,6 +4,7 @@ import {
   attempt,
   attemptReading,
   type Gaps,
+  hiddenGaps,
   mergeGaps,
   NO_GAPS,
   type Reading,
@@ -203,7 +204,7 @@ async function storageAuditGaps(call: Call): Promise<Gaps> {
   const path = '/storage';
   const held = await attempt({}, () => call.rights.has(privilege, path));
   if (held.data !== false) return NO_GAPS;
-  return { problems: [], coverage: 'partial', hidden: [{ what: 'storages', privilege, path }] };
+  return hiddenGaps([{ what: 'storages', privilege, path }]);
 }
 
 interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node' | 'isByLogs'> {

@@ -5,6 +5,7 @@ import {
   complete,
   type Gaps,
   gather,
+  hiddenGaps,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -199,12 +200,10 @@ async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
         path: '/',
       },
     ];
-    return {
-      data: { visible: false, on: undefined, aliasesAndSets: { aliases: undefined, sets: undefined } },
-      problems: [],
-      coverage: 'partial',
-      hidden,
-    };
+    return withGaps(
+      { visible: false, on: undefined, aliasesAndSets: { aliases: undefined, sets: undefined } },
+      hiddenGaps(hidden),
+    );
   }
   const { data, ...gaps } = await gather({
     options: attempt({}, () => readFirewallOptions(call, { scope: 'cluster' })),

@@ -1,5 +1,5 @@
 import { eachNode, fanOut } from '../../api/fan-out.ts';
-import { type Gaps, mergeGaps, NO_GAPS, type Reading } from '../../api/reading.ts';
+import { type Gaps, hiddenGaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { readThinPools, type ThinPool } from '../../pve/nodes/read-lvm.ts';
@@ -31,7 +31,7 @@ export async function readThinPoolUse(
   if (nodes.length === 0) return { data: [], ...NO_GAPS };
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [{ what: 'thin pools and their metadata', privilege: 'Sys.Audit', path: '/' }];
-    return { data: [], problems: [], coverage: 'partial', hidden };
+    return withGaps([], hiddenGaps(hidden));
   }
   const disks = await call.rights.canSeeAll({
     privilege: 'VM.Config.Disk',

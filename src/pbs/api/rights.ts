@@ -3,7 +3,7 @@
 import { oncePerCall } from '../../api/ask-once.ts';
 import { ApiError } from '../../api/errors.ts';
 import { boolOf, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
+import { attempt, type Gaps, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Privilege } from './endpoints.ts';
 import type { ServerCall } from './server-call.ts';
 
@@ -91,10 +91,6 @@ const ACL_UNKNOWN: Gaps = {
   coverage: 'unknown',
   why: ['its ACL could not be read, so a NoAccess entry may hide more from this token'],
 };
-
-export function hiddenGaps(hidden: readonly Hidden[]): Gaps {
-  return { problems: [], coverage: 'partial', hidden };
-}
 
 /** The error for a request that isn't sent, because the token can't open the datastores at `path`. */
 export function needsAudit(path: string): ApiError {

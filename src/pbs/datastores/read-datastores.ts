@@ -6,6 +6,7 @@ import { byText, listOf, textOf } from '../../api/lenient.ts';
 import {
   type Gaps,
   gapFrom,
+  hiddenGaps,
   mergeGaps,
   NO_GAPS,
   type Reading,
@@ -15,7 +16,7 @@ import {
 } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
 import { isReadable, type ListedDatastore, readDatastoreNames, readListedDatastores } from '../api/listed-datastores.ts';
-import { hiddenGaps, listableNamespace, type Rights, readRights } from '../api/rights.ts';
+import { listableNamespace, type Rights, readRights } from '../api/rights.ts';
 import { HeldBack } from '../api/worker-turn.ts';
 import { aclPathOf, type Place } from './place.ts';
 

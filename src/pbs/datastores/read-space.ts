@@ -1,9 +1,8 @@
 import { within } from '../../api/call.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { listOf, numberOf, type Raw, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, capGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
-import { hiddenGaps } from '../api/rights.ts';
 import { forecastOf, historySpanOf } from './forecast.ts';
 import { type Datastore, isReadable } from './read-datastores.ts';
 

@@ -1,10 +1,10 @@
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { listOf, numberOf, rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, deniedAsHidden, gather, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, deniedAsHidden, gather, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { type TimeZone, zoneOfClock } from '../../util/time/zone.ts';
 import type { ServerCall } from '../api/call.ts';
 import type { Privilege } from '../api/endpoints.ts';
-import { hiddenGaps, readRights } from '../api/rights.ts';
+import { readRights } from '../api/rights.ts';
 
 interface Usage {
   readonly used: number | undefined;

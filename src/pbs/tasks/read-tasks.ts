@@ -1,7 +1,7 @@
 import { listOf, textOf, timeOf } from '../../api/lenient.ts';
-import { capGaps, type Gaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, hiddenGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
 import type { ServerCall } from '../api/call.ts';
-import { hiddenGaps, type Rights, readRights } from '../api/rights.ts';
+import { type Rights, readRights } from '../api/rights.ts';
 import { parseUpid, type Upid } from '../api/upid.ts';
 
 export interface Task extends Upid {

@@ -1,4 +1,4 @@
-import { attempt, NO_GAPS } from '../../api/reading.ts';
+import { attempt, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
 import type { Call } from './call.ts';
 import type { Rights } from './rights.ts';
 
@@ -11,7 +11,7 @@ export function assumingFullView<C extends Call>(call: C): C {
     const { privilege, under, what } = question;
     const { data: isHeld } = await attempt({}, () => call.rights.has(privilege, under));
     if (isHeld === undefined) return call.rights.canSeeAll(question);
-    return isHeld ? NO_GAPS : { problems: [], coverage: 'partial', hidden: [{ what, privilege, path: under }] };
+    return isHeld ? NO_GAPS : hiddenGaps([{ what, privilege, path: under }]);
   };
   return { ...call, rights: { ...call.rights, canSeeAll } };
 }

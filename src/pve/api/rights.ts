@@ -1,7 +1,7 @@
 import type { PathParams } from '../../api/allow-list.ts';
 import { toApiError } from '../../api/errors.ts';
 import { boolOf, commaList, listOf, rawOf, textOf } from '../../api/lenient.ts';
-import { type Gaps, type Hidden, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, type Hidden, hiddenGaps, NO_GAPS } from '../../api/reading.ts';
 import type { ApiResponse } from '../../api/response.ts';
 import { awaitAll } from '../../util/await-all.ts';
 import { derive } from '../../util/collections/derive.ts';
@@ -108,7 +108,7 @@ export function createRights(get: Get, identity: string): Rights {
     const here = (await at(under)).get(privilege);
     // If the privilege is held here but doesn't propagate (0), objects below can only inherit it from the root.
     if (here !== true && (here === undefined || (await dump()).get('/')?.get(privilege) !== true))
-      return { problems: [], coverage: 'partial', hidden: [{ what, privilege, path: under }] };
+      return hiddenGaps([{ what, privilege, path: under }]);
     return otherEntries(question, here, lists);
   }
 
@@ -147,7 +147,7 @@ export function createRights(get: Get, identity: string): Rights {
       else if (!held && ours.some((row) => row.path === path && row.propagate))
         return unknown(`an access control entry on ${path} may hide some ${what} below it`);
     }
-    return denied.length === 0 ? NO_GAPS : { problems: [], coverage: 'partial', hidden: denied };
+    return denied.length === 0 ? NO_GAPS : hiddenGaps(denied);
   }
 
   /** Returns the token owner's groups, or undefined if they can't be read, in which case any group is assumed to match. */

@@ -1,7 +1,7 @@
 import { flatSettings } from '../../answer/shown-text.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, commaList, intOf, isRaw, listOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { attemptReading, complete, type Reading, withGaps } from '../../api/reading.ts';
+import { attemptReading, complete, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { jobTitle } from '../../util/words/job-title.ts';
@@ -102,12 +102,7 @@ export async function readBackupJobs(call: Call, inventory: Inventory): Promise<
 /** Like `readBackupJobs`, but a token that can't read the jobs gets undefined, and a gap that says why. */
 export async function readVisibleJobs(call: Call, inventory: Inventory): Promise<Reading<readonly BackupJob[] | undefined>> {
   if (await call.rights.has('Sys.Audit', '/')) return attemptReading(() => readBackupJobs(call, inventory));
-  return {
-    data: undefined,
-    problems: [],
-    coverage: 'partial',
-    hidden: [{ what: 'backup jobs', privilege: 'Sys.Audit', path: '/' }],
-  };
+  return withGaps(undefined, hiddenGaps([{ what: 'backup jobs', privilege: 'Sys.Audit', path: '/' }]));
 }
 
 async function readDefaultStorages(call: Call, inventory: Inventory): Promise<Reading<ReadonlyMap<string, string>>> {

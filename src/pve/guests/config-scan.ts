@@ -1,7 +1,7 @@
 import { capFor } from '../../api/call.ts';
 import { capGaps, type Gaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
-import { readByGuest } from '../inventory/guest-by-guest.ts';
+import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes } from '../inventory/read-inventory.ts';
 import { type ConfigQuery, type GuestConfig, readGuestConfig } from './read-guest-config.ts';
 
@@ -30,6 +30,12 @@ export function readableGuests(inventory: Inventory): readonly Guest[] {
 export async function scanGuestConfigs(call: Call, guests: readonly Guest[], query: ConfigQuery = {}): Promise<ConfigScan> {
   const { results, gaps, stoppedAfter } = await readByGuest(call, guests, (guest) => readGuestConfig(call, guest, query));
   return { configs: results.map(({ guest, data }) => ({ guest, config: data })), gaps, stoppedAfter };
+}
+
+/** Reads running configurations for an answer without pages, in which the guests that weren't reached in time are a gap. */
+export async function readCurrentConfigs(call: Call, guests: readonly Guest[]): Promise<Reading<ConfigScan['configs']>> {
+  const { configs, gaps, stoppedAfter } = await scanGuestConfigs(call, guests, { current: true });
+  return withGaps(configs, gaps, unreadGuestGaps(stoppedAfter, guests));
 }
 
 /** While a node isn't reporting, only their configurations tell which of its guests are templates. */

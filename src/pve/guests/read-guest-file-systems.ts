@@ -1,5 +1,5 @@
 import { counted, shareOf, shortList } from '../../answer/units.ts';
-import { capGaps, type Gaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
+import { capGaps, type Gaps, hiddenGaps, mergeGaps, NO_GAPS, type Reading, truncationGaps } from '../../api/reading.ts';
 import type { Call } from '../api/call.ts';
 import { readByGuest, unreadGuestGaps } from '../inventory/guest-by-guest.ts';
 import { isActive } from '../inventory/guest-state.ts';
@@ -103,5 +103,5 @@ function agentPrivilegeGaps(privilege: string, machines: number): Gaps {
       'file systems inside VMs',
       `${counted(machines, 'running VM')} can't be checked: before 9.0 that needs VM.Monitor, which allows far more than reading`,
     );
-  return { ...NO_GAPS, coverage: 'partial', hidden: [{ what: 'file systems inside VMs', privilege, path: '/vms' }] };
+  return hiddenGaps([{ what: 'file systems inside VMs', privilege, path: '/vms' }]);
 }

@@ -3,7 +3,7 @@
 import { counted, isoTime } from '../../answer/units.ts';
 import { oncePerCall } from '../../api/ask-once.ts';
 import { eachNode } from '../../api/fan-out.ts';
-import { attempt, capGaps, type Gaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Gaps, hiddenGaps, NO_GAPS, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
 import type { Digest } from '../../logs/digest.ts';
 import { digestOf } from '../../logs/make-digest.ts';
 import { createTally } from '../../logs/tally.ts';
@@ -130,7 +130,7 @@ const CLOSED = {
 function hiddenOn([node, ...others]: readonly string[]): Gaps {
   if (node === undefined) return NO_GAPS;
   const path = others.length === 0 ? `/nodes/${node}` : '/nodes';
-  return { problems: [], coverage: 'partial', hidden: [{ what: 'the journal', privilege: 'Sys.Syslog', path }] };
+  return hiddenGaps([{ what: 'the journal', privilege: 'Sys.Syslog', path }]);
 }
 
 async function readDigest(call: Call, node: string, period: Period, depth: Depth, maxMs?: number): Promise<Reading<NodeDigest>> {

@@ -1,7 +1,7 @@
 import { lineOf } from '../../answer/shown-text.ts';
 import { isoTime } from '../../answer/units.ts';
 import { byText, intOf, listOf, numberOf, textOf, timeOf } from '../../api/lenient.ts';
-import { attempt, capGaps, type Gaps, mergeGaps } from '../../api/reading.ts';
+import { attempt, capGaps, type Gaps, hiddenGaps, mergeGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import type { Call } from '../api/call.ts';
@@ -136,7 +136,7 @@ export async function clusterLogCoverage(call: Call): Promise<Gaps> {
   const all = await attempt({}, () => call.rights.has('Sys.Syslog', '/'));
   if (all.data !== false) return mergeGaps(all);
   const hidden = [{ what: "other users' cluster log entries", privilege: 'Sys.Syslog', path: '/' }];
-  return { problems: [], coverage: 'partial', hidden };
+  return hiddenGaps(hidden);
 }
 
 export interface ClusterLogEntry {

@@ -1,5 +1,15 @@
 import { byText, listOf, numberOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
-import { type Gaps, gather, type Hidden, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import {
+  type Gaps,
+  gather,
+  type Hidden,
+  hiddenGaps,
+  mergeGaps,
+  NO_GAPS,
+  NOT_ASKED,
+  type Reading,
+  withGaps,
+} from '../../api/reading.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
 import type { Call } from '../api/call.ts';
 import { LUN_PLUGINS } from '../inventory/storage-kinds.ts';
@@ -115,7 +125,7 @@ async function hiddenKinds(call: Call, { storage, plugin, vmid }: BackupQuery, k
   const gaps: Gaps[] = [];
   const hidden = (what: string, privilege: string, at: string): Gaps => {
     const entry: Hidden = { what, privilege, path: at };
-    return { problems: [], coverage: 'partial', hidden: [entry] };
+    return hiddenGaps([entry]);
   };
   const held = await call.rights.at(path);
   // With this privilege, the API lists every volume, whoever owns it.

@@ -1,4 +1,4 @@
-import { attempt, capGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { attempt, capGaps, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import { type Inventory, isOnline } from '../inventory/read-inventory.ts';
@@ -49,7 +49,7 @@ export async function readLastDayTasks(
   ]);
   if (audited.data === false) {
     const hidden = [{ what: 'tasks', privilege: 'Sys.Audit', path: '/' }];
-    return withGaps(undefined, all, { ...NO_GAPS, coverage: 'partial', hidden });
+    return withGaps(undefined, all, hiddenGaps(hidden));
   }
   if (all.data === undefined) return withGaps(undefined, all, audited);
   const since = call.now() / 1000 - DAY;

@@ -3,7 +3,7 @@ import type { SortKey } from '../../answer/spec.ts';
 import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
-import { mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
+import { gather, mergeGaps, NOT_ASKED, unreadGaps } from '../../api/reading.ts';
 import { AREAS, type Area } from '../../findings/check.ts';
 import { SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { healthChecks } from '../../health/all-checks.ts';
@@ -159,13 +159,15 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
     now: call.now(),
   });
   const hasExcerpt = target !== undefined && !namesChecks(args) && args.area === undefined;
-  const [excerpt, corosync] = await Promise.all([
-    hasExcerpt ? readGuestExcerpt(call, target, base.inventory) : NOT_ASKED,
-    verdict.findings.some(({ check }) => check.id === 'PVE-Q01') ? readCorosyncAddresses(call, base.inventory) : NOT_ASKED,
-  ]);
-  const sections = { ...answer.sections, log_excerpt: excerpt.data, corosync: corosync.data };
+  const { data, ...gaps } = await gather({
+    log_excerpt: hasExcerpt ? readGuestExcerpt(call, target, base.inventory) : NOT_ASKED,
+    corosync: verdict.findings.some(({ check }) => check.id === 'PVE-Q01')
+      ? readCorosyncAddresses(call, base.inventory)
+      : NOT_ASKED,
+  });
+  const sections = { ...answer.sections, ...data };
   const lacksCeph = args.area?.join() === 'ceph' && examination.facts.ceph.data === 'absent';
-  const said = mergeGaps(answer.gaps, excerpt, corosync);
+  const said = mergeGaps(answer.gaps, gaps);
   return {
     ...answer,
     sections,

@@ -9,6 +9,7 @@ import {
   type Gaps,
   gather,
   hiddenAs,
+  hiddenGaps,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -196,11 +197,7 @@ async function readOptions(call: Call) {
     options: attempt({}, () => readDatacenterOptions(call)),
     may: attempt({}, () => call.rights.has('Sys.Audit', '/')),
   });
-  const hidden: Gaps = {
-    ...NO_GAPS,
-    coverage: 'partial',
-    hidden: [{ what: 'most datacenter options', privilege: 'Sys.Audit', path: '/' }],
-  };
+  const hidden: Gaps = hiddenGaps([{ what: 'most datacenter options', privilege: 'Sys.Audit', path: '/' }]);
   return withGaps(data.options, gaps, data.may === false ? hidden : NO_GAPS);
 }
 
@@ -296,11 +293,7 @@ async function readAcme(call: Call, detailed: boolean): Promise<Reading<Acme>> {
   });
   const { may, ...acme } = data;
   if (may !== true) {
-    const hidden: Gaps = {
-      ...NO_GAPS,
-      coverage: 'partial',
-      hidden: [{ what: 'ACME plugins', privilege: 'Sys.Modify', path: '/' }],
-    };
+    const hidden: Gaps = hiddenGaps([{ what: 'ACME plugins', privilege: 'Sys.Modify', path: '/' }]);
     return withGaps({ ...acme, plugins: undefined }, gaps, hidden);
   }
   const plugins = await attempt({}, () => readAcmePlugins(call));

@@ -8,6 +8,7 @@ import {
   type Gaps,
   gather,
   hiddenAs,
+  hiddenGaps,
   mergeGaps,
   NO_GAPS,
   NOT_ASKED,
@@ -195,11 +196,7 @@ export const listHardware = defineTool({
 async function readUsb(call: Call, nodes: readonly string[]) {
   const allowed = await attempt({}, () => call.rights.has('Sys.Modify', '/'));
   if (allowed.data !== true) {
-    const hidden: Gaps = {
-      ...NO_GAPS,
-      coverage: 'partial',
-      hidden: [{ what: 'USB devices', privilege: 'Sys.Modify', path: '/' }],
-    };
+    const hidden: Gaps = hiddenGaps([{ what: 'USB devices', privilege: 'Sys.Modify', path: '/' }]);
     return { data: undefined, ...mergeGaps(allowed, hidden) };
   }
   const out = await eachNode(call, nodes, readUsbDevices);

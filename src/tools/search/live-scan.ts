@@ -1,4 +1,4 @@
-import { attempt, type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { attempt, type Gaps, hiddenGaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
 import type { Call } from '../../pve/api/call.ts';
 import {
@@ -75,11 +75,7 @@ export async function scanLive(
   const asked = guests.filter((g) => (g.type === 'qemu' ? !refused : containers));
   const scan = await readByGuest(call, asked, (guest) => ask(call, guest, configs, query), { chunk: CHUNK });
   const agents: Gaps = refused
-    ? {
-        problems: [],
-        coverage: 'partial',
-        hidden: [{ what: 'what guest agents report', privilege: right.privilege, path: '/vms' }],
-      }
+    ? hiddenGaps([{ what: 'what guest agents report', privilege: right.privilege, path: '/vms' }])
     : NO_GAPS;
   const old: Gaps =
     !containers && guests.some((g) => g.type === 'lxc')
