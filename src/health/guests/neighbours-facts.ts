@@ -1,7 +1,7 @@
 /** The guests that show whether starting at boot is usual, when a call is about one guest. */
 
 import { capGaps, type Reading, withGaps } from '../../api/reading.ts';
-import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import type { Guest, Node } from '../../pve/inventory/read-inventory.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { clusterFact, RECENT_S, type ReadContext } from '../engine/define-fact.ts';
@@ -37,8 +37,8 @@ async function readNeighbours({ call, base, vmid }: ReadContext): Promise<Readin
   const running = guestsToScan({ base, node: undefined }).filter((guest) => guest.status === 'running' && guest !== own);
   const here = running.filter(({ node }) => node === own.node);
   const others = here.length > 0 ? here : running;
-  const scan = await scanGuestConfigs(call, others.slice(0, MAX_NEIGHBOURS), { current: true });
+  const scan = await readCurrentConfigs(call, others.slice(0, MAX_NEIGHBOURS));
   const why = `compared with ${MAX_NEIGHBOURS} of ${others.length} guests`;
   const cut = capGaps(others.length > MAX_NEIGHBOURS, 'the other guests', why);
-  return withGaps(scan.configs, scan.gaps, cut);
+  return withGaps(scan.data, scan, cut);
 }

@@ -5,7 +5,7 @@ import type { Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Needs, needsOfGuest } from '../../models/needs/needs.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Examined, examineSubject, type SubjectExamination } from './examine-subject.ts';
@@ -72,7 +72,7 @@ async function readNeedsByNode(
 ): Promise<Reading<readonly Needs[]>> {
   const named = new Set(operations.flatMap(({ guest }) => guest ?? []));
   const guests = [...named].filter(({ node }) => isOnline(inventory.nodes, node));
-  const { configs, gaps } = await scanGuestConfigs(call, guests.slice(0, MAX_GUESTS), { current: true });
+  const { data: configs, ...gaps } = await readCurrentConfigs(call, guests.slice(0, MAX_GUESTS));
   const isZfs = (id: string): boolean => inventory.storages.some((row) => row.storage === id && row.plugin === 'zfspool');
   const needsOf = ({ node, guest, storages = [], usesNetwork, isZfsOnly }: Operation) => {
     const own = needsOfGuest({ node }, configs.find((one) => one.guest === guest)?.config);

@@ -17,3 +17,18 @@ test("reports it if the log of the failed start can't be read", async () => {
   expect(data.failure?.why).toBe(start.status);
   expect(problems).toMatchObject([{ kind: 'timeout', where: { node: start.node } }]);
 });
+
+test('reports the running VMs that time left unchecked for its PCI device', async () => {
+  const vm = guest(100, { status: 'stopped' });
+  const guests = [vm, guest(101), guest(102)];
+  const inventory = { guests, nodes: [], storages: [], pools: [], networks: [], readAt: 0, clockAhead: 0 };
+  let left = 5_000;
+  const call = stubCall((path, { vmid }) => {
+    if (vmid !== 102) return path.endsWith('/config') ? {} : [];
+    left = 0;
+    return new ApiError('timeout', 'no answer');
+  });
+  const config = parseGuestConfig({ hostpci0: '0000:01:00.0' }, 'qemu');
+  const { why = [] } = await readStartFacts({ ...call, remaining: () => left }, vm, inventory, config, []);
+  expect(why).toContainEqual(expect.stringContaining('1 of 2 guests'));
+});

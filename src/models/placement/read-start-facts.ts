@@ -3,7 +3,7 @@ import { fanOut } from '../../api/fan-out.ts';
 import { attemptReading, capGaps, gather, NO_GAPS, NOT_ASKED, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type ClaimedDevice, claimedDevices } from '../../pve/guests/claimed-devices.ts';
-import { type ConfigScan, scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { type ConfigScan, readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { pciDevicesAt, readPciDevices } from '../../pve/hardware/read-hardware.ts';
@@ -145,7 +145,7 @@ async function readMissing(
 async function readOwnDevicesInUse(call: Call, guest: Guest, inventory: Inventory, config: GuestConfig) {
   if (!claimedDevices(config).some(isExclusive)) return withGaps([]);
   const otherVms = inventory.guests.filter((g) => g.node === guest.node && g.type === 'qemu' && g !== guest && isActive(g));
-  const { configs, gaps } = await scanGuestConfigs(call, otherVms.slice(0, MAX_OTHER_VMS), { current: true });
+  const { data: configs, ...gaps } = await readCurrentConfigs(call, otherVms.slice(0, MAX_OTHER_VMS));
   const taken = await readDevicesInUse(call, { guest, config }, configs);
   const why = `only ${MAX_OTHER_VMS} of ${otherVms.length} running VMs were checked for its PCI devices`;
   return withGaps(taken.data, taken, gaps, capGaps(otherVms.length > MAX_OTHER_VMS, 'the other VMs', why));

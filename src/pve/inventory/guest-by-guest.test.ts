@@ -3,7 +3,7 @@ import { stubCall } from '../../../test/support/stub-call.ts';
 import type { SortKey } from '../../answer/spec.ts';
 import { ApiError } from '../../api/errors.ts';
 import type { Call } from '../api/call.ts';
-import { readByGuest, remainingGuests, resumePoint } from './guest-by-guest.ts';
+import { readByGuest, remainingGuests, resumePoint, unreadGuestGaps } from './guest-by-guest.ts';
 
 const guests = (count: number) => Array.from({ length: count }, (_, i) => ({ vmid: 100 + i, node: 'pve1' }));
 const vmids = (of: readonly { readonly vmid: number }[] | undefined) => of?.map((g) => g.vmid);
@@ -17,6 +17,10 @@ test.each<[string, SortKey | undefined, number | string, number[] | undefined]>(
   ['a named stage', ['scan', 100], 'scan', [101, 102]],
 ])('guests left to read after a cursor in %s', (_, after, stage, left) => {
   expect(vmids(remainingGuests(guests(3), after, stage))).toEqual(left);
+});
+
+test('a scan that stopped after its last guest has left none unread', () => {
+  expect([100, 101].map((last) => unreadGuestGaps(last, guests(2)).coverage)).toEqual(['partial', 'complete']);
 });
 
 describe('reading guest by guest', () => {

@@ -6,7 +6,7 @@
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
@@ -46,11 +46,8 @@ export function resumePoint(stage: number | string, stoppedAfter: number | undef
 export function unreadGuestGaps(stoppedAfter: number | undefined, guests: readonly Guest[]): Gaps {
   if (stoppedAfter === undefined) return NO_GAPS;
   const rest = guests.filter((g) => g.vmid > stoppedAfter).length;
-  return {
-    ...NO_GAPS,
-    coverage: 'partial',
-    why: [`${rest} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`],
-  };
+  const why = `${rest} of ${guests.length} guests were not read (vmids above ${stoppedAfter}): use node= to read one node at a time`;
+  return unreadGaps(rest > 0, why);
 }
 
 interface ScanOptions {
