@@ -4,7 +4,7 @@ import { type Cause, type Finding, onNode, onObject, related, sameFault } from '
 import { shortenError } from '../../logs/error-line.ts';
 import { refusedPlace } from '../../pve/backups/read-elsewhere.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
+import { newestTaskFirst, runsSince, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../pve/tasks/streaks.ts';
 import { failedAsOne, type GuestOutcome } from '../../pve/tasks/task-failure.ts';
 import { actionName, does, isBackupJob, locksOf, movesData } from '../../pve/tasks/task-types.ts';
@@ -84,7 +84,7 @@ export const taskChecks: readonly Check[] = [
     quotesNothing: true,
     judge: ({ running }, by) => {
       const ageOf = ({ start = by.now }: Task): number => by.now - start;
-      const long = running.filter((task) => ageOf(task) >= by.threshold('task-hours') * HOUR && !does(task, 'console'));
+      const long = running.filter((task) => runsSince(task, by.now - by.threshold('task-hours') * HOUR));
       const namesakes = groupBy(long.sort(newestTaskFirst).reverse(), (task) => `${nameOf(task)} ${task.node}`);
       return [...namesakes.values()].flatMap((tasks) =>
         tasks.map((task, earlier) => ({

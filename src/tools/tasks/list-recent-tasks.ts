@@ -22,6 +22,7 @@ import {
   newestTaskFirst,
   ranSince,
   readTasks,
+  runsSince,
   startTicks,
   type Task,
   type TaskList,
@@ -262,10 +263,6 @@ function nearMissClause(filters: Filters, tasks: readonly Task[], { guests }: In
   const failed = tasks.filter(filterOf({ ...filters, vmid: undefined }));
   const jobs = failed.filter((task) => task.node === host && does(task, 'backup') && taskVmid(task) === undefined);
   return jobs.length === 0 ? '' : ` of its own, but ${counted(jobs.length, 'backup run')} for several guests failed on ${host}`;
-}
-
-function runsSince(task: Task, time: number): boolean {
-  return task.state === 'running' && !does(task, 'console') && (task.start ?? time) < time;
 }
 
 /** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
