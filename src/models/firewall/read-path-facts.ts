@@ -194,11 +194,7 @@ interface Datacenter {
 async function readDatacenter(call: Call): Promise<Reading<Datacenter>> {
   if (!(await call.rights.has('Sys.Audit', '/'))) {
     const hidden = [
-      {
-        what: "the datacenter firewall's status, security groups, aliases and IP sets",
-        privilege: 'Sys.Audit',
-        path: '/',
-      },
+      { what: "the datacenter firewall's status, security groups, aliases and IP sets", privilege: 'Sys.Audit', path: '/' },
     ];
     return withGaps(
       { visible: false, on: undefined, aliasesAndSets: { aliases: undefined, sets: undefined } },

@@ -4,14 +4,13 @@ import { attemptReading, capGaps, type Gaps, gather, hiddenAs, NOT_ASKED, type R
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { claimedDevices } from '../../pve/guests/claimed-devices.ts';
-import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
+import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { readGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { readSnapshots } from '../../pve/guests/read-snapshots.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
 import { readReplication } from '../../pve/ha/read-replication.ts';
 import { hasJustFailed, replicationStatus } from '../../pve/ha/replication-status.ts';
-import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
 import { isActive } from '../../pve/inventory/guest-state.ts';
 import { readMembership } from '../../pve/inventory/read-cluster-status.ts';
 import { type Guest, guestCoverage, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
@@ -85,10 +84,10 @@ export async function readPlacementOf(
   const own = withGaps(modelOf({ ...placed.data.facts, guestAddresses }), placed);
   const users = possibleUsers(own.data, node, storagesServedFrom(own.data, node));
   if (users.length === 0) return own;
-  const scan = await scanGuestConfigs(call, users, { current: true });
+  const scan = await readCurrentConfigs(call, users);
   const configs = new Map(own.data.facts.configs);
-  for (const { guest, config } of scan.configs) configs.set(guest.vmid, config);
-  return withGaps(modelOf({ ...own.data.facts, configs }), own, scan.gaps, unreadGuestGaps(scan.stoppedAfter, users));
+  for (const { guest, config } of scan.data) configs.set(guest.vmid, config);
+  return withGaps(modelOf({ ...own.data.facts, configs }), own, scan);
 }
 
 async function readCluster(call: Call, inventory: Inventory): Promise<SomeFacts> {
@@ -152,8 +151,8 @@ async function readReplicas(call: Call, inventory: Inventory, guests: readonly G
 
 /** Reads the configurations, and then what only some of them call for. */
 async function readConfigs(call: Call, inventory: Inventory, guests: readonly Guest[], isMoving: boolean): Promise<SomeFacts> {
-  const scan = await scanGuestConfigs(call, guests, { current: true });
-  const configs = scan.configs.map(({ config }) => config);
+  const scan = await readCurrentConfigs(call, guests);
+  const configs = scan.data.map(({ config }) => config);
   const online = onlineNodes(inventory);
   const local = new Set(inventory.storages.flatMap(({ storage, shared }) => (shared ? [] : [storage])));
   const copies = isMoving && configs.some(({ disks }) => disks.some(({ storage = '' }) => local.has(storage)));
@@ -164,8 +163,8 @@ async function readConfigs(call: Call, inventory: Inventory, guests: readonly Gu
     cpus: hiddenAs('node CPU models', readByNode(call, needsCpus ? online : [], readNodeCpu)),
     freeSpace: readByNode(call, copies ? online : [], readFreeOn),
   });
-  const byGuest = new Map(scan.configs.map(({ guest, config }) => [guest.vmid, config]));
-  return withGaps({ configs: byGuest, ...data }, scan.gaps, unreadGuestGaps(scan.stoppedAfter, guests), gaps);
+  const byGuest = new Map(scan.data.map(({ guest, config }) => [guest.vmid, config]));
+  return withGaps({ configs: byGuest, ...data }, scan, gaps);
 }
 
 async function readVersions(call: Call, facts: PlacementFacts, moving: readonly Guest[]): Promise<SomeFacts> {

@@ -1,8 +1,7 @@
 import { eachOnItsNode } from '../../api/fan-out.ts';
 import { attemptReading, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
-import { unreadGuestGaps } from '../../pve/inventory/guest-by-guest.ts';
+import { readCurrentConfigs } from '../../pve/guests/config-scan.ts';
 import { type Guest, guestCoverage, type Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type DiskSection, type NodeDisks, readNodeDisks } from '../../pve/nodes/read-node-disks.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
@@ -25,18 +24,18 @@ export async function readStorageMap(
   const [definitions, pools, scan, seen] = await Promise.all([
     attemptReading(() => readStorageDefinitions(call)),
     eachOnItsNode(call, nodes, readPools),
-    scanGuestConfigs(call, guests, { current: true }),
+    readCurrentConfigs(call, guests),
     guestCoverage(call),
   ]);
   const readings = pools.results.map(({ data }) => data);
   const map = {
     inventory,
     definitions: definitions.data ?? [],
-    configs: scan.configs,
+    configs: scan.data,
     zfsPools: new Map(readings.map(({ data }) => [data.node, data.zfs ?? []])),
     volumeGroups: new Map(readings.map(({ data }) => [data.node, data.groups ?? []])),
   };
-  return withGaps(map, definitions, pools.gaps, ...readings, scan.gaps, unreadGuestGaps(scan.stoppedAfter, guests), seen);
+  return withGaps(map, definitions, pools.gaps, ...readings, scan, seen);
 }
 
 /** Adds the pools that haven't been asked for yet. */
