@@ -17,6 +17,7 @@ const LABELS = {
   critical: { title: 'Critical alarm', priority: 5 },
   unreadable: { title: 'Cannot be read', priority: 5 },
   reminder: { title: 'Still critical', priority: 4 },
+  warningAndReminder: { title: 'Warning and reminder', priority: 4 },
   failed: { title: 'Report failed', priority: 4 },
   dropped: { title: 'Messages dropped', priority: 4 },
   /** Saved by a release that kept no priority, so it may be critical. */
@@ -61,9 +62,9 @@ export function sizeOf(text: string): number {
 
 const MAX_LINE_BYTES = 500;
 
-/** Brings a text below `bytes`. Indented lines go first, and are never cut, because they may hold a command. JSON stays whole. */
+/** For a message that exists only as text. Indented lines go first, and are never cut, because they may hold a command. */
 export function shortened(message: Message, bytes: number, note: string): Message {
-  if (sizeOf(message.text) < bytes || /^\{\s*"/.test(message.text)) return message;
+  if (sizeOf(message.text) < bytes) return message;
   const lines = message.text.split('\n').map((line, position) => {
     const isIndented = position > 0 && line.startsWith(' ');
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };

@@ -49,20 +49,22 @@ function serviceTaking(chars: number, hasHung = false) {
   return { arrived, send };
 }
 
-test('of a waiting message that is too long for the service, the first whole lines arrive', async () => {
+test.each([
+  ['waiting', [alarm(LONG)], undefined],
+  ['fresh', [], alarm(LONG)],
+])('of a %s message that is too long for the service, the first whole lines arrive', async (_, waiting, fresh) => {
   const { arrived, send } = serviceTaking(1024);
-  expect((await deliver([alarm(LONG)], undefined, send)).failed.size).toBe(0);
+  expect((await deliver(waiting, fresh, send)).failed.size).toBe(0);
   expect(arrived).toEqual([expect.stringMatching(/^Disk failing\n(?:- Look: .*sdb\n)+\n[^-]+$/)]);
+  expect(pauses).toEqual([2000, 8000]);
 });
 
 test.each([
-  ['it has failed in only one run', [], LONG, serviceTaking(1024)],
-  ['it is JSON', [JSON.stringify({ text: LONG })], undefined, serviceTaking(1024)],
-  ['the command hangs', [LONG], undefined, serviceTaking(1024, true)],
-  ['the service is down', [LONG], undefined, serviceTaking(0)],
-])('a long message is kept whole if %s', async (_, waiting, fresh, { arrived, send }) => {
-  const { failed } = await deliver(waiting.map(alarm), fresh === undefined ? undefined : alarm(fresh), send);
-  expect([arrived, [...failed.values()]]).toEqual([[], [alarm(fresh ?? waiting[0])]]);
+  ['the command hangs', serviceTaking(1024, true)],
+  ['the service is down', serviceTaking(0)],
+])('a long message is kept whole if %s', async (_, { arrived, send }) => {
+  const { failed } = await deliver([], alarm(LONG), send);
+  expect([arrived, [...failed.values()]]).toEqual([[], [alarm(LONG)]]);
 });
 
 test('however many messages wait, a run pauses for 20 s at most, and the fresh one has retries of its own', async () => {

@@ -56,13 +56,19 @@ export interface Delivery {
  *
  * @param waiting the messages of earlier runs, which go before this run's `fresh` one
  */
-export async function deliver(waiting: readonly Message[], fresh: Message | undefined, send: Send): Promise<Delivery> {
+export async function deliver(
+  waiting: readonly Message[],
+  fresh: Message | undefined,
+  send: Send,
+  isJson = false,
+): Promise<Delivery> {
   const failed = new Map<number, Message>();
+  const newSender = (): Send => (isJson ? retrying(send) : orShorter(retrying(send)));
   // Old messages that are always refused mustn't use up the fresh one's retries.
-  const sendWaiting = resend(retrying(send));
+  const sendWaiting = newSender();
   let last: SendFailure | undefined;
   for (const [position, message] of (fresh === undefined ? waiting : [...waiting, fresh]).entries()) {
-    const attempt = position < waiting.length ? sendWaiting : retrying(send);
+    const attempt = position < waiting.length ? sendWaiting : newSender();
     const failure: SendFailure | undefined = last?.hasHung === true ? last : await attempt(message);
     if (failure === undefined) continue;
     failed.set(position, message);
@@ -73,17 +79,14 @@ export async function deliver(waiting: readonly Message[], fresh: Message | unde
 
 /** Pushover takes 1,024 characters, Discord 2,000, and Telegram 4,096. */
 const SHORT_BYTES = 1_000;
+const SHORT_NOTE = 'The whole message was refused, so this is only a part. See the report for all that is open.';
 
-/** A service refuses a message that is too long for it on every run. Its worst news can still arrive. */
-function resend(send: Send): Send {
+/** A service refuses a message that is too long for it every time. Its worst news can still arrive. */
+function orShorter(send: Send): Send {
   return async (message) => {
     const failure = await send(message);
     if (failure === undefined || failure.hasHung) return failure;
-    const short = shortened(
-      message,
-      SHORT_BYTES,
-      'The whole message was refused, so this is only a part. See the report for all that is open.',
-    );
+    const short = shortened(message, SHORT_BYTES, SHORT_NOTE);
     return short === message ? failure : send(short);
   };
 }

@@ -2,7 +2,7 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { ConfigError, ConfigErrors, unusable } from '../config/config-error.ts';
+import { ConfigError, ConfigErrors } from '../config/config-error.ts';
 import { codeOf, readFileFromDisk, whyUnreadable } from '../config/read-file.ts';
 import type { SavedRun } from '../findings/news.ts';
 import { parseSavedFindings } from '../view/saved-findings.ts';
@@ -12,7 +12,7 @@ import { replaceFile, UnusableFile } from './replace-file.ts';
 /** Many times the report of the largest cluster, and small enough for a small heap. */
 const MAX_REPORT_MIB = 32;
 
-interface EarlierReport {
+export interface EarlierReport {
   readonly run: SavedRun;
   readonly outbox: Outbox;
 }
@@ -36,7 +36,7 @@ function readReport(path: string): string {
     return readFileFromDisk(path, MAX_REPORT_MIB).text;
   } catch (thrown) {
     const what = `the file ${whyUnreadable(thrown)}`;
-    throw new ConfigErrors([new ConfigError('--previous', { what, accepts: 'an earlier report' })]);
+    throw new ConfigErrors([new ConfigError('--previous', { what, hasSubject: true, accepts: 'an earlier report' })]);
   }
 }
 
@@ -45,6 +45,9 @@ const BAD_PATH: ReadonlySet<string | undefined> = new Set(['ENOENT', 'ENOTDIR', 
 /** With these a file can't be replaced, but may be writable: its folder is another's, or it is mounted into a container. */
 const UNREPLACEABLE: ReadonlySet<string | undefined> = new Set(['EACCES', 'EPERM', 'EROFS', 'EBUSY', undefined]);
 const CAUSES: Readonly<Record<string, string>> = {
+  ENOENT: "its folder doesn't exist",
+  EISDIR: 'it is a folder',
+  EACCES: 'this user has no permission',
   ENOSPC: 'the disk is full',
   EDQUOT: 'the disk quota is used up',
   EFBIG: 'the page exceeds the limit on the size of a file',
@@ -59,8 +62,9 @@ export async function writePage(path: string, html: string): Promise<void> {
     const error = thrown instanceof UnusableFile ? thrown.cause : thrown;
     const code = codeOf(error);
     if (code === undefined) throw thrown;
-    if (BAD_PATH.has(code)) throw unusable('--out', error, 'a writable file');
-    throw new UnusableFile(path, `can't be written: ${CAUSES[code] ?? 'the system reports an error'} (${code})`);
+    const what = `can't be written: ${CAUSES[code] ?? 'the system reports an error'} (${code})`;
+    if (BAD_PATH.has(code)) throw new ConfigErrors([new ConfigError('--out', { what, accepts: 'a writable file' })]);
+    throw new UnusableFile(path, what);
   }
 }
 

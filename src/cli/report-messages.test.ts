@@ -7,7 +7,14 @@ import { makeReport } from '../view/report.ts';
 import { labelOf, withoutEscapes } from './message.ts';
 import { UnusableFile } from './replace-file.ts';
 import { planOf } from './report-flags.ts';
-import { delayedSummaryOf, failedRunMessage, fitted, summaryOf, testMessage, unreadableMessage } from './report-messages.ts';
+import {
+  delayedSummaryOf,
+  failedRunMessage,
+  fittedDelayed,
+  summaryOf,
+  testMessage,
+  unreadableMessage,
+} from './report-messages.ts';
 
 const sent = (thrown: unknown) => failedRunMessage(thrown, planOf({})).text;
 
@@ -59,9 +66,13 @@ test('with --brief, every kind of message is under 4,000 bytes, whatever things 
 
 test('a long saved message loses advice before names, and only with --brief', () => {
   const message = { ...labelOf('a', 'critical'), text: `a\n${`- Disk failing\n  To do: ${'x'.repeat(300)}.\n`.repeat(40)}` };
-  const { text } = fitted(message, BRIEF);
+  const [{ text }] = fittedDelayed([message], planOf({ brief: true, send: 'cat' }));
   expect([text.match(/^- /gm)?.length, text.match(/x\.$/gm)?.length]).toEqual([40, 10]);
-  expect(fitted(message, planOf({}))).toBe(message);
+  expect(fittedDelayed([message], planOf({}))).toEqual([message]);
+});
+
+test("a cluster's name that looks like JSON doesn't lift the limit", () => {
+  expect(Buffer.byteLength(unreadableMessage('{"a', { error: LONG }, BRIEF).text)).toBeLessThan(4000);
 });
 
 test.each([

@@ -35,7 +35,7 @@ function summaryText(report: Report, plan: ReportPlan, isPageWritten: boolean): 
   return out === undefined ? report.html : `${report.text}\n\n${out}\n`;
 }
 
-export function pageNote({ out }: ReportPlan, isPageWritten: boolean): string {
+function pageNote({ out }: ReportPlan, isPageWritten: boolean): string {
   if (out === undefined) return 'For the full report, add --out FILE.';
   if (!isPageWritten) return "The full report couldn't be saved.";
   return `Full report: ${withinBytes(fromHome(resolve(out)), MAX_PATH_BYTES)}`;
@@ -52,8 +52,12 @@ function withDelayNote(text: string, { delayNote }: Report): string {
   return [subject, '', delayNote, ...rest].join('\n');
 }
 
-/** Applies `--brief` to what exists only as text: an error, or a message that was saved without the flag. */
-export function fitted(message: Message, { isBrief }: ReportPlan, whereToLook = 'Without --brief, you get all of it.'): Message {
+/** They may have been saved without `--brief`. */
+export function fittedDelayed(saved: readonly Message[], plan: ReportPlan): readonly Message[] {
+  return saved.map((message) => fitted(message, plan, pageNote(plan, true)));
+}
+
+function fitted(message: Message, { isBrief }: ReportPlan, whereToLook = 'Without --brief, you get all of it.'): Message {
   return isBrief ? shortened(message, BRIEF_BYTES, `This message was shortened. ${whereToLook}`) : message;
 }
 

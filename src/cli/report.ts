@@ -17,14 +17,21 @@ import { EXIT, type ExitCode } from './exit-codes.ts';
 import { withUsualFile } from './open-settings.ts';
 import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
 import { linePrinter } from './print-line.ts';
-import { failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './report-files.ts';
+import {
+  type EarlierReport,
+  failedSince,
+  forgetFailure,
+  noteFailure,
+  readPrevious,
+  updateOutbox,
+  writePage,
+} from './report-files.ts';
 import { planOf, type ReportFlags, type ReportPlan } from './report-flags.ts';
 import {
   delayedSummaryOf,
   droppedMessage,
   failedRunMessage,
-  fitted,
-  pageNote,
+  fittedDelayed,
   SILENCES,
   summaryOf,
   testMessage,
@@ -44,25 +51,14 @@ interface Run {
   /** Undefined if messages are printed. */
   readonly send: Send | undefined;
   readonly notify: Notify;
+  /** Why a page couldn't be read or written. That fails the run, but only after its news has been passed on. */
+  readonly pageErrors: unknown[];
 }
 
 interface Outcome {
   readonly code: ExitCode;
   /** For standard output. Undefined on a quiet morning. */
   readonly output: string | undefined;
-  readonly unwritten?: Unwritten | undefined;
-}
-
-/** Why the page couldn't be written. That fails the run, but only after its news has been passed on. */
-interface Unwritten {
-  readonly thrown: unknown;
-}
-
-function tryWriting(writing: Promise<void>): Promise<Unwritten | undefined> {
-  return writing.then(
-    () => undefined,
-    (thrown: unknown) => ({ thrown }),
-  );
 }
 
 /** `mcp-proxmox report`: renders the state of the cluster as a single page, and sums it up for a mail or a program. */
@@ -76,9 +72,10 @@ export async function runReport(flags: ReportFlags): Promise<ExitCode> {
   try {
     const opened = await open(plan, notify);
     if (plan.send !== undefined) send = senderFor(plan.send, opened.secrets);
-    const { code, output, unwritten } = await outcomeOf(opened, { plan, send, notify }).finally(opened.close);
+    const pageErrors: unknown[] = [];
+    const { code, output } = await outcomeOf(opened, { plan, send, notify, pageErrors }).finally(opened.close);
     if (output !== undefined) process.stdout.write(output);
-    if (unwritten !== undefined) throw unwritten.thrown;
+    if (pageErrors.length > 0) throw pageErrors[0];
     if (output !== undefined) notices.forEach(printLine);
     return code;
   } catch (thrown) {
@@ -110,14 +107,14 @@ async function sendTest(plan: ReportPlan, command: string): Promise<ExitCode> {
   await opened?.close();
   const failure = await senderFor(command, opened?.secrets, process.stderr.isTTY)(testMessage(plan));
   if (failure === undefined) process.stdout.write('The command has accepted a test message. Check that it has arrived.\n');
-  else printLine(notDelivered(failure));
+  else printLine(notDelivered(failure, process.stderr.isTTY));
   return failure === undefined ? EXIT.ok : EXIT.failed;
 }
 
 async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Outcome> {
-  const { plan, notify } = run;
+  const { plan } = run;
   const { series, remindAfter, heartbeatAfter } = plan;
-  const earlier = plan.previous === undefined ? undefined : readPrevious(plan.previous, notify);
+  const earlier = readEarlier(run);
   const previous = earlier?.run;
   const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
   const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
@@ -137,6 +134,16 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
   return 'error' in report ? passOnFailure(name || previous?.cluster, report, outbox, run) : passOnReport(report, outbox, run);
 }
 
+function readEarlier({ plan, notify, pageErrors }: Run): EarlierReport | undefined {
+  try {
+    return plan.previous === undefined ? undefined : readPrevious(plan.previous, notify);
+  } catch (thrown) {
+    if (!plan.isOnlyNews) throw thrown;
+    pageErrors.push(thrown);
+    return undefined;
+  }
+}
+
 /** The failure itself is never kept for later: every run repeats it while it lasts, and the first report after it names it. */
 async function passOnFailure(name: string | undefined, failure: Failure, outbox: Outbox, run: Run): Promise<Outcome> {
   const { plan, send, notify } = run;
@@ -150,15 +157,15 @@ async function passOnFailure(name: string | undefined, failure: Failure, outbox:
     printLine(failure.error);
     return { code, output: '' };
   }
-  const delayed = outbox.unsent.map((each) => fitted(each, plan, pageNote(plan, true)));
-  const delivery = await deliver(delayed, message, send);
-  const outcome = afterDelivery(code, delivery, notify);
+  const delivery = await deliver(fittedDelayed(outbox.unsent, plan), message, send, plan.json);
   const unsent = outbox.unsent.filter((_, position) => delivery.failed.has(position));
-  if (plan.series === undefined || unsent.length === outbox.unsent.length) return outcome;
-  return { ...outcome, unwritten: await tryWriting(updateOutbox(plan.series, { ...outbox, unsent })) };
+  if (plan.series !== undefined && unsent.length < outbox.unsent.length)
+    await updateOutbox(plan.series, { ...outbox, unsent }).catch((thrown: unknown) => run.pageErrors.push(thrown));
+  return afterDelivery(code, delivery, notify);
 }
 
-async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify }: Run): Promise<Outcome> {
+async function passOnReport(report: Report, outbox: Outbox, run: Run): Promise<Outcome> {
+  const { plan, send, notify } = run;
   const { series, failOn } = plan;
   const hasMessage = !plan.isOnlyNews || report.isNews || report.isSignOfLife;
   const silentSince = hasMessage ? now() : (outbox.silentSince ?? now());
@@ -166,24 +173,25 @@ async function passOnReport(report: Report, outbox: Outbox, { plan, send, notify
   const waiting = isToSend ? [...outbox.unsent, delayedSummaryOf(report, plan)] : outbox.unsent;
   const unsent = withinLimit(waiting, droppedMessage(report.news.saved.cluster, plan));
   // The message is saved before it is sent, so a run that is killed in between repeats it rather than loses it.
-  const unwritten = await savePage(report, { unsent, silentSince }, plan);
-  const isWritten = unwritten === undefined;
+  await savePage(report, { unsent, silentSince }, run);
+  const isWritten = run.pageErrors.length === 0;
   if (isWritten && series !== undefined && report.news.failedSince !== undefined) await forgetFailure(series, notify);
   const message = hasMessage ? summaryOf(report, plan, isWritten) : undefined;
   const isPrinted = send === undefined && hasMessage;
   const code = exitCodeOf(report, failOn ?? (isPrinted ? 'critical' : 'never'));
-  if (send === undefined || unsent.length === 0) return { code, output: message?.text, unwritten };
-  const delayed = (isToSend ? unsent.slice(0, -1) : unsent).map((each) => fitted(each, plan, pageNote(plan, isWritten)));
-  const delivery = await deliver(delayed, message, send);
-  const outcome = afterDelivery(code, delivery, notify);
+  if (send === undefined || unsent.length === 0) return { code, output: message?.text };
+  const delayed = isToSend ? unsent.slice(0, -1) : unsent;
+  const delivery = await deliver(fittedDelayed(delayed, plan), message, send, plan.json);
   const left = unsent.filter((_, position) => delivery.failed.has(position));
-  if (!isWritten || series === undefined || left.length === unsent.length) return { ...outcome, unwritten };
-  return { ...outcome, unwritten: await savePage(report, { unsent: left, silentSince: now() }, plan) };
+  if (series !== undefined && left.length < unsent.length) await savePage(report, { unsent: left, silentSince: now() }, run);
+  return afterDelivery(code, delivery, notify);
 }
 
-async function savePage({ html }: Report, outbox: Outbox, { out, series }: ReportPlan): Promise<Unwritten | undefined> {
-  if (out === undefined) return undefined;
-  return tryWriting(writePage(out, series === undefined ? html : withOutbox(html, outbox)));
+async function savePage({ html }: Report, outbox: Outbox, { plan, pageErrors }: Run): Promise<void> {
+  // A file that couldn't be read may be someone else's, or hold messages that wait.
+  if (plan.out === undefined || pageErrors.length > 0) return;
+  const page = plan.series === undefined ? html : withOutbox(html, outbox);
+  await writePage(plan.out, page).catch((thrown: unknown) => pageErrors.push(thrown));
 }
 
 /** What wasn't delivered is printed, because the scheduler may mail or log it. */
@@ -194,8 +202,9 @@ function afterDelivery(code: ExitCode, { failure, failed }: Delivery, notify: No
   return { code: EXIT.failed, output: [...failed.values()].map(({ text }) => text).join('\n') };
 }
 
-function notDelivered({ what }: SendFailure): string {
-  return `not delivered: the command of --send ${what}. Its errors may hold a key, so only --test on a terminal shows them`;
+function notDelivered({ what }: SendFailure, wereErrorsShown = false): string {
+  const line = `not delivered: the command of --send ${what}`;
+  return wereErrorsShown ? line : `${line}. Its errors may hold a key, so only --test on a terminal shows them`;
 }
 
 function now(): number {

@@ -62,11 +62,11 @@ test.skipIf(!hasTerminal)("only a test on a terminal shows the command's error",
     await terminal.ended;
     return terminal.text();
   }
-  const marksIn = (text: string) => text.match(/ITS-\w+|code 7/g);
+  const marksIn = (text: string) => text.match(/ITS-\w+|code 7|only --test/g);
   const page = join(env.HOME, 'report.html');
   expect(marksIn(await onTerminal('--test'))).toEqual(['ITS-ERROR', 'code 7']);
-  expect(marksIn(await onTerminal('--out', page, '--previous', page))).toEqual(['code 7']);
-  expect(marksIn(JSON.stringify(await runCli([...args, '--test'], env)))).toEqual(['code 7']);
+  expect(marksIn(await onTerminal('--out', page, '--previous', page))).toEqual(['code 7', 'only --test']);
+  expect(marksIn(JSON.stringify(await runCli([...args, '--test'], env)))).toEqual(['code 7', 'only --test']);
 });
 
 /** A command whose child holds a connection, and ignores a polite signal. */

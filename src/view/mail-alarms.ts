@@ -49,8 +49,15 @@ export function alarmsToTell({ comparison, reminders, stillUnanswered }: News): 
     ...stillUnanswered.map((outage) => unanswered(outage, STILL_OPEN)),
     ...(lostBackups.length === 0 ? [] : [vanished(lostBackups)]),
   ];
-  const isOld = ({ heading }: Alarm): number => Number(heading === STILL_OPEN);
-  return alarms.sort((a, b) => isOld(a) - isOld(b) || bySeverity(a, b));
+  return alarms.sort((a, b) => Number(isNew(b)) - Number(isNew(a)) || bySeverity(a, b));
+}
+
+export function isNew({ heading }: Alarm): boolean {
+  return heading !== STILL_OPEN;
+}
+
+export function isCritical({ severity }: Alarm): boolean {
+  return severity === 'critical';
 }
 
 /** All that is open, worst first. */

@@ -4,7 +4,7 @@ import { counted, inSentence } from '../answer/units.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { bytesIn, withinBytes } from '../util/words/within-bytes.ts';
 import type { Mail } from './mail.ts';
-import { type Alarm, asDetail, atMost, type Item, MAX_NAMED, STILL_OPEN } from './mail-alarms.ts';
+import { type Alarm, asDetail, atMost, type Item, isCritical, isNew, MAX_NAMED } from './mail-alarms.ts';
 
 const MAX_EXPLAINED = 3;
 const MAX_DETAILS = 3;
@@ -14,7 +14,7 @@ interface Width {
   readonly objects: number;
   readonly bytes: number;
 }
-const WIDE: Width = { objects: MAX_NAMED, bytes: 400 };
+const WIDE: Width = { objects: MAX_NAMED, bytes: 700 };
 const USUAL: Width = { objects: 3, bytes: 240 };
 const NARROW: Width = { objects: 1, bytes: 100 };
 
@@ -24,7 +24,7 @@ type Shown = ReadonlyMap<Item, readonly string[]>;
 /** @param fits whether a text is short enough, once the caller has completed it */
 export function briefText(mail: Mail, fits: (text: string) => boolean): string {
   const news = mail.alarms.filter(isNew);
-  const critical = news.filter(({ severity }) => severity === 'critical');
+  const critical = news.filter(isCritical);
   const worst = mail.alarms.slice(0, MAX_EXPLAINED);
   const allCritical = (width: Width): Shown => new Map(critical.map((alarm) => [alarm, [lineOf(alarm, width)]]));
   let shown: Shown = [WIDE, USUAL, NARROW].map(allCritical).find((lines) => fits(textOf(mail, lines))) ?? new Map();
@@ -54,10 +54,6 @@ export function briefText(mail: Mail, fits: (text: string) => boolean): string {
   name([...news, ...mail.notices, ...mail.alarms, ...changesIn(mail)], USUAL);
   for (const item of [...mail.remarks, ...mail.notices]) explain(item, item.advice);
   return textOf(mail, shown);
-}
-
-function isNew({ heading }: Alarm): boolean {
-  return heading !== STILL_OPEN;
 }
 
 function changesIn({ changes }: Mail): readonly Item[] {
@@ -95,7 +91,7 @@ function textOf(mail: Mail, shown: Shown): string {
 /** The next report takes these alarms as known, or one bad night would be news for days. So the reader must be told to look. */
 function leftOutText(news: readonly Alarm[], total: number): string {
   if (news.length === 0) return `No room here for ${counted(total, 'more item')}.`;
-  const critical = news.filter(({ severity }) => severity === 'critical').length;
+  const critical = news.filter(isCritical).length;
   const counts = { 'critical alarm': critical, warning: news.length - critical, 'other item': total - news.length };
   const parts = Object.entries(counts).flatMap(([noun, number]) => (number === 0 ? [] : counted(number, noun)));
   return `No room here for ${inSentence(parts)}. New alarms are announced only once, so read the full report.`;

@@ -166,11 +166,13 @@ test.each([
   ['critical', undefined, [POOL]],
   ['critical', [{ ...POOL, severity: 'warning' as const }], [POOL]],
   ['reminder', [POOL], [POOL]],
+  ['warningAndReminder', [POOL], [POOL, TASK]],
   ['warning', [], [TASK]],
+  ['notice', [POOL], [{ ...POOL, accepted: true }]],
   ['status', [POOL], []],
   ['status', undefined, []],
 ])('occasion %#: %s', (occasion, before, findings) => {
-  expect(mailFor(before && { findings: before }, { findings }, 0).occasion).toBe(occasion);
+  expect(mailFor(before && { findings: before, entries: undefined }, { findings }, 0).occasion).toBe(occasion);
 });
 
 const many = (length: number, name: string, like = POOL): CurrentFinding[] =>
@@ -205,6 +207,12 @@ test('a brief mail keeps lost sight among many reminders, and names what is reso
   const unseen = [...(today.unseen ?? []), 'storage nas'];
   expect(briefAfter({ findings }, { findings, unseen }, 0)).toMatch(/^Can no longer be read.*storage nas$/m);
   expect(briefAfter({ findings: [POOL] }, { findings: [] })).toContain('Resolved:\n- ZFS pool not healthy: pve1 tank');
+});
+
+test('a brief mail keeps a remark of several sentences whole', () => {
+  const line = 'A log shows that a backup was made. '.repeat(15);
+  const mail = { ...mailFor({}), remarks: [{ line: () => line, details: [], advice: [] }] };
+  expect(briefText(mail, () => true)).toContain(line);
 });
 
 test("the count never takes the room of the last critical's name", () => {

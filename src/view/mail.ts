@@ -19,9 +19,10 @@ import {
   alarmsToTell,
   asDetail,
   type Item,
+  isCritical,
+  isNew,
   MAX_NAMED,
   openAlarms,
-  STILL_OPEN,
   titleOf,
   toDo,
 } from './mail-alarms.ts';
@@ -37,7 +38,8 @@ const FEW_LINES = 5;
 const TO_SEE_AGAIN = "see in the report what couldn't be read, and test the connection and the token with";
 
 /** Why the mail is written, which decides how loud it is. */
-export type Occasion = 'unreadable' | 'critical' | 'reminder' | 'warning' | 'notice' | 'status' | 'heartbeat';
+export type Occasion =
+  'unreadable' | 'critical' | 'reminder' | 'warningAndReminder' | 'warning' | 'notice' | 'status' | 'heartbeat';
 
 export interface Mail {
   readonly subject: string;
@@ -105,8 +107,10 @@ export function mailOf(
 }
 
 function occasionOf(news: News, alarms: readonly Alarm[]): Occasion {
-  const critical = alarms.find(({ severity }) => severity === 'critical');
-  if (critical !== undefined) return critical.heading === STILL_OPEN ? 'reminder' : 'critical';
+  const fresh = alarms.filter(isNew);
+  if (fresh.some(isCritical)) return 'critical';
+  // The first line names the new warning, which mustn't be taken for what is still critical.
+  if (alarms.some(isCritical)) return fresh.length > 0 ? 'warningAndReminder' : 'reminder';
   if (alarms.length > 0 || hasBadNews(news)) return 'warning';
   const { changes = [], idleEntries = [] } = news.comparison ?? {};
   // A disk that is no longer listed may have died, and an accepted finding is only silenced.

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -126,9 +126,26 @@ test("a page that can't be written holds back no alarm, sent or printed, and isn
   const flags = ['--brief', '--out', inHome('gone/report.html'), '--previous', home.page];
   expect((await report([...flags, ...sending()])).code).toBe(2);
   const texts = arrived().map(({ text }) => text);
-  expect(texts).toEqual([expect.stringContaining(ALARM), expect.stringContaining('--out')]);
+  expect(texts).toEqual([expect.stringContaining(ALARM), expect.stringMatching(/--out .*folder doesn't exist/)]);
   expect(texts[0]).not.toContain('report.html');
   expect(await report([...flags, '--if-changed'])).toMatchObject({ code: 2, stdout: expect.stringContaining(ALARM) });
+});
+
+test("an earlier report that can't be read holds back no alarm, and isn't overwritten", async () => {
+  const size = 33 * 2 ** 20;
+  truncateSync(home.page, size);
+  const cause = expect.stringContaining('--previous: the file is too large');
+  const alarm = expect.stringContaining('Disk failing');
+  expect([(await morning()).code, arrived()]).toMatchObject([2, [{ text: alarm }, { text: cause }]]);
+  expect(await report([...series(), '--if-changed'])).toEqual({ code: 2, stdout: alarm, stderr: cause });
+  expect(await report(['--previous', home.page])).toEqual({ code: 2, stdout: '', stderr: cause });
+  expect(statSync(home.page).size).toBe(size);
+});
+
+test('JSON that is refused is never shortened', async () => {
+  writeFileSync(inHome('courier.cjs'), `process.exit(require('node:fs').readFileSync(0).length < 1000 ? 0 : 22)`);
+  expect((await report([...sending(), '--json', '--brief'])).code).toBe(1);
+  expect((await report(sending())).code).toBe(0);
 });
 
 test.each([{}, WRONG_TOKEN])(
