@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander';
 import type { ExitCode } from './exit-codes.ts';
-import type { ReportFlags } from './report-flags.ts';
+import type { ReportFlags } from './report/flags.ts';
 import type { ViewFlags } from './view.ts';
 
 export function withClusterOptions(command: Command): Command {
@@ -62,7 +62,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
         '\nExit codes: 0 written; 4 written, with a critical finding or what --fail-on names; 1 failed, or not delivered; 2 invalid settings; 3 no answer.',
     )
     .action(async (flags: ReportFlags) => {
-      const { runReport } = await import('./report.ts');
+      const { runReport } = await import('./report/report.ts');
       done(await runReport(flags));
     });
 }

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, 
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { labelOf } from '../../../src/cli/message.ts';
-import { outboxIn, withOutbox } from '../../../src/cli/outbox.ts';
+import { labelOf } from '../../../src/cli/report/message.ts';
+import { outboxIn, withOutbox } from '../../../src/cli/report/outbox.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
 import { failRestore, homeFor } from '../../support/mornings.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';

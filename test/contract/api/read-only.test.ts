@@ -86,10 +86,10 @@ describe('T18 only GET can be sent', () => {
 
   it("no MCP call can reach the owner's command", () => {
     const imports = new Map(files.map((file) => [file, importsOf(file).map((specifier) => resolve(dirname(file), specifier))]));
-    const loaders = new Set([join(SRC, 'cli/send-command.ts')]);
+    const loaders = new Set([join(SRC, 'cli/report/send-command.ts')]);
     for (const loaded of loaders) for (const file of files) if (imports.get(file)?.includes(loaded)) loaders.add(file);
     const names = [...loaders].map(named);
-    expect(names).toEqual(expect.arrayContaining(['cli/report.ts', 'cli/main.ts']));
+    expect(names).toEqual(expect.arrayContaining(['cli/report/report.ts', 'cli/main.ts']));
     expect(names.filter((name) => !name.startsWith('cli/'))).toEqual([]);
     expect(server.filter((file) => loaders.has(file))).toEqual([]);
   });

@@ -9,7 +9,7 @@ import { createLocalCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { assert, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 // Loaded here, so that no test spends its time on it.
-import '../../../src/cli/report.ts';
+import '../../../src/cli/report/report.ts';
 import { runCliInProcess } from '../../support/run-cli.ts';
 import { skipPauses } from '../../support/skip-pauses.ts';
 

@@ -1,6 +1,6 @@
 /** A message as the command of `--send` gets it: its title, its priority and its size. */
 
-import { bytesIn, withinBytes } from '../util/words/within-bytes.ts';
+import { bytesIn, withinBytes } from '../../util/words/within-bytes.ts';
 
 interface Label {
   readonly title: string;

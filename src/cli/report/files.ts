@@ -2,12 +2,12 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { readFile, rm, truncate, writeFile } from 'node:fs/promises';
-import { ConfigError, ConfigErrors } from '../config/config-error.ts';
-import { codeOf, readFileFromDisk, whyUnreadable } from '../config/read-file.ts';
-import type { SavedRun } from '../findings/news.ts';
-import { parseSavedFindings } from '../view/saved-findings.ts';
+import { ConfigError, ConfigErrors } from '../../config/config-error.ts';
+import { codeOf, readFileFromDisk, whyUnreadable } from '../../config/read-file.ts';
+import type { SavedRun } from '../../findings/news.ts';
+import { parseSavedFindings } from '../../view/saved-findings.ts';
+import { replaceFile, UnusableFile } from '../replace-file.ts';
 import { type Outbox, outboxIn, withOutbox } from './outbox.ts';
-import { replaceFile, UnusableFile } from './replace-file.ts';
 
 /** Many times the report of the largest cluster, and small enough for a small heap. */
 const MAX_REPORT_MIB = 32;

@@ -1,32 +1,23 @@
 import { setFlagsFromString } from 'node:v8';
-import { ConfigErrors } from '../config/config-error.ts';
-import type { ConnectionSettings, Settings } from '../config/settings.ts';
-import { mayPass } from '../findings/compare-findings.ts';
-import { hasAlarm } from '../findings/news.ts';
-import { closeOnSignal } from '../server/close-on-signal.ts';
-import { readForReport } from '../server/read-for-report.ts';
-import { createRuntime } from '../server/runtime.ts';
-import { subjectOf } from '../server/serve-view.ts';
-import { VERSION } from '../server/version.ts';
-import { systemClock } from '../util/time/clock.ts';
-import { hasPassed } from '../util/time/has-passed.ts';
-import { LIMIT_MS } from '../util/time/limits.ts';
-import type { Failure } from '../view/answers.ts';
-import { makeReport, type Report, type ReportOptions } from '../view/report.ts';
-import { EXIT, type ExitCode } from './exit-codes.ts';
-import { withUsualFile } from './open-settings.ts';
-import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
-import { linePrinter } from './print-line.ts';
-import {
-  type EarlierReport,
-  failedSince,
-  forgetFailure,
-  noteFailure,
-  readPrevious,
-  updateOutbox,
-  writePage,
-} from './report-files.ts';
-import { planOf, type ReportFlags, type ReportPlan } from './report-flags.ts';
+import { ConfigErrors } from '../../config/config-error.ts';
+import type { ConnectionSettings, Settings } from '../../config/settings.ts';
+import { mayPass } from '../../findings/compare-findings.ts';
+import { hasAlarm } from '../../findings/news.ts';
+import { closeOnSignal } from '../../server/close-on-signal.ts';
+import { readForReport } from '../../server/read-for-report.ts';
+import { createRuntime } from '../../server/runtime.ts';
+import { subjectOf } from '../../server/serve-view.ts';
+import { VERSION } from '../../server/version.ts';
+import { systemClock } from '../../util/time/clock.ts';
+import { hasPassed } from '../../util/time/has-passed.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import type { Failure } from '../../view/answers.ts';
+import { makeReport, type Report, type ReportOptions } from '../../view/report.ts';
+import { EXIT, type ExitCode } from '../exit-codes.ts';
+import { withUsualFile } from '../open-settings.ts';
+import { linePrinter } from '../print-line.ts';
+import { exitCodeFor } from '../shell/call.ts';
+import { type OneCluster, openOneCluster } from '../view.ts';
 import {
   delayedSummaryOf,
   droppedMessage,
@@ -36,11 +27,12 @@ import {
   summaryOf,
   testMessage,
   unreadableMessage,
-} from './report-messages.ts';
+} from './compose.ts';
+import { type EarlierReport, failedSince, forgetFailure, noteFailure, readPrevious, updateOutbox, writePage } from './files.ts';
+import { planOf, type ReportFlags, type ReportPlan } from './flags.ts';
+import { type Delivery, deliver, EMPTY_OUTBOX, type Outbox, withinLimit, withOutbox } from './outbox.ts';
 import { lookUntilSettled } from './second-look.ts';
 import { retrying, type Send, type SendFailure, senderFor } from './send-command.ts';
-import { exitCodeFor } from './shell/call.ts';
-import { type OneCluster, openOneCluster } from './view.ts';
 
 const printLine = linePrinter('report');
 

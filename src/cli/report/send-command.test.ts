@@ -5,9 +5,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { DIST, runCli } from '../../test/support/run-cli.ts';
-import { hasTerminal, openTerminal } from '../../test/support/terminal-session.ts';
-import { LIMIT_MS } from '../util/time/limits.ts';
+import { DIST, runCli } from '../../../test/support/run-cli.ts';
+import { hasTerminal, openTerminal } from '../../../test/support/terminal-session.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { senderFor } from './send-command.ts';
 
 const alarm = (text = 'alarm\n') => ({ text, title: 'lab: Critical alarm', priority: 5 });

@@ -1,15 +1,15 @@
 /** What `report` prints or sends: text whose first line can serve as a subject, or JSON. */
 
 import { resolve } from 'node:path';
-import { ConfigErrors } from '../config/config-error.ts';
-import { fromHome } from '../config/read-file.ts';
-import { withinBytes } from '../util/words/within-bytes.ts';
-import type { Failure } from '../view/answers.ts';
-import { toDo } from '../view/mail-alarms.ts';
-import type { Report } from '../view/report.ts';
+import { ConfigErrors } from '../../config/config-error.ts';
+import { fromHome } from '../../config/read-file.ts';
+import { withinBytes } from '../../util/words/within-bytes.ts';
+import type { Failure } from '../../view/answers.ts';
+import { toDo } from '../../view/mail-alarms.ts';
+import type { Report } from '../../view/report.ts';
+import { UnusableFile } from '../replace-file.ts';
+import type { ReportPlan } from './flags.ts';
 import { labelOf, type Message, shortened, sizeOf } from './message.ts';
-import { UnusableFile } from './replace-file.ts';
-import type { ReportPlan } from './report-flags.ts';
 
 /** The failures of a cluster that may only be rebooting. */
 export const SILENCES: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'node-unreachable', 'timeout']);

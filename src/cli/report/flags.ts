@@ -1,8 +1,8 @@
 /** The flags of `report`, and which of them go together. */
 
-import { ConfigError, ConfigErrors } from '../config/config-error.ts';
-import { secondsIn } from '../util/time/typed-times.ts';
-import type { ClusterFlags } from './view.ts';
+import { ConfigError, ConfigErrors } from '../../config/config-error.ts';
+import { secondsIn } from '../../util/time/typed-times.ts';
+import type { ClusterFlags } from '../view.ts';
 
 export interface ReportFlags extends ClusterFlags {
   readonly out?: string | undefined;

@@ -13,10 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import { liftTimeLimits } from '../../test/support/lift-time-limits.ts';
-import { failRestore } from '../../test/support/mornings.ts';
-import { runCliInProcess } from '../../test/support/run-cli.ts';
-import { skipPauses } from '../../test/support/skip-pauses.ts';
+import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
+import { failRestore } from '../../../test/support/mornings.ts';
+import { runCliInProcess } from '../../../test/support/run-cli.ts';
+import { skipPauses } from '../../../test/support/skip-pauses.ts';
 import { runReport } from './report.ts';
 
 liftTimeLimits();

@@ -1,5 +1,5 @@
 import { beforeEach, expect, test } from 'vitest';
-import { skipPauses } from '../../test/support/skip-pauses.ts';
+import { skipPauses } from '../../../test/support/skip-pauses.ts';
 import { labelOf, type Message } from './message.ts';
 import { deliver, outboxIn, withinLimit, withOutbox } from './outbox.ts';
 

@@ -5,12 +5,12 @@
 
 import { type ChildProcess, type StdioOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { codeOf } from '../config/read-file.ts';
-import type { Environment } from '../config/variables.ts';
-import type { Secret } from '../redact/secret.ts';
-import { closeOnSignal } from '../server/close-on-signal.ts';
-import { abortAfter, systemClock } from '../util/time/clock.ts';
-import { LIMIT_MS } from '../util/time/limits.ts';
+import { codeOf } from '../../config/read-file.ts';
+import type { Environment } from '../../config/variables.ts';
+import type { Secret } from '../../redact/secret.ts';
+import { closeOnSignal } from '../../server/close-on-signal.ts';
+import { abortAfter, systemClock } from '../../util/time/clock.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { type Message, withoutEscapes } from './message.ts';
 
 export interface SendFailure {

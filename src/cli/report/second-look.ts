@@ -1,7 +1,7 @@
 /** Before a report tells of a state that may pass, such as a server that is rebooting, it looks again. */
 
-import { abortAfter, type Clock } from '../util/time/clock.ts';
-import { linePrinter } from './print-line.ts';
+import { abortAfter, type Clock } from '../../util/time/clock.ts';
+import { linePrinter } from '../print-line.ts';
 
 /** In milliseconds. Each look reads everything, so there are few. */
 const PAUSES = [30_000, 90_000, 150_000];

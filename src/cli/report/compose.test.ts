@@ -1,20 +1,13 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { dataOf } from '../../test/support/reports.ts';
-import { loadSettings } from '../config/load-settings.ts';
-import { makeReport } from '../view/report.ts';
+import { dataOf } from '../../../test/support/reports.ts';
+import { loadSettings } from '../../config/load-settings.ts';
+import { makeReport } from '../../view/report.ts';
+import { UnusableFile } from '../replace-file.ts';
+import { delayedSummaryOf, failedRunMessage, fittedDelayed, summaryOf, testMessage, unreadableMessage } from './compose.ts';
+import { planOf } from './flags.ts';
 import { labelOf, withoutEscapes } from './message.ts';
-import { UnusableFile } from './replace-file.ts';
-import { planOf } from './report-flags.ts';
-import {
-  delayedSummaryOf,
-  failedRunMessage,
-  fittedDelayed,
-  summaryOf,
-  testMessage,
-  unreadableMessage,
-} from './report-messages.ts';
 
 const sent = (thrown: unknown) => failedRunMessage(thrown, planOf({})).text;
 

@@ -3,7 +3,7 @@
  * has aged out, or a problem that has come and gone.
  */
 
-import { escapeHtml, unescapeHtml } from '../view/tree.ts';
+import { escapeHtml, unescapeHtml } from '../../view/tree.ts';
 import { type Message, savedLabel, shortened } from './message.ts';
 import { retrying, type Send, type SendFailure } from './send-command.ts';
 
