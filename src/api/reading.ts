@@ -255,7 +255,7 @@ export async function optional<T>(read: () => Promise<T>): Promise<Reading<T | u
  *
  * @param what names the part that is missing: `older tasks`
  */
-export function truncationGaps(cut: boolean, why: string, what = why): Gaps {
+export function truncationGaps(cut: boolean, why: string, what: string): Gaps {
   return cut ? { ...unreadGaps(true, why), limits: [{ what, why }] } : NO_GAPS;
 }
 

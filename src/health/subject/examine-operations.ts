@@ -1,6 +1,6 @@
 /** Runs the health checks on what a task, a replication job or HA uses, which can be on several nodes. */
 
-import { mergeGaps, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { capGaps, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Needs, needsOfGuest } from '../../models/needs/needs.ts';
@@ -88,7 +88,11 @@ async function readNeedsByNode(
   return withGaps(
     byNode.slice(0, MAX_NODES),
     gaps,
-    truncationGaps(guests.length > MAX_GUESTS, `the storages of only ${MAX_GUESTS} of the guests were checked`),
-    truncationGaps(byNode.length > MAX_NODES, `only ${MAX_NODES} of the ${byNode.length} nodes concerned were checked`),
+    capGaps(guests.length > MAX_GUESTS, 'the other guests', `the storages of only ${MAX_GUESTS} of the guests were checked`),
+    capGaps(
+      byNode.length > MAX_NODES,
+      'the other nodes',
+      `only ${MAX_NODES} of the ${byNode.length} nodes concerned were checked`,
+    ),
   );
 }
