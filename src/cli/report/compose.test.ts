@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { beforeAll, expect, test } from 'vitest';
 import { dataOf } from '../../../test/support/reports.ts';
 import { loadSettings } from '../../config/load-settings.ts';
-import { makeReport } from '../../view/report.ts';
+import { makeReport, type ReportData } from '../../view/report.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { delayedSummaryOf, failedRunMessage, fittedDelayed, summaryOf, testMessage, unreadableMessage } from './compose.ts';
 import { planOf } from './flags.ts';
@@ -25,8 +25,13 @@ test('an error that is not ours may hold a secret, and is not sent', () => {
 const LONG = '~倉庫💾'.repeat(500);
 const BRIEF = planOf({ brief: true, send: 'cat', out: LONG, cluster: LONG });
 
-test('with --brief, every kind of message is under 4,000 bytes, whatever things are called', async () => {
-  const read = await dataOf({ nodes: 1, guests: 2 });
+let read: ReportData;
+beforeAll(async () => {
+  read = await dataOf({ nodes: 1, guests: 2 });
+});
+const OPTIONS = { name: 'lab', version: '1' };
+
+test('with --brief, every kind of message is under 4,000 bytes, whatever things are called', () => {
   const findings = read.checked.findings.map((finding) => ({
     ...finding,
     label: LONG,
@@ -55,6 +60,30 @@ test('with --brief, every kind of message is under 4,000 bytes, whatever things 
   expect(reports.slice(0, 3).map((report) => delayedSummaryOf(report, BRIEF).priority)).toEqual([5, 4, 2]);
   expect(summaryOf(first, planOf({ send: 'cat' }), true).text).toContain(LONG);
   expect(summaryOf(first, planOf({ brief: true, json: true }), true)).toEqual(summaryOf(first, planOf({ json: true }), true));
+});
+
+test('a brief message that is full has room for the note that it is delayed', () => {
+  const like = { on: 'a', label: 'a', what: 'Broken', severity: 'critical' } as const;
+  const findings = Array.from({ length: 200 }, (_, n) => ({ ...like, check: `X${n}` }));
+  const report = makeReport({ ...read, checked: { ...read.checked, findings } }, OPTIONS);
+  const bytes = Buffer.byteLength(delayedSummaryOf(report, BRIEF).text);
+  expect(bytes).toBeGreaterThan(3950);
+  expect(bytes).toBeLessThan(4000);
+});
+
+test("the page's path doesn't name the user", () => {
+  const plan = planOf({ brief: true, out: join(homedir(), 'page.html') });
+  expect(summaryOf(makeReport(read, OPTIONS), plan, true).text).toContain(`: ${join('~', 'page.html')}`);
+});
+
+test('a report that could check nothing is as loud as an outage', () => {
+  const report = makeReport({ ...read, checked: { ...read.checked, findings: [], judged: [] } }, OPTIONS);
+  expect(summaryOf(report, BRIEF, true).priority).toBe(5);
+});
+
+test('a command in a saved message is never cut', () => {
+  const message = { ...labelOf('a', 'critical'), text: `a\n- Disk failing\n  Look: ${LONG}\n` };
+  expect(fittedDelayed([message], BRIEF)[0].text).not.toContain('Look');
 });
 
 test('a long saved message loses advice before names, and only with --brief', () => {
