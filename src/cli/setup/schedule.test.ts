@@ -75,3 +75,8 @@ test("the Task Scheduler's arguments are quoted for Windows, and then for PowerS
   );
   expect(testing.split(' -ArgumentList ')[1]).toBe(action.split(' -Argument ')[1].replace(/'$/, " --test'"));
 });
+
+test('a curly apostrophe is doubled for PowerShell too', () => {
+  const [[action]] = stepsOn('win32', 'C:\\O’Neil');
+  expect(action).toContain("-WorkingDirectory 'C:\\O’’Neil'");
+});

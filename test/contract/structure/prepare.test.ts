@@ -12,6 +12,7 @@ const BUNDLER = `import { mkdirSync, writeFileSync } from 'node:fs';
 export function build({ outDir = 'dist' }) {
   mkdirSync(outDir, { recursive: true });
   writeFileSync(outDir + '/mcp-proxmox.mjs', 'new');
+  if (process.env.BUILD === 'cannot be moved') mkdirSync(outDir + '/chunk.mjs');
   if (process.env.BUILD === 'throws') throw new Error('no space left');
   if (process.env.BUILD === 'warns') { console.error('unresolved import'); process.exitCode = 1; }
 }`;
@@ -53,6 +54,7 @@ describe.skipIf(process.platform === 'win32')('before a build', () => {
     ['an interrupted install is repeated', { 'node_modules/half-written': { version: '1.0.0' } }, {}, 'install'],
     ['our own new version installs nothing', { '': { version: '9.0.0' } }, {}, ''],
     ["another platform's package installs nothing", { 'node_modules/aix': { version: '1.0.0', optional: true } }, {}, ''],
+    ['a linked folder installs nothing', { 'node_modules/tsdown': { link: true } }, {}, ''],
     ["npm's own install is not repeated", ADDED, { npm_command: 'install' }, ''],
     ['a global install of the folder installs', ADDED, { npm_command: 'install', npm_config_global: 'true' }, 'install'],
   ])('%s', (_, locked, env, expected) => {
@@ -63,6 +65,7 @@ describe.skipIf(process.platform === 'win32')('before a build', () => {
   it.each([
     [{ OFFLINE: '1' }, 'ENOTFOUND'],
     [{ BUILD: 'throws' }, 'no space left'],
+    [{ BUILD: 'cannot be moved' }, 'rename'],
     [{ BUILD: 'warns' }, 'unresolved import'],
   ])('a failure (%o) shows its cause without a stack, and leaves dist/ as it was', (env, cause) => {
     const { status, stderr, dist } = prepare(ADDED, env);
