@@ -8,8 +8,8 @@ import { chromium } from 'playwright-core';
 const root = new URL('../..', import.meta.url);
 const PICTURES = [
   { name: 'overview', route: '', colorScheme: 'light', height: 605 },
-  { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 788, click: '.rb summary' },
-  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 900 },
+  { name: 'what-happened', route: 'incidents', colorScheme: 'light', height: 763, click: '.rb summary' },
+  { name: 'backups', route: 'backups', colorScheme: 'dark', height: 655 },
 ];
 
 const paths = ['chromium-headless-shell', 'chromium', 'google-chrome'].map((name) => `/usr/bin/${name}`);
@@ -27,6 +27,8 @@ try {
     await page.evaluate(() => document.documentElement.style.setProperty('--font-sans', 'Inter, system-ui, sans-serif'));
     await page.waitForSelector('h1');
     await page.waitForSelector('.wait', { state: 'detached' });
+    // The backup map gets its colours from a later answer.
+    await page.waitForLoadState('networkidle');
     if (click !== undefined) await page.click(click);
     const path = fileURLToPath(new URL(`docs/images/${name}.png`, root));
     await page.screenshot({ path });
