@@ -47,7 +47,7 @@ save('callers.json', json({ callers: [JSON.parse(caller?.[1] ?? '')] }));
 if (surface.flags.includes('report --previous')) save('report.html', reportPage());
 if (surface.flags.includes('accept --all-warnings')) save('accepted.json', acceptedFile());
 
-/** With a link on the PATH, the page's commands say `mcp-proxmox`, and not where the checkout lies. */
+/** With a link on the PATH, the page's commands say `mcp-proxmox`, instead of the checkout's path. */
 function reportPage(): string {
   const bin = mkdtempSync(join(tmpdir(), 'record-'));
   symlinkSync(program(root), join(bin, 'mcp-proxmox'));

@@ -10,6 +10,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { readRequestFile } from '../../../src/api/workers/request-files.ts';
+import { outboxIn } from '../../../src/cli/report/outbox.ts';
 import { HeldBack } from '../../../src/pbs/api/worker-turn.ts';
 import { systemClock } from '../../../src/util/time/clock.ts';
 import { liftTimeLimits } from '../../support/lift-time-limits.ts';
@@ -59,6 +61,18 @@ test('its undelivered message is sent once and in full, and the upgrade is no ne
     expect(result, run).toEqual({ code: 0, stdout: '', stderr: '' });
     expect(readFileSync(inbox, 'utf8'), run).toBe(readFileSync(`${SAVED}/undelivered.txt`, 'utf8'));
   }
+});
+
+test('its undelivered message gets a loud priority, and the heartbeat keeps its date', () => {
+  expect(outboxIn(readFileSync(`${SAVED}/undelivered.html`, 'utf8'))).toMatchObject({
+    unsent: [{ title: 'Proxmox: Delayed message', priority: 4 }],
+    silentSince: 1_798_585_095,
+  });
+});
+
+test.each([NODE_FILE, SERVER_FILE])('all that it stored in %s is read', (file) => {
+  const { name, urls, certificates, state, sentAt, ...detail } = JSON.parse(readFileSync(`${SAVED}/state/${file}`, 'utf8'));
+  expect(readRequestFile(`${SAVED}/state`, file, systemClock)).toMatchObject({ name, urls, certificates, state, sentAt, detail });
 });
 
 test("its lost request to a node holds back that node's LVM until a retry is answered", async () => {
