@@ -149,11 +149,12 @@ export const listRecentTasks = defineTool({
     const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
     const hasDropped =
       state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
-    const reach = hasDropped ? ', but older tasks of this period are no longer listed' : '';
     const byState =
       state === undefined || tasks.some((task) => state === 'problem' && task.state !== 'failed') ? summary(tasks) : '';
     const stuck = hung.length === 0 ? undefined : `${counted(hung.length, 'running task')} may be stuck`;
     const nearMiss = tasks.length === 0 ? nearMissClause(args, reading.data.tasks.filter(isInSpan), inventory) : '';
+    const conjunction = nearMiss === '' ? 'but' : 'and';
+    const reach = hasDropped ? `, ${conjunction} older tasks of this period are no longer listed` : '';
     const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
       ...t,
       took: t.end === undefined || t.start === undefined ? undefined : t.end - t.start,
@@ -175,7 +176,7 @@ export const listRecentTasks = defineTool({
     const oldest = newestFirst.slice(1).at(-1)?.start;
     const span = oldest === undefined ? undefined : `the oldest task began ${formatAge(oldest, call.now())}`;
     return {
-      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${reach}${nearMiss}`, [only(latest), only(stuck)]).headline,
+      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${nearMiss}${reach}`, [only(latest), only(stuck)]).headline,
       subline: asSentences([
         reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
         named && recoveries.get(named) && 'a later run succeeded',

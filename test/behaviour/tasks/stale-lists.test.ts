@@ -5,15 +5,17 @@ import { parseInventory } from '../../../src/pve/inventory/read-inventory.ts';
 import { readGuestTasks } from '../../../src/pve/tasks/read-guest-tasks.ts';
 import { readLastDayTasks } from '../../../src/pve/tasks/read-last-day-tasks.ts';
 import { readTasks, type TaskQuery } from '../../../src/pve/tasks/read-tasks.ts';
+import { listRecentTasks } from '../../../src/tools/tasks/list-recent-tasks.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
-import { stubCall } from '../../support/stub-call.ts';
+import { FIRST_PAGE, stubCall } from '../../support/stub-call.ts';
 
 const AUDIT = { 'Sys.Audit': 1 };
 const now = Math.floor(Date.now() / 1000);
-const inventory = parseInventory([
+const resources = [
   { type: 'node', node: 'a', status: 'online', uptime: DAY, maxmem: 1, mem: 1, cpu: 0, maxcpu: 1 },
   { type: 'qemu', node: 'a', vmid: 101, status: 'stopped' },
-]);
+];
+const inventory = parseInventory(resources);
 
 function row(type: string, id: number, ago: number, status?: string) {
   const starttime = now - ago;
@@ -27,6 +29,7 @@ const consoles = (count: number, every: number) =>
 function nodeWith(rows: readonly ReturnType<typeof row>[], live: unknown = { status: 'running' }) {
   return stubCall((path, _, query) => {
     if (path === '/access/permissions') return { '/': AUDIT, '/nodes': AUDIT, '/nodes/a': AUDIT };
+    if (path === '/cluster/resources') return resources;
     if (path === '/cluster/tasks') return rows.slice(0, 25);
     if (path.endsWith('/status')) return live;
     const { typefilter, vmid, statusfilter, since = 0, until = now, limit = 50 } = query;
@@ -56,6 +59,15 @@ describe.each<[string, Partial<TaskQuery>]>([
     const reading = await readTasks(nodeWith(rows), inventory, { since: now - 7 * DAY, perNode: 5_000, ...filter });
     expect(saysReach(reading)).toBe(says);
   });
+});
+
+test.each([
+  ['OK', /^Found no failed tasks, but older tasks of this period/],
+  ['unexpected status', /^Found no failed tasks, but 1 ended without a result .*, and older tasks of this period/],
+])('the first line says that tasks were dropped, after one that ended with "%s"', async (status, wanted) => {
+  const call = nodeWith([row('qmstart', 101, 50, status), ...consoles(800, 100)]);
+  const { headline } = await listRecentTasks.prepare({ state: 'failed', since: '7d' }).run(call, FIRST_PAGE);
+  expect(headline).toMatch(wanted);
 });
 
 test("the last day's failures and a guest's missing tasks say how far back the list reaches", async () => {
