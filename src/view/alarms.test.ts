@@ -74,6 +74,17 @@ test('of thousands of guests without a backup, only those with an alarm are colo
   ]);
 });
 
+test.each([
+  [{ vmids: ['0'] }, 1],
+  [{ on: 'cluster' }, 100],
+])("the alarm %j stays on the map if a storage wasn't read", (finding, marked) => {
+  const guests = columns(...Array.from({ length: 100 }, (_, vmid) => ({ vmid, node: 'pve1', today: 'unseen' })));
+  const Health = healthWith({ gauge: 'backup', severity: 'critical', ...finding });
+  const paths = visible(drawnAt('', { Backups: { guests }, Health }), 'path');
+  const marks = paths.filter(({ attributes }) => attributes['class'] === 'mk u bad');
+  expect(marks.map(({ attributes }) => String(attributes['d']).split('M').length - 1)).toEqual([marked]);
+});
+
 test("on a guest's page, only the disk with an alarm is coloured", () => {
   const Guest = {
     subject: { id: '100' },

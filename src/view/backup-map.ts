@@ -64,8 +64,8 @@ export function backupsPart(place: ViewContext, reply: Reply, all: Reply, alarms
 
 /** The colour of a guest's marks. If there is no job at all, the finding is the cluster's. */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
-  const isUnsaved = ['s', 'x'].includes(backupKind(guest));
-  return worstOf([alarms('backup', guest['vmid']), isUnsaved ? alarms('backup', 'cluster') : undefined]);
+  const mayBeUnsaved = ['s', 'x', 'u'].includes(backupKind(guest));
+  return worstOf([alarms('backup', guest['vmid']), mayBeUnsaved ? alarms('backup', 'cluster') : undefined]);
 }
 
 export function isMany(guests: readonly Row[]): boolean {
@@ -120,9 +120,10 @@ function block(place: ViewContext, node: string, guests: readonly Row[], alarms:
   const kinds = guests.map(backupKind);
   const lines = Math.ceil(guests.length / ACROSS);
   const marked = guests.map((guest, index) => ({ index, kind: backupKind(guest), level: backupLevel(alarms, guest) }));
+  const unseen = kinds.every((kind) => kind === 'u');
   const exceptions = groupBy(
-    marked.filter(({ kind }) => kind !== 'f'),
-    ({ kind, level = '' }) => `${kind === 'u' ? 'pu' : 'mk'} ${kind} ${level}`,
+    marked.filter(({ kind, level }) => (unseen ? level !== undefined : kind !== 'f')),
+    ({ kind, level = '' }) => `${kind === 'u' && level === '' ? 'pu' : 'mk'} ${kind} ${level}`,
   );
   const square = ({ index, kind }: (typeof marked)[number]): string => {
     const size = kind === 'x' ? 7 : 4;
@@ -133,12 +134,11 @@ function block(place: ViewContext, node: string, guests: readonly Row[], alarms:
   const whole = (guests.length - rest) / ACROSS;
   const all = `M0 0h${ACROSS * STEP}v${whole * STEP}H0z${rest === 0 ? '' : `M0 ${whole * STEP}h${rest * STEP}v${STEP}H0z`}`;
   const troubled = kinds.filter((kind) => kind === 's' || kind === 'x').length;
-  const unseen = kinds.every((kind) => kind === 'u');
   const drawing = h(
     'svg',
     { width: ACROSS * STEP - 1, height: lines * STEP, 'aria-hidden': 'true' },
     h('path', { class: unseen ? 'pu' : 'pf', d: all }),
-    !unseen && [...exceptions].map(([classes, same]) => h('path', { class: classes, d: same.map(square).join('') })),
+    [...exceptions].map(([classes, same]) => h('path', { class: classes, d: same.map(square).join('') })),
   );
   const label = [drawing, node, ' ', unseen ? h('b', '?') : troubled > 0 && h('b', troubled)];
   return place.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
