@@ -45,7 +45,8 @@ function verdictText(c: GuestCoverage, concerns: string): string {
   const doubt = c.state === 'no-job' && c.hasUnreadStorage ? concerns : (issue ?? concerns);
   if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
   if (c.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
-  if (c.restorable === 'old') return `Guest ${guest} has only an old backup${because(concerns || issue)}`;
+  const where = c.hasUnreadStorage ? ' in what could be read' : '';
+  if (c.restorable === 'old') return `Guest ${guest} has only an old backup${where}${because(concerns || issue)}`;
   if (c.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
   return `Guest ${guest} has a fresh backup, but ${concerns}`;
 }

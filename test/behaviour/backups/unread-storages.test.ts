@@ -47,6 +47,16 @@ test.each<[string, Given, string]>([
 });
 
 test.each([
+  ['read', /has only an old backup[.:]/],
+  ['unreachable', /has only an old backup in what could be read/],
+] as const)("a guest's backup is overdue, and the storage of its second job is %s", (state, wanted) => {
+  const everywhere = { backups: [backup(9 * D)], places: [place('nas'), place('far', state)] };
+  const coverage = judge({ everywhere, jobs: [job(), job({ storage: 'far' })] });
+  expect(coverage.state).toBe('stale');
+  expect(guestLines(coverage, NOW).headline).toMatch(wanted);
+});
+
+test.each([
   ['none', 'none found; not in any job'],
   ['unseen', 'not known; not in any job'],
 ])("a guest's page shows %s as: %s", (today, words) => {
