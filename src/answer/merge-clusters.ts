@@ -109,10 +109,10 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
 function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly string[]) {
   const named = (clusters: readonly string[]): string => inSentence(clusters, 'and', MAX_NAMED);
   const namesOf = (those: typeof answered): string => named(those.map(({ cluster }) => cluster));
-  const troubled = answered
+  const withProblems = answered
     .filter(({ answer }) => answer.priority !== undefined)
     .sort((a, b) => compareSortKeys(a.answer.priority ?? [], b.answer.priority ?? []));
-  const worstFirst = [...new Set([...troubled, ...answered])];
+  const worstFirst = [...new Set([...withProblems, ...answered])];
   const each = (lineOf: (answer: Answer) => string | undefined): readonly string[] =>
     worstFirst.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
   const total = answered.length + failed.length;
@@ -133,7 +133,7 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
   }
   const partial = answered.filter(({ answer }) => answer.broken?.length || weighGaps(answer).news.coverage !== 'complete');
   const missing = partial.length > 0 && `Some data of ${namesOf(partial)} is missing`;
-  const [worst, ...others] = troubled;
+  const [worst, ...others] = withProblems;
   if (worst === undefined)
     return { headline: sentences([`${lead}, each summed up in a note`, lost, missing]), notes: each(summaryOf) };
   const also = others.length > 0 && `There are problems on ${namesOf(others)} too`;

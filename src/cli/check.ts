@@ -97,8 +97,9 @@ async function checkAll(
     print(renderServerReport(report, optionsForStdout()));
   }
   // Otherwise the last report's "All good." would end a check that failed.
-  const troubled = namesWithProblems(reports);
-  if (troubled.length > 0 && clusters.length + servers.length > 1) print(`Problems were found on: ${troubled.join(', ')}.\n`);
+  const withProblems = namesWithProblems(reports);
+  if (withProblems.length > 0 && clusters.length + servers.length > 1)
+    print(`Problems were found on: ${withProblems.join(', ')}.\n`);
   if (flags.json === true) process.stdout.write(`${JSON.stringify(scrub.value(reportJson(reports)).value, undefined, 2)}\n`);
   return exitOf(reports);
 }

@@ -29,8 +29,8 @@ export function isOtherCluster(before: NamedRun, now: NamedRun, others: readonly
   if (before.own?.cluster !== undefined && ownName !== undefined && before.own.cluster !== ownName) return true;
   if (before.own !== undefined) return areApart(before.own.nodes, nodes);
   // The only node with findings may have been removed since, so the name must differ too.
-  const troubled = new Set(before.findings.flatMap(({ node }) => node ?? []));
-  return isOtherName && areApart([...troubled], nodes);
+  const nodesWithFindings = new Set(before.findings.flatMap(({ node }) => node ?? []));
+  return isOtherName && areApart([...nodesWithFindings], nodes);
 }
 
 function isOfServers({ judged, incomplete }: HealthRun): boolean {

@@ -89,12 +89,12 @@ describe('a node that leaves the cluster', () => {
     [ago - 9, "pve-ha-crm[4]: node 'd': state changed from 'online' => 'unknown'"],
   ];
   const trouble = (...rows: Row[]) => digest(...rows).news.flatMap(({ level, program }) => (level === 'info' ? [] : program));
-  const troubled = (...rows: Row[]) => [...new Set(trouble(...rows))];
+  const programsWithProblems = (...rows: Row[]) => [...new Set(trouble(...rows))];
 
   test('is no trouble if it was shut down just then', () => {
     expect(trouble(asked, ...gone(899))).toEqual([]);
-    expect(troubled(asked, ...gone(700))).toEqual(['corosync', 'pve-ha-crm']);
-    expect(troubled(...gone(899))).toEqual(['corosync', 'pve-ha-crm']);
+    expect(programsWithProblems(asked, ...gone(700))).toEqual(['corosync', 'pve-ha-crm']);
+    expect(programsWithProblems(...gone(899))).toEqual(['corosync', 'pve-ha-crm']);
   });
 
   test.each([

@@ -133,13 +133,13 @@ function block(place: ViewContext, node: string, guests: readonly Row[], alarms:
   const rest = guests.length % ACROSS;
   const whole = (guests.length - rest) / ACROSS;
   const all = `M0 0h${ACROSS * STEP}v${whole * STEP}H0z${rest === 0 ? '' : `M0 ${whole * STEP}h${rest * STEP}v${STEP}H0z`}`;
-  const troubled = kinds.filter((kind) => kind === 's' || kind === 'x').length;
+  const unsaved = kinds.filter((kind) => kind === 's' || kind === 'x').length;
   const drawing = h(
     'svg',
     { width: ACROSS * STEP - 1, height: lines * STEP, 'aria-hidden': 'true' },
     h('path', { class: unseen ? 'pu' : 'pf', d: all }),
     [...exceptions].map(([classes, same]) => h('path', { class: classes, d: same.map(square).join('') })),
   );
-  const label = [drawing, node, ' ', unseen ? h('b', '?') : troubled > 0 && h('b', troubled)];
+  const label = [drawing, node, ' ', unseen ? h('b', '?') : unsaved > 0 && h('b', unsaved)];
   return place.live ? h('a.bk', { href: `#${route('backups', node)}` }, label) : h('span.bk', label);
 }

@@ -40,7 +40,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Backups', reply, (answer) => {
     const groups = worstFirst(rows(answer, 'server_groups'));
     const good = groups.filter((row) => row['state'] === 'ok').length;
-    const troubled = groups.filter(hasProblem).length;
+    const withProblems = groups.filter(hasProblem).length;
     const isOneServer = new Set(groups.map((row) => row['server'])).size === 1;
     const where = (row: Row): string => {
       const place = [text(row, 'datastore'), text(row, 'namespace')].filter(Boolean).join('/');
@@ -58,7 +58,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
       groups,
       MAX_GROUPS,
     );
-    const heading = `${thousands(good)} of ${count(groups.length, 'group')} up to date${troubled === 0 ? '' : `, ${thousands(troubled)} with problems`}`;
+    const heading = `${thousands(good)} of ${count(groups.length, 'group')} up to date${withProblems === 0 ? '' : `, ${thousands(withProblems)} with problems`}`;
     return part(place, 'Backups', groups.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }
@@ -66,7 +66,7 @@ export function groupsPart(place: ViewContext, reply: Reply): Child {
 export function serverJobsPart(place: ViewContext, reply: Reply): Child {
   return partOf(place, 'Jobs', reply, (answer) => {
     const jobs = worstFirst(rows(answer, 'server_jobs'));
-    const troubled = jobs.filter(hasProblem).length;
+    const withProblems = jobs.filter(hasProblem).length;
     const body = table(
       [
         ['Job', (row) => [text(row, 'name'), ' ', h('small', text(row, 'kind'))]],
@@ -77,7 +77,7 @@ export function serverJobsPart(place: ViewContext, reply: Reply): Child {
       jobs,
       MAX_JOBS,
     );
-    const heading = troubled === 0 ? `${jobs.length}, none failing` : `${troubled} of ${jobs.length} with problems`;
+    const heading = withProblems === 0 ? `${jobs.length}, none failing` : `${withProblems} of ${jobs.length} with problems`;
     return part(place, 'Jobs', jobs.length === 0 ? emptyMessage(answer) : heading, body);
   });
 }

@@ -130,7 +130,7 @@ export async function withDisks(
   call: Call,
   digests: readonly Pick<NodeDigest, 'node' | 'faults' | 'stuckMail' | 'isWhole' | keyof LoggedStates>[],
 ): Promise<Fact<PerNode<LoggedFaults>>> {
-  const troubled = digests.filter(
+  const withProblems = digests.filter(
     ({ faults, histories }) =>
       faults.some(({ kind }) => FAULTS[kind].part === 'disk') ||
       histories.some(({ layer, state }) => layer === 'file system' && state !== undefined),
@@ -138,7 +138,7 @@ export async function withDisks(
   // If the request fails, the finding says that it can't tell whether the disk is in use.
   const { byItem: disks, left } = await eachNode(
     call,
-    troubled.map(({ node }) => node),
+    withProblems.map(({ node }) => node),
     (_, node) => readDisks(call, node, false),
   );
   const why = 'no time was left to see whether the disks with errors are in use; check=N18 does that';

@@ -248,12 +248,12 @@ async function readRows(call: ServerCall, { filter, isWanted, failures, quotes }
   const runs = [...groupBy(listed, (task) => (failures ? `${subjectOf(task)} ${task.status}` : task.upid)).values()];
   const latest = runs.map(([task]) => task);
   // A list of all tasks doesn't dwell on a failure that is over.
-  const troubled = latest.find((task) => hasProblem(task) && (failures || laterOk(task) === undefined));
-  const wanted = [...(quotes && troubled ? [troubled] : []), ...long, ...latest.filter(({ status }) => needsLog(status))];
+  const problemTask = latest.find((task) => hasProblem(task) && (failures || laterOk(task) === undefined));
+  const wanted = [...(quotes && problemTask ? [problemTask] : []), ...long, ...latest.filter(({ status }) => needsLog(status))];
   const logs = await readLogs(call, [...new Set(wanted.map(({ upid }) => upid))].slice(0, MAX_LOGS));
   const row = (task: Task): TaskRow => rowOf(task, call, logs.data.get(task.upid));
   const hung = long.filter((task) => hangOf(call, task, logs.data.get(task.upid)) !== undefined);
-  const [newest] = quotes ? [...hung, ...(troubled ? [troubled] : [])].sort((a, b) => b.start - a.start) : [];
+  const [newest] = quotes ? [...hung, ...(problemTask ? [problemTask] : [])].sort((a, b) => b.start - a.start) : [];
   const quote = newest && { ...newest, excerpt: quoted(taskExcerpt(logs.data.get(newest.upid)?.lines ?? [])) };
   if (!failures) return withGaps({ rows: listed.map(row), everyRun: listed.map(row), quote }, all, logs);
   const failure = (task: Task, times: number): TaskRow => ({ ...row(task), times, later_ok: laterOk(task) });

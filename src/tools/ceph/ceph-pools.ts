@@ -33,9 +33,9 @@ interface PoolUsers extends Pick<StorageMap, 'definitions' | 'configs'> {
 export function readPoolUsers(call: Call, inventory: Inventory, map: CephMap): Promise<Reading<PoolUsers | undefined>> {
   return attemptReading(async () => {
     const { data: definitions, ...defined } = await readStorageDefinitions(call);
-    const troubled = (map.pools ?? []).filter((pool) => problemsOf(map, pool).length > 0);
+    const withProblems = (map.pools ?? []).filter((pool) => problemsOf(map, pool).length > 0);
     const seesAll = defined.coverage === 'complete' && !mayHideUsers(definitions);
-    if (storagesOnPools(definitions, troubled).length === 0)
+    if (storagesOnPools(definitions, withProblems).length === 0)
       return withGaps({ definitions, configs: [], isWhole: seesAll }, defined);
     const [{ data: configs, ...gaps }, seen] = await Promise.all([readGuestsForCeph(call, inventory), guestCoverage(call)]);
     const isWhole = seesAll && seen.coverage === 'complete' && gaps.coverage === 'complete';

@@ -117,11 +117,11 @@ export const getTask = defineTool({
     const searched = whole?.data?.lines ?? [];
     const survived = survivedErrors(searched);
     const underOk = hasSucceeded(status) ? survived : [];
-    const troubled = hasProblem(status) || underOk.length > 0;
+    const wentWrong = hasProblem(status) || underOk.length > 0;
     const wanted = args.lines ?? DEFAULT_LINES;
     const quotes = call.logExcerpts && args.grep === undefined;
     const excerpt =
-      quotes && troubled && searched.length > MAX_EXCERPT_LINES
+      quotes && wentWrong && searched.length > MAX_EXCERPT_LINES
         ? taskExcerpt(
             searched,
             underOk.map(({ line }) => line),
@@ -147,7 +147,7 @@ export const getTask = defineTool({
     const start = status.start ?? parts.start;
     const isSlow = status.state === 'running' && !does(parts, 'console') && call.now() / 1000 - start > SLOW_S;
     const examined =
-      (troubled || isSlow) && args.grep === undefined ? await examineTask(call, inventory, parts, involved, logText) : NOT_ASKED;
+      (wentWrong || isSlow) && args.grep === undefined ? await examineTask(call, inventory, parts, involved, logText) : NOT_ASKED;
     const seeksCause = failed && args.grep === undefined;
     const config = seeksCause ? await readTaskConfig(call, inventory, involved) : NOT_ASKED;
     const task = { ...parts, ...ending, upid: args.upid, node, start, end: undefined };

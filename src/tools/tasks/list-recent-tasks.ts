@@ -251,8 +251,8 @@ function stepToSettings(user: string, since: number): Words {
 
 /** The newest task that failed or warned. A list of all tasks doesn't dwell on a failure that is over. */
 function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Task & Streak) | undefined {
-  const troubled = rows.filter((row) => hasProblem(row) && (isProblem(state) || row.recovery === undefined));
-  return troubled.toSorted(newestTaskFirst)[0];
+  const withProblems = rows.filter((row) => hasProblem(row) && (isProblem(state) || row.recovery === undefined));
+  return withProblems.toSorted(newestTaskFirst)[0];
 }
 
 /** The failures that the filters leave out, but that "0 failed tasks" would seem to deny. */

@@ -19,7 +19,7 @@ export interface Runs extends Streak {
 
 /**
  * Lists the tasks of a period. If it is long, each recurring task gets one entry for its successful runs, and one for each streak
- * of troubled runs.
+ * of runs with problems.
  *
  * @param tasks newest first
  * @param span the length of the period in seconds

@@ -190,8 +190,8 @@ function wentDownWith({ node = '', time, lastSeen }: TimelineEvent, { wasOn, fen
 }
 
 function otherProblemsOf(data: TimelineSources, { guest }: TimelineQuery): OtherProblems | undefined {
-  const troubled = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
-  const digest = troubled.find(({ node }) => node === guest?.node) ?? troubled[0];
+  const withProblems = data.digests.filter(({ otherProblems = [] }) => otherProblems.length > 0);
+  const digest = withProblems.find(({ node }) => node === guest?.node) ?? withProblems[0];
   const [first, ...others] = digest?.otherProblems ?? [];
   return digest && first && { node: digest.node, lines: [first, ...others] };
 }
@@ -229,10 +229,10 @@ function periodText({ since = DEFAULT_SPAN, until }: Partial<Record<'since' | 'u
 
 function notesOf(data: TimelineSources, query: TimelineQuery): readonly string[] {
   const { guest, node } = query;
-  const troubled = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
+  const haStates = data.ha === undefined ? [] : haNow(data.ha, { vmid: guest?.vmid, node });
   return [
     ...journalNotes(data),
-    ...(troubled.length > 0 ? [`HA's states now: ${shortList(troubled, 8)}.`] : []),
+    ...(haStates.length > 0 ? [`HA's states now: ${shortList(haStates, 8)}.`] : []),
     ...(data.moreTasks ? ['More tasks ran in this period than were read. A shorter period shows them all.'] : []),
     ...(guest !== undefined && data.hosts.length > 1
       ? [`Backup jobs are shown only for ${guest.node}, where this guest is now.`]
