@@ -63,3 +63,8 @@ test.each([
   const Backups = { guests: columns({ vmid: 100, today, reason: 'not in any job' }) };
   expect(toText(drawnAt('guest/100', { Guest: {}, Backups }))).toContain(words);
 });
+
+test("logs that show only failed runs don't pass for a search of the storages", () => {
+  const coverage = { ...judge(beside(place('far', 'unreachable'))), isByLogs: true };
+  expect(guestLines(coverage, NOW).headline).toMatch(/^Can't tell whether/);
+});
