@@ -272,9 +272,9 @@ export function timeOfTask({ start = 0, end = start }: Pick<Task, 'start' | 'end
   return widened({ from: start, to: end }, SLACK_SECONDS);
 }
 
-/** Whether a task has been at work ever since a given time. A console runs for as long as it is open, so it doesn't count. */
+/** Whether a running task has been at work since a given time. A console runs for as long as it is open, so it doesn't count. */
 export function runsSince(task: Task, time: number): boolean {
-  return task.state === 'running' && !does(task, 'console') && task.start !== undefined && task.start <= time;
+  return !does(task, 'console') && task.start !== undefined && task.start <= time;
 }
 
 /** Whether a task is still running, or ended after a given time (seconds since the epoch). */

@@ -135,7 +135,8 @@ export const listRecentTasks = defineTool({
     const examined = isUnresolved && !isSurvey ? await examineListedTask(call, inventory, quote) : NOT_ASKED;
     const lockHolder = isUnresolved ? await readLockHolderClause(call, quote, reading.data.tasks) : NOT_ASKED;
     const hungSince = page.asked - thresholdOf(call.session.health.thresholds, 'task-hours') * HOUR;
-    const hung = state === 'failed' || state === 'problem' ? alike.filter((task) => runsSince(task, hungSince)) : [];
+    const running = alike.filter((task) => task.state === 'running');
+    const hung = state === 'failed' || state === 'problem' ? running.filter((task) => runsSince(task, hungSince)) : [];
     // Without an excerpt, the log has no more than the row, or is gone.
     const toOpen = hung[0] ?? (excerpt !== undefined || !call.logExcerpts ? quote : undefined);
     const isOfOneKind = args.type !== undefined || args.vmid !== undefined;

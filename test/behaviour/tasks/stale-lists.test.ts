@@ -96,7 +96,7 @@ test.each([
   expect(day?.running.length).toBe(Number(state === 'running'));
 });
 
-test('a task has run too long from the threshold on, unless it is a console', () => {
-  const rows = [row('vzdump', 101, DAY), row('vzdump', 101, DAY - 1), row('vncproxy', 101, DAY), row('qmstart', 101, DAY, 'OK')];
+test('a running task has run too long from the threshold on, unless it is a console', () => {
+  const rows = [row('vzdump', 101, DAY), row('vzdump', 101, DAY - 1), row('vncproxy', 101, DAY)];
   expect(parseTasks(rows).filter((task) => runsSince(task, now - DAY))).toMatchObject([{ type: 'vzdump', start: now - DAY }]);
 });
