@@ -100,3 +100,14 @@ test('a running task has run too long from the threshold on, unless it is a cons
   const rows = [row('vzdump', 101, DAY), row('vzdump', 101, DAY - 1), row('vncproxy', 101, DAY)];
   expect(parseTasks(rows).filter((task) => runsSince(task, now - DAY))).toMatchObject([{ type: 'vzdump', start: now - DAY }]);
 });
+
+test.each([
+  [undefined, true],
+  ['job errors', false],
+])('whether the list of failures points to an old task with the status %s', async (status, isNamed) => {
+  const old = row('vzdump', 101, 2 * DAY, status);
+  const { notes = [] } = await listRecentTasks
+    .prepare({ state: 'failed', since: '7d' })
+    .run(nodeWith([old]), { ...FIRST_PAGE, asked: now });
+  expect(notes.some((note) => note.includes(old.upid))).toBe(isNamed);
+});
