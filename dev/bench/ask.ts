@@ -7,6 +7,7 @@ import pLimit from 'p-limit';
 import { Secret } from '../../src/redact/secret.ts';
 import { createRuntime } from '../../src/server/runtime.ts';
 import { runTool } from '../../src/toolkit/run-tool.ts';
+import { systemClock } from '../../src/util/time/clock.ts';
 import { settingsFor } from '../../test/support/harness.ts';
 import { toolNamed } from '../../test/support/tool-named.ts';
 
@@ -89,7 +90,7 @@ const runtime = createRuntime(
     tls: { verify: true, caPem: cluster.ca, fingerprints: [] },
     timeoutMs: 10_000,
   }),
-  () => Date.now() + ahead,
+  { ...systemClock, now: () => systemClock.now() + ahead },
 );
 
 const rows = [];

@@ -22,7 +22,7 @@ const BACKUP_S = HOUR / VMS_PER_NODE;
 const SSDS = ['a', 'b', 'c', 'd', 'e', 'f'].map((letter) => `/dev/sd${letter}`);
 const HARD_DISKS = ['g', 'h', 'i', 'j', 'k', 'l'].map((letter) => `/dev/sd${letter}`);
 
-const share = (path: string) => ({ type: 'nfs', shared: true, section: { server: '10.20.0.40', export: path } });
+const share = (path: string) => ({ type: 'nfs', shared: true, section: { server: '10.20.0.40', export: path } }) as const;
 const STORAGES = [
   buildStorage({ storage: 'local', type: 'dir', content: ['iso', 'backup'], section: { path: '/var/lib/vz' }, fill: [94, 31] }),
   buildStorage({
@@ -97,7 +97,7 @@ function vmOf(vmid: number, node: string): DemoGuest {
     scsi0: `${storage}:vm-${vmid}-disk-0,size=64G`,
     net0: `virtio=BC:24:11:00:10:${String(vmid).slice(2)},bridge=vmbr0,firewall=1`,
   };
-  const agent = agentAnswers(config.name, 'debian', [], gib(64));
+  const agent = agentAnswers(config.name, 'debian13', [], gib(64));
   return buildGuest('qemu', { vmid, node, power: 'running', uptime: 2 * DAY, config, agent }, NOW, 32);
 }
 

@@ -1,6 +1,5 @@
 /** Describes a cluster in a few lines, and turns it into API responses or straight into the placement model. */
 
-import type { CephFacts } from '../../src/models/placement/ceph-loss.ts';
 import { type HaReview, reviewHa } from '../../src/models/placement/ha-review.ts';
 import { type Model, modelOf, type PlacementFacts } from '../../src/models/placement/model.ts';
 import { parseGuestConfig } from '../../src/pve/guests/read-guest-config.ts';
@@ -68,7 +67,7 @@ export interface SmallCluster {
   zones?: Row[];
   vnets?: Row[];
   mappings?: Partial<Record<'pci' | 'usb' | 'dir', Row[]>>;
-  ceph?: CephFacts;
+  ceph?: PlacementFacts['ceph'];
 }
 
 const DISKS = 'images,rootdir';
