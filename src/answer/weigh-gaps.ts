@@ -1,6 +1,6 @@
 /** Sorts an answer's gaps into news, which belongs in its first line, and standing gaps, which share its last. */
 
-import { deniedAsHidden, type Gaps, type Hidden, isLimit, type Limit, NO_GAPS } from '../api/reading.ts';
+import { deniedAsHidden, type Gaps, type Hidden, isLimit, type Limit, NO_GAPS, problemGaps } from '../api/reading.ts';
 import { isStanding } from '../api/standing.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { Answer } from './answer.ts';
@@ -30,8 +30,12 @@ export function weighGaps({ gaps, asked = NO_GAPS, aside = NO_GAPS, subject }: A
 }
 
 export function hasNews(gaps: Gaps): boolean {
-  const { news } = weighGaps({ gaps: deniedAsHidden(gaps) });
+  const { news } = weighGaps({ gaps: deniedAsHidden(withoutMadeUpFor(gaps)) });
   return news.coverage !== 'complete' || countOf(news) > 0;
+}
+
+export function withoutMadeUpFor(gaps: Gaps): Gaps {
+  return { ...without(gaps, problemGaps(gaps.problems.filter(({ isMadeUpFor }) => isMadeUpFor))), limits: gaps.limits };
 }
 
 /** The gaps that aren't among `others`. */

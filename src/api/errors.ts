@@ -39,6 +39,8 @@ export interface ApiErrorDetail {
   readonly broken?: Outage | undefined;
   /** True if the request is certain not to have reached the server, although its kind doesn't say so. */
   readonly isUnsent?: boolean;
+  /** True if it was held back because something else on its node hangs. */
+  readonly isNodeBlocked?: boolean;
   readonly cause?: unknown;
 }
 
@@ -59,6 +61,7 @@ export class ApiError extends Error {
   readonly status: number | undefined;
   readonly broken: Outage | undefined;
   readonly isUnsent: boolean;
+  readonly isNodeBlocked: boolean;
   /** Names the data that was requested. The call sets it, because most of those that throw don't know the request. */
   about: string | undefined;
 
@@ -74,6 +77,7 @@ export class ApiError extends Error {
     this.status = detail.status;
     this.broken = detail.broken;
     this.isUnsent = detail.isUnsent ?? false;
+    this.isNodeBlocked = detail.isNodeBlocked ?? false;
   }
 }
 

@@ -33,6 +33,8 @@ export interface ReadProblem {
   readonly broken?: Outage | undefined;
   /** True if the cluster lists the node as offline. */
   readonly isOffline?: boolean;
+  /** True if it wasn't asked for because something else on its node hangs. */
+  readonly isNodeBlocked?: boolean;
   /** Names the kinds of data that weren't read. */
   readonly about?: readonly string[] | undefined;
   /** True if the answer got what it needed in another way. */
@@ -182,6 +184,7 @@ export function problemFrom(thrown: unknown, where: Where): ReadProblem {
     ...(hides === undefined ? {} : { hides }),
     ...(broken === undefined ? {} : { broken }),
     ...(about === undefined ? {} : { about: [about] }),
+    ...(error.isNodeBlocked && { isNodeBlocked: true }),
   };
 }
 
@@ -267,6 +270,10 @@ export function capGaps(cut: boolean, what: string, why: string): Gaps {
 /** Marks data as incomplete if something kept a part of it from being read, such as the time or the token's privileges. */
 export function unreadGaps(isUnread: boolean, why: string): Gaps {
   return isUnread ? { ...NO_GAPS, coverage: 'partial', why: [why] } : NO_GAPS;
+}
+
+export function problemGaps(problems: readonly ReadProblem[]): Gaps {
+  return problems.length === 0 ? NO_GAPS : { problems, coverage: 'partial', hidden: [] };
 }
 
 export function hiddenGaps(hidden: readonly Hidden[]): Gaps {

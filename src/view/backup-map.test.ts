@@ -19,7 +19,9 @@ test.each([
   expect(backupKind({ today: 'fresh', state })).toBe(kind);
 });
 
-test("the heading leaves the guests without a backup to the map, but says what it can't tell", () => {
+test('the heading leads with the bad news, and leaves the names to the map', () => {
   const guests = { vmid: [100, 101, 102, 103], today: ['fresh', 'none', 'old', 'unseen'] };
-  expect(backupHeading({ guests })).toBe("1 of 4 guests has a fresh backup. Can't tell for 103.");
+  expect(backupHeading({ guests })).toBe(
+    "No usable backup was found for 1 guest. Backups are overdue for 1 guest. Can't tell for 103. 1 of 4 guests has a fresh backup.",
+  );
 });

@@ -1,5 +1,5 @@
 import { thousands } from '../answer/units.ts';
-import { freshnessText } from '../tools/backups/freshness.ts';
+import { type Freshness, freshnessOf, freshnessText } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
@@ -21,16 +21,17 @@ export const KINDS = [
   { kind: 'p', words: 'fresh, with volumes left out' },
   { kind: 'db', words: 'fresh, but in doubt' },
   { kind: 'u', words: "can't be seen" },
+  { kind: 'nj', words: 'in no job, no backup seen' },
   { kind: 's', words: 'too old' },
   { kind: 'x', words: 'none found' },
 ] as const;
 export type BackupKind = (typeof KINDS)[number]['kind'];
 
-const BY_STATE: Readonly<Record<string, BackupKind>> = { fresh: 'f', old: 's', none: 'x' };
+const BY_STATE: Readonly<Record<Freshness, BackupKind>> = { fresh: 'f', unseen: 'u', 'no-job': 'nj', old: 's', none: 'x' };
 const IF_FRESH: Readonly<Record<string, BackupKind>> = { incomplete: 'p', doubtful: 'db' };
 
 export function backupKind(row: Row): BackupKind {
-  const kind = BY_STATE[text(row, 'today') ?? ''] ?? 'u';
+  const kind = BY_STATE[freshnessOf(row)];
   return kind === 'f' ? (IF_FRESH[text(row, 'state') ?? ''] ?? kind) : kind;
 }
 
@@ -64,7 +65,7 @@ export function backupsPart(place: ViewContext, reply: Reply, all: Reply, alarms
 
 /** The colour of a guest's marks. If there is no job at all, the finding is the cluster's. */
 export function backupLevel(alarms: Alarms, guest: Row): Level {
-  const mayBeUnsaved = ['s', 'x', 'u'].includes(backupKind(guest));
+  const mayBeUnsaved = ['s', 'x', 'u', 'nj'].includes(backupKind(guest));
   return worstOf([alarms('backup', guest['vmid']), mayBeUnsaved ? alarms('backup', 'cluster') : undefined]);
 }
 

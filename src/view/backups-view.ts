@@ -95,10 +95,14 @@ function dates(now: number, days: number): readonly number[] {
 function byGuest(place: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   if (guests.length === 0) return [];
+  const levelOf = (kind: string): Level => {
+    const marked = guests.filter((row) => [...(text(row, 'days') ?? '')].some((day) => DAYS[day] === kind));
+    return kind === 'b' || kind === 'k' ? undefined : worstOf(marked.map((row) => backupLevel(alarms, row)));
+  };
   return [
     h(
       'p.key',
-      KEY.map(([kind, words]) => h('span', h(`i.c.${kind}`), words)),
+      KEY.map(([kind, words]) => h('span', h(withLevel(`i.c.${kind}`, levelOf(kind))), words)),
       guests.some((row) => text(row, 'days_verified') !== undefined) &&
         SERVER_KEY.map(([kind, words]) => h('span', h(`i.c.${kind}`), words)),
       h('span.m', 'days in UTC'),

@@ -28,7 +28,7 @@ const headline = async (tool: string, args: object) => (await ask(tool, args)).s
 test.each([
   ['OK', {}, /^Found no failed tasks\.$/],
   ['unexpected status', {}, /^Found no failed tasks, but 1 /],
-  ['job errors', { vmid: 100 }, /^Found no failed tasks of its own, but 1 /],
+  ['job errors', { vmid: 100 }, /^Found no failed tasks\. .*\b1 failed backup run .*may include 100/],
   ['job errors', { vmid: 100, type: 'start' }, /^Found no failed tasks\.$/],
 ])('a backup job that ended with "%s", and the filters %j', async (status, filters, wanted) => {
   const upid = `UPID:pve1:00000001:00000001:${(now - 99).toString(16).toUpperCase()}:vzdump::root@pam:`;

@@ -35,9 +35,25 @@ const SCENES: Readonly<Record<string, Scene>> = {
 async function entry(scene: Scene, title: string, ask: (recording: OpenRecording) => Promise<string>): Promise<string> {
   const recording = openRecording(scene.role, scene);
   const text = await ask(recording).finally(recording.close);
+  expectFrugalTasks(recording.requests, title);
   const missing = [...new Set(recording.missing)].sort().map((request) => `# not recorded: ${request}`);
   const repeatable = text.replace(/upstream-text-[\da-f]{16}/g, 'upstream-text').replace(/cursor="[\w-]+"/g, 'cursor="…"');
   return [`=== ${title}`, `# requests: ${recording.requests.length}`, ...missing, repeatable.trimEnd(), ''].join('\n');
+}
+
+/** No log is fetched twice, and guests' tasks aren't listed one by one. */
+function expectFrugalTasks(requests: readonly string[], title: string): void {
+  const logs = requests
+    .filter((request) => /\/tasks\/.*\/log\?/.test(request))
+    .map((request) => request.replace(/limit=\d+/, ''));
+  expect
+    .soft(
+      logs.filter((log, at) => logs.indexOf(log) < at),
+      title,
+    )
+    .toEqual([]);
+  const vmids = new Set(requests.flatMap((request) => /\/tasks\?.*vmid=(\d+)/.exec(request)?.[1] ?? []));
+  expect.soft(vmids.size, title).toBeLessThanOrEqual(3);
 }
 
 async function firstReport({ runtime, session }: OpenRecording): Promise<string> {

@@ -52,6 +52,8 @@ function unrecorded(): string[] {
   ];
   const ofWholeCluster = [
     ...withoutHistory.flatMap(historiesOf),
+    // The log of a deletion.
+    'pve1/tasks/UPID:pve1:00001F4F:00016C2C:6B237C7E:imgdel:302@vault:root@pam!boot:/log?limit=5000&start=0',
     // The live status and the clock of these VMs.
     ...['pve1/qemu/301', 'pve1/qemu/302', 'pve2/qemu/310'].flatMap((vm) => [`${vm}/status/current`, `${vm}/agent/get-time`]),
     // The live status of these.
@@ -119,9 +121,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
   });
 
   it('every node is listed with the failed tasks that nothing has made up for', () => {
-    expect(answer(role, 'check_health')).toMatch(
-      /\tpve1: vzdump 9101 .*vzdump 401 \(6 times.*vzdump 302 \(5 times.* and 1 more; pve2: vzdump 311 \(6 times.*qmrestore 310 /,
-    );
+    expect(answer(role, 'check_health')).toMatch(/\tpve1: vzdump 9101 \([^()]*\); pve2: vzdump 311 \(6 times.*qmrestore 310 /);
   });
 
   it('a replica that was never created is reported as missing', () => {
@@ -240,10 +240,10 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
     expect(answer(role, 'get_guest', { vmid: 340 })).toContain("there may be a backup on a storage that couldn't be read");
   });
 
-  it("a guest's task list notes that it omits multi-guest backup jobs", () => {
-    const elsewhere = "Backup tasks that cover several guests don't appear in a guest's task history";
-    expect(answer(role, 'list_recent_tasks', { vmid: 302 })).toContain(elsewhere);
-    expect(answer(role, 'get_guest', { vmid: 303, sections: ['tasks'] })).toContain(elsewhere);
+  it("a guest's task list has the runs of jobs that failed for it", () => {
+    const run = 'UPID:pve1:00002B94:01EE6759:6B21F7A9:vzdump::root@pam:';
+    expect(answer(role, 'list_recent_tasks', { vmid: 302 })).toContain(run);
+    expect(answer(role, 'get_guest', { vmid: 303, sections: ['tasks'] })).toContain(run);
   });
 
   it('no answer claims that the cluster can lose a node', () => {

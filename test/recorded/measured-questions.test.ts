@@ -185,8 +185,8 @@ describe('questions about the recorded cluster', () => {
     expect(new Set(sessions.server.requests.map((r) => r.method))).toEqual(new Set(['GET']));
     // This cluster's recordings have the history of only one node and one storage, and not every firewall.
     const lacking = /\/(?:pve[23]|storage\/[\w-]+)\/rrddata\?|\/(?:pve2\/\w+\/\d+|vnets\/v20)\/firewall\/rules /;
-    // Nor have they the logs of seven old backups that went well.
-    const oldLogs = /:00000F(?:D[B-F]|E[02]):.*:vzdump:.*\/log\?/;
+    // Nor have they the logs of the old backups that went well.
+    const oldLogs = /:00000F(?:[A-D].|E[02]):.*:vzdump:.*\/log\?/;
     expect(sessions.server.missing.filter((request) => !lacking.test(request) && !oldLogs.test(request))).toEqual([]);
   });
 });

@@ -8,6 +8,7 @@ import type { Guest } from '../../src/pve/inventory/read-inventory.ts';
 import type { Backup } from '../../src/pve/storage/read-backups.ts';
 import { guestOf } from './guest-of.ts';
 import { definition, job as jobOf } from './health-facts.ts';
+import { withRuns } from './last-runs.ts';
 
 export const NOW = 2_000_000_000;
 export const H = 3_600;
@@ -49,17 +50,17 @@ export interface Given extends Partial<BackupFacts> {
 }
 
 /** Evaluates a guest on pve1 with a daily job that writes to `nas`. `nas` is readable, `usb` unreachable and `far` hidden. */
-export function judge({ of = guest(), backups = [], places = [], ...extra }: Given, maxAge?: number) {
+export function judge({ of = guest(), backups = [], places = [], runs, ...extra }: Given, maxAge?: number) {
   const all = [place('nas'), place('usb', 'unreachable', 'pve1'), place('far', 'hidden'), ...places];
   const facts: BackupFacts = {
     jobs: [job()],
-    everywhere: { backups, places: all },
     server: { backups: [], asked: new Set([100]), failed: new Map() },
     definitions: [definition('nas'), definition('off', { enabled: false })],
     allStorages: true,
     creationTimes: NO_CREATION_TIMES,
     nodes: [{ node: 'pve1', status: 'online' }],
     ...extra,
+    everywhere: { backups, places: all, history: runs && withRuns(runs), ...extra.everywhere },
   };
   const coverage = backupJudge(facts, { now: NOW, maxAge })(of);
   return { ...coverage, issues: issuesOf(coverage) };

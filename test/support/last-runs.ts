@@ -1,15 +1,31 @@
-import { runsByGuest } from '../../src/pve/backups/read-backup-log.ts';
-import type { LastRuns } from '../../src/pve/backups/read-last-runs.ts';
-import { survivedErrors } from '../../src/pve/tasks/survived-errors.ts';
-import { backupOutcomes } from '../../src/pve/tasks/task-failure.ts';
-import { task } from './health-facts.ts';
+import { buildHistory } from '../../src/models/backups/history/build-history.ts';
+import { parseBackupLog } from '../../src/pve/backups/backup-log.ts';
+import { newestTaskFirst } from '../../src/pve/tasks/read-tasks.ts';
+import { NOW, task } from './health-facts.ts';
+
+/** The history of these tasks on n1. Those that have a `log` count as read. */
+export function historyOf(tasks, more = {}) {
+  const recordOf = (one) => parseBackupLog({ lines: one.log.map((text, at) => ({ n: at + 1, text })), total: 0 }, one);
+  return buildHistory({
+    ...{ now: NOW, guests: [], jobs: [], definitions: [], listedSince: new Map([['n1', 0]]) },
+    tasks: tasks.toSorted(newestTaskFirst),
+    records: new Map(tasks.filter(({ log }) => log).map((one) => [one.upid, recordOf(one)])),
+    ...more,
+  });
+}
 
 /** A successful backup on n1, an hour ago, with these lines in guest 100's part of its log. */
-export function lastRunWith(...texts: readonly string[]): LastRuns {
-  const lines = ['INFO: Starting Backup of VM 100 (qemu)', ...texts, 'INFO: Finished Backup of VM 100 (00:01:00)'].map(
-    (text, at) => ({ n: at + 1, text }),
-  );
-  const found = { guests: backupOutcomes(lines), errors: survivedErrors(lines) };
-  const log = { task: task('vzdump'), head: [], storage: 'store', isOutside: false, isWhole: true, ...found };
-  return { logs: [log], byGuest: runsByGuest([log.task], [log]), unsearched: [] };
+export function lastRunWith(...texts: readonly string[]) {
+  const log = ['INFO: Starting Backup of VM 100 (qemu)', ...texts, 'INFO: Finished Backup of VM 100 (00:01:00)'];
+  return historyOf([task('vzdump', { log })]);
+}
+
+/** A history that has just these runs, by vmid. */
+export function withRuns(byGuest) {
+  return { ...listedSince(0), byGuest };
+}
+
+/** A history without runs, in which the tasks of pve1 reach back to a time. */
+export function listedSince(end) {
+  return historyOf(end === undefined ? [] : [task('startall', { node: 'pve1', end })], { listedSince: new Map([['pve1', 0]]) });
 }

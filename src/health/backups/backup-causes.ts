@@ -2,7 +2,7 @@
 
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Cause, FindingTarget } from '../../findings/finding.ts';
-import { isInStep } from '../../pve/backups/read-failed-runs.ts';
+import { isOnSchedule } from '../../models/backups/history/job-of-run.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Node } from '../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';
@@ -44,7 +44,7 @@ export function isBackingUp(
   const here = jobs.filter((job) => job.enabled && (job.node ?? node) === node);
   return backups.some((task) => {
     if (task.id !== undefined && taskVmid(task) !== vmid) return false;
-    const due = here.filter((job) => job.nextRun !== undefined && isInStep(task, job, job.nextRun));
+    const due = here.filter((job) => isOnSchedule(task, job));
     return due.length === 0 || due.some(helps);
   });
 }

@@ -1,9 +1,9 @@
-/** Backups that were made, although their logs hold errors. */
+/** Errors in a backup's log that its result doesn't show. */
 
 import { formatDuration } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Finding, type FindingTarget, onGuest, onNode } from '../../findings/finding.ts';
-import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
+import { errorsThatStand, latestRuns, recentRunsOf } from '../../models/backups/history/history.ts';
 import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { describeError, isHarmful, type SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -18,19 +18,19 @@ export const backupErrorsCheck = defineCheck({
   severity: 'warning',
   hasSeveralFaults: true,
   isTransient: true,
-  what: 'Last backup was made, but logged errors',
-  why: 'the task counts as a success, yet the guest may hang or its backup may be inconsistent',
+  what: 'Last backup logged errors',
+  why: "whatever the task's result, the guest may hang or its backup may be inconsistent",
   remark: "read the errors in the backup's log, make sure that the guest still responds, and back it up again",
   needs: ['lastRuns', 'guests'],
   judge: ({ lastRuns, guests }, { now }) => [
     ...guests.flatMap((guest) => {
-      const run = lastRuns.byGuest.get(guest.vmid)?.find(({ errors }) => errors !== undefined);
+      const run = recentRunsOf(lastRuns, guest.vmid).find(({ errors }) => errors !== undefined);
       return run === undefined ? [] : findingsOn(onGuest(guest), run.task, errorsThatStand(run, guest, now), now);
     }),
-    ...[...groupBy(lastRuns.logs, ({ task }) => task.node)].flatMap(([node, [{ task, errors }]]) => {
+    ...latestRuns(lastRuns).flatMap(({ task, log }) => {
       // PVE-T01 reports a run that failed, and PVE-M08 the notifications.
-      const ofRun = errors.filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
-      return hasSucceeded(task) ? findingsOn(onNode(node), task, ofRun, now) : [];
+      const ofRun = (log?.errors ?? []).filter(({ vmid, kind }) => vmid === undefined && kind !== 'notification');
+      return hasSucceeded(task) ? findingsOn(onNode(task.node), task, ofRun, now) : [];
     }),
   ],
 });

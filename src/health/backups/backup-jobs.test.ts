@@ -2,9 +2,10 @@ import { expect, test } from 'vitest';
 import { backup, judge, place } from '../../../test/support/backup-facts.ts';
 import { findingsOf } from '../../../test/support/findings-of.ts';
 import { DAY, definition, factsOf, type GivenFacts, guest, job, NOW, node, task } from '../../../test/support/health-facts.ts';
+import { withRuns } from '../../../test/support/last-runs.ts';
 import { checkContext } from '../../findings/check.ts';
+import type { FailedRuns } from '../../models/backups/history/job-results.ts';
 import { type LocationReading, NO_SERVER } from '../../models/backups/read-coverage.ts';
-import type { FailedRuns } from '../../pve/backups/read-failed-runs.ts';
 import { parseBackupJobs } from '../../pve/backups/read-jobs.ts';
 import type { Backup } from '../../pve/storage/read-backups.ts';
 import type { GuestOutcome } from '../../pve/tasks/task-failure.ts';
@@ -92,7 +93,14 @@ test.each([
 
 test('without any job, the guests that a script dumps to a directory are not among the faults', () => {
   const run = { task: task('vzdump'), time: NOW - DAY, ok: true, why: undefined, storage: undefined, isOutside: true };
-  const given = { guests: [guest(100), guest(101), guest(102)], unscheduledRuns: new Map([[101, [run]]]) };
+  const backups = {
+    backups: [],
+    places: [],
+    server: NO_SERVER,
+    creationTimes: new Map(),
+    history: withRuns(new Map([[101, [run]]])),
+  };
+  const given = { guests: [guest(100), guest(101), guest(102)], backups, nodes: [], definitions: [] };
   expect(findingsOf('B02', { ...given, jobs: [] }).map(({ fault }) => fault)).toEqual(['100', '102']);
   const jobs = [job('a', { selection: { kind: 'guests', vmids: [100] } })];
   expect(findingsOf('B01', { ...given, jobs }).map(({ severity }) => severity)).toEqual(['info', 'warning']);

@@ -42,7 +42,7 @@ export const unavailableTargetCheck = defineCheck({
           const parts = storages.filter(({ storage }) => storage === name);
           const isAway = parts.length > 0 && parts.every(({ state }) => state === 'inactive');
           const stranded = guests.filter((guest) => isStranded(guest, job, parts));
-          const fault = faultOf(definition) ?? (isAway || stranded.length > 0 ? 'unreachable' : undefined);
+          const fault = targetFaultOf(definition) ?? (isAway || stranded.length > 0 ? 'unreachable' : undefined);
           if (fault === undefined) return [];
           const isPartly = fault === 'unreachable' && !isAway;
           const on = onJob(job, isPartly ? stranded : guests);
@@ -55,7 +55,7 @@ export const unavailableTargetCheck = defineCheck({
             hasOtherBackups: haveRecentBackups(on.vmids, coverage, { storage: name, now: by.now }),
           });
           const causedBy = fault === 'unreachable' ? OUTAGES.map((check) => ({ check, storage: name })) : undefined;
-          const faultTitle = `${name} ${FAULTS[fault]}`;
+          const faultTitle = `${name} ${TARGET_FAULTS[fault]}`;
           const command = fault === 'missing' ? undefined : `pvesh get /storage/${shellWord(name)}`;
           const evidence = faultTitle + where + because;
           return [{ on, fault: `${name} ${fault}`, faultTitle, severity, evidence, causedBy, command }];
@@ -66,15 +66,15 @@ export const unavailableTargetCheck = defineCheck({
 
 const OUTAGES = ['PVE-S01', 'PVE-S02'] as const;
 
-const FAULTS = {
+export const TARGET_FAULTS = {
   missing: 'is not defined',
   content: "doesn't accept backups",
   disabled: 'is disabled',
   unreachable: 'is not reachable',
 } as const;
-type Fault = keyof typeof FAULTS;
+type Fault = keyof typeof TARGET_FAULTS;
 
-function faultOf(definition: StorageDefinition | undefined): Fault | undefined {
+export function targetFaultOf(definition: StorageDefinition | undefined): Fault | undefined {
   if (definition === undefined) return 'missing';
   if (!definition.content.includes('backup')) return 'content';
   return definition.enabled ? undefined : 'disabled';

@@ -5,7 +5,6 @@ import { CLUSTER, type Finding, onGuest } from '../../findings/finding.ts';
 import type { Severity } from '../../findings/severity.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { servesBackups } from '../../models/backups/exclusion-reasons.ts';
-import { recentDump } from '../../models/backups/former-schedule.ts';
 import { nearMissOf, nearMissText } from '../../models/backups/near-miss.ts';
 import { jobCoverage, undecidedJob, unknownJobText } from '../../pve/backups/job-coverage.ts';
 import { targetsOf } from '../../pve/backups/read-jobs.ts';
@@ -27,7 +26,7 @@ export const withoutJobChecks: readonly Check[] = [
     command: 'pvesh get /cluster/backup --output-format yaml',
     remark: "under Datacenter > Backup, add it to a job or its pool, or take it off a job's exclusions",
     needs: ['jobs', 'guests'],
-    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns', 'guestAddresses'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'guestAddresses'],
     quotesNothing: true,
     undecided: ({ jobs, guests }) =>
       guests.flatMap((guest) => {
@@ -42,8 +41,7 @@ export const withoutJobChecks: readonly Check[] = [
       const targets = definitions.filter(({ storage }) => written.has(storage));
       return jobCoverage(jobs, guests).uncovered.map((guest) => {
         const backups = coverage.get(guest.vmid);
-        const runs = facts.unscheduledRuns?.get(guest.vmid) ?? [];
-        const dump = recentDump(runs, by.now);
+        const { runs = [], dump } = backups ?? {};
         const config = details?.get(guest.vmid)?.config;
         const isOff = usageOf(guest, config) === 'off';
         // The jobs could only back such a guest up to itself.
@@ -70,7 +68,7 @@ export const withoutJobChecks: readonly Check[] = [
         return {
           on: onGuest(guest),
           evidence: reasons.filter(Boolean).join('; ') || 'not selected by any enabled job',
-          severity: isOff || isTarget || isChoice || backups?.isRecent || dump !== undefined ? 'info' : 'warning',
+          severity: isOff || isTarget || isChoice || backups?.isRecent ? 'info' : 'warning',
           remark: isTarget ? 'a job could only back it up to itself, so give it one that writes to another storage' : undefined,
         };
       });
@@ -90,16 +88,14 @@ export const withoutJobChecks: readonly Check[] = [
     next: see('check_backup_coverage', 'shows the last backup of each guest'),
     remark: 'add a job for all guests under Datacenter > Backup, with a storage on other disks than theirs',
     needs: ['jobs', 'guests'],
-    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details', 'unscheduledRuns'],
+    uses: ['backups', 'nodes', 'definitions', 'allStorages', 'details'],
     quotesNothing: true,
     judge: (facts, by) => {
       const { jobs, details } = facts;
       const guests = facts.guests.filter(({ template }) => !template);
       if (guests.length === 0 || jobs.some((job) => job.enabled)) return [];
       const coverage = coverageByVmid(facts, by);
-      const isSaved = ({ vmid }: Guest): boolean =>
-        coverage.get(vmid)?.isRecent === true || recentDump(facts.unscheduledRuns?.get(vmid) ?? [], by.now) !== undefined;
-      const unsaved = guests.filter((guest) => !isSaved(guest));
+      const unsaved = guests.filter(({ vmid }) => coverage.get(vmid)?.isRecent !== true);
       const inUse = unsaved.filter((guest) => usageOf(guest, details?.get(guest.vmid)?.config) !== 'off');
       const state = jobs.length === 0 ? 'none defined' : `${counted(jobs.length, 'job')}, all disabled`;
       const ages = [...coverage.values()].flatMap(({ age }) => age ?? []);
@@ -137,9 +133,10 @@ function withoutAnyJob(
   }));
 }
 
-function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByLogs }: GuestCoverage): string {
+function lastBackupText({ good, age, allowed, isRecent, others, isAllRead, isByLogs, runs }: GuestCoverage): string {
   const overdue = isRecent || allowed === undefined ? '' : `, should be under ${formatDuration(allowed)} by its earlier schedule`;
   if (good.length > 0) return age === undefined ? 'has a backup' : `last backup ${formatDuration(age)} old${overdue}`;
+  if (isByLogs && runs.some(({ ok }) => ok)) return 'none of its logged backups is known to be left on an available storage';
   if (isByLogs) return "its backups can't be listed, and the logs read show none";
   const none = isAllRead ? 'has no backup' : 'no backup found in what could be read';
   return others.length === 0 ? none : `${none}, only an earlier guest's`;

@@ -4,7 +4,7 @@ import { type Flaw, flawOf, flawsIn } from '../../models/backups/backup-flaws.ts
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, isSound } from '../../models/backups/copy.ts';
 import type { GuestCoverage, LateJob } from '../../models/backups/coverage.ts';
-import { issuesOf, unloggedText } from '../../models/backups/coverage-issues.ts';
+import { issuesOf, unloggedText, vanishedText } from '../../models/backups/coverage-issues.ts';
 import { goesByLogs } from '../../models/backups/job-targets.ts';
 import { orphansOf, REUSED } from '../../models/backups/orphans.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
@@ -84,7 +84,6 @@ export const backupChecks: readonly Check[] = [
     needs: FOR_JUDGE.needs,
     uses: [...FOR_JUDGE.uses, 'details', 'running'],
     also: ['backupDetails'],
-    // It doesn't read the runs, so no issue of a guest quotes one.
     quotesNothing: true,
     unknown: unprovenGuests,
     judge: (facts, by) =>
@@ -214,11 +213,12 @@ function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding
 }
 
 function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
-  const { guest, targets = [], best, newFor, isNodeOnline } = coverage;
+  const { guest, targets = [], best, newFor, isNodeOnline, vanished } = coverage;
   const finding = {
     on: onGuest(guest),
+    // The runs are left out, because this evidence is mailed and must quote no log.
     evidence:
-      issuesOf(coverage)[0] ??
+      issuesOf({ ...coverage, runs: [], errors: [] })[0] ??
       `none from job ${shortList(
         targets.map(({ job }) => backupJobTitle(job)),
         2,
@@ -233,7 +233,7 @@ function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number):
     return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
   }
   if (newFor === undefined && targets.some(goesByLogs))
-    return { ...finding, evidence: unloggedText(coverage), severity: 'warning' };
+    return { ...finding, evidence: vanished ? vanishedText(vanished) : unloggedText(coverage), severity: 'warning' };
   if (newFor === undefined) return finding;
   const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
   return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };

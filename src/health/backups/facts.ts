@@ -1,32 +1,34 @@
 /** Facts about backup jobs and backups. */
 
 import { shortList } from '../../answer/units.ts';
+import { withoutMadeUpFor } from '../../answer/weigh-gaps.ts';
 import { addToBacklog } from '../../api/backlog.ts';
 import { capFor } from '../../api/call.ts';
 import { lateGaps } from '../../api/fan-out.ts';
-import { attemptReading, type Gaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, unreadGaps, withGaps } from '../../api/reading.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { backupJudge } from '../../models/backups/coverage.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../models/backups/former-schedule.ts';
+import type { BackupHistory } from '../../models/backups/history/history.ts';
+import { type FailedRuns, failedRunsIn, workingJobsIn } from '../../models/backups/history/job-results.ts';
+import { lastRunOf } from '../../models/backups/history/logs-to-read.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { goesByLogs } from '../../models/backups/job-targets.ts';
 import {
   type ClusterBackups,
   readClusterBackups,
   readServerBackups,
   type ServerBackups,
-  withLogs,
+  usesLogs,
   withSnapshots,
 } from '../../models/backups/read-coverage.ts';
 import { MAX_LOOKUPS, readCreationTimes } from '../../models/backups/read-creation-times.ts';
+import { withLogs } from '../../models/backups/read-logged-backups.ts';
 import { isIncludedMount, type NodePatterns, readNodePatterns } from '../../models/backups/skipped-volumes.ts';
 import { backupServersOf } from '../../pbs/api/call.ts';
-import { jobCoverage, jobSelects } from '../../pve/backups/job-coverage.ts';
-import type { RunsByGuest } from '../../pve/backups/read-backup-log.ts';
-import { type FailedRuns, readFailedRuns } from '../../pve/backups/read-failed-runs.ts';
-import { type BackupJob, readBackupJobs, targetOf } from '../../pve/backups/read-jobs.ts';
-import { readLastRuns } from '../../pve/backups/read-last-runs.ts';
-import { readWorkingJobs } from '../../pve/backups/read-working-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, readBackupJobs, targetOf, targetsOf } from '../../pve/backups/read-jobs.ts';
+import { type Guest, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
@@ -42,20 +44,12 @@ import {
   onlineOnly,
   RECENT_S,
   type ReadContext,
+  SOURCE_ONLY,
 } from '../engine/define-fact.ts';
 import type { Omission } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
 import { readOpensGroup, serverOmissions } from './server-facts.ts';
-
-/** Maximum number of logs of failed runs read per node. */
-const MAX_LOGS = 3;
-
-/** Maximum number of logs read to learn whether jobs work although their storage is away. */
-const MAX_RECENT_LOGS = 12;
-
-/** Maximum number of logs read per node to learn which guests a script saves. */
-const MAX_SCRIPT_LOGS = 30;
 
 /** Maximum number of guests to look up individually on backup servers. */
 const MAX_ASKED = 60;
@@ -65,7 +59,7 @@ const jobs = audited('backup jobs', 1, ({ call, base }) => readBackupJobs(call, 
   ...LISTING,
 });
 
-const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKUPS, readBackups, {
+const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, readBackups, {
   node: 4,
   disturbs: 'storages',
   from: [jobs],
@@ -73,18 +67,16 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + 2 * MAX_LOOKU
   ...LISTING,
 });
 
+export const backupHistory = onlineOnly(
+  audited('logs of the latest backups', 0, readHistory, { node: 6, from: [jobs], ...SOURCE_ONLY }),
+);
+
 export const backupFacts = {
   jobs,
   /** Backup jobs whose last run failed. */
-  failedRuns: onlineOnly({ what: 'failed runs of backup jobs', node: 2, from: [jobs], ...LISTING, read: readRuns }),
-  /** The ids of the jobs whose storage is away, but whose last run worked. It costs nothing while no storage is away. */
-  workingJobs: audited(
-    'last runs of backup jobs',
-    0,
-    async ({ call, base, once }) =>
-      readWorkingJobs(call, base.inventory, (await once(jobs.read)).data ?? [], capFor(call, MAX_RECENT_LOGS)),
-    { from: [jobs], ...EXTRA },
-  ),
+  failedRuns: { from: [backupHistory], ...LISTING, read: readFailedRuns },
+  /** The ids of the jobs whose last run worked. It is empty, and costs nothing, while no job's storage is away. */
+  workingJobs: audited('last runs of backup jobs', 0, readWorkingJobs, { from: [jobs], ...EXTRA }),
   /** It costs nothing while no container has a mount point in its backups. */
   nodePatterns: audited('paths that vzdump.conf excludes', 0, readExcludedPaths, {
     from: [jobs, details],
@@ -92,8 +84,6 @@ export const backupFacts = {
     ...EXTRA,
   }),
   backups,
-  /** The last runs of the guests in no job that have no fresh backup on the storages. It costs nothing while there are none. */
-  unscheduledRuns: audited('last backups of guests in no job', 0, readUnscheduledRuns, { from: [jobs, backups], ...EXTRA }),
   /** Only set if the token can see the size and verification state of at least some backups. */
   backupDetails: {
     what: 'backup sizes and verification',
@@ -156,18 +146,22 @@ interface FoundBackups extends ClusterBackups {
 
 /** Reads the backups on all storages. Some backup servers can only be queried one guest at a time, which is slow. */
 async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>> {
-  const { call, base, node, vmid } = context;
+  const { call, base, vmid } = context;
   const guest = base.inventory.guests.find((one) => one.vmid === vmid);
   const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstLook === true };
   const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);
-  const guests = base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
+  const guests = guestsInScope(context);
   const wanted = data.byGuest.length === 0 ? [] : worthAsking(guests, data, known.data ?? [], call.now() / 1000);
   const asked = wanted.slice(0, capFor(call, MAX_ASKED));
   const [server, opened] = await Promise.all([
-    readServerBackups(call, asked, data.byGuest, asked.length),
+    readServerBackups(call, base.inventory, asked, data.byGuest, asked.length),
     readOpensGroup(context).then((opens) => withSnapshots(call, data, guests, opens)),
   ]);
-  const listed = await withLogs(call, base.inventory, opened.data, server, guests);
+  const isBrief = context.subject !== undefined && guest !== undefined;
+  const listed = await withLogs(call, base.inventory, opened.data, server, {
+    guests,
+    isBrief,
+  });
   const { byGuest } = listed.data;
   const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));
   const late = asked.filter((guest) => unasked.has(guest)).map((guest) => String(guest.vmid));
@@ -188,7 +182,7 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const doubts = unconfirmedGaps(guests, [...listed.data.backups, ...server.backups]);
   return {
     data: found,
-    ...mergeGaps(gaps, opened, listed, server.gaps, creationTimes, doubts, unlogged, cut),
+    ...mergeGaps(gaps, opened, isBrief ? withoutMadeUpFor(listed) : listed, server.gaps, creationTimes, doubts, unlogged, cut),
   };
 }
 
@@ -199,7 +193,7 @@ function unloggedGaps(
   found: FoundBackups,
   all: readonly BackupJob[] | undefined,
 ): Gaps {
-  if (found.history === undefined) return NO_GAPS;
+  if (!found.places.some(usesLogs)) return NO_GAPS;
   const facts = { ...found, everywhere: found, jobs: all, nodes: base.inventory.nodes, definitions: [], allStorages: false };
   const judged = guests.map(backupJudge(facts, { now: call.now() / 1000 }));
   const unknown = judged.filter(({ state, isRecent, newFor }) => state === 'hidden' && !isRecent && newFor === undefined);
@@ -238,38 +232,31 @@ async function readExcludedPaths(context: ReadContext): Promise<Reading<NodePatt
   return readNodePatterns(context.call, containers, all);
 }
 
-/** Only its tasks show that a script saves a guest to a directory that is not a storage. */
-async function readUnscheduledRuns(context: ReadContext): Promise<Reading<RunsByGuest | undefined>> {
-  const { call, base, vmid } = context;
-  const [{ data: all }, { data: found }] = await Promise.all([context.once(jobs.read), context.once(backups.read)]);
-  if (all === undefined || found === undefined) return withGaps(undefined);
-  const freshSince = call.now() / 1000 - MIN_AGE_WITHOUT_JOB;
-  const fresh = new Set(
-    [...found.backups, ...found.server.backups]
-      .filter(({ time = 0, unfinished }) => !unfinished && time > freshSince)
-      .map((b) => b.vmid),
-  );
-  const unsaved = jobCoverage(all, base.inventory.guests).uncovered.filter(
-    (g) => !fresh.has(g.vmid) && (vmid ?? g.vmid) === g.vmid,
-  );
-  const nodes = nodesInScope(context).filter((node) => unsaved.some((guest) => guest.node === node));
-  const { data, ...gaps } = await readLastRuns(call, base.inventory, {
-    nodes,
-    vmids: unsaved.map((g) => g.vmid),
-    logs: MAX_SCRIPT_LOGS,
-  });
-  return { data: data.byGuest, ...gaps };
+function guestsInScope({ base, node, vmid }: ReadContext): readonly Guest[] {
+  return base.inventory.guests.filter((g) => !g.template && (node ?? g.node) === g.node && (vmid ?? g.vmid) === g.vmid);
 }
 
-/** Finds the backup jobs whose last run failed. */
-async function readRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
-  const { call, base } = context;
-  const { data, omissions } = await context.once(jobs.read);
-  if (data === undefined) return { data: undefined, omissions };
-  const runs = await Promise.all(
-    nodesInScope(context).map((node) =>
-      attemptReading(() => readFailedRuns(call, base.inventory, data, node, capFor(call, MAX_LOGS)), { node }),
-    ),
-  );
-  return { data: runs.flatMap((run) => run.data ?? []), omissions: [...omissions, ...omissionsOf(mergeGaps(...runs))] };
+function readHistory(context: ReadContext): Promise<Reading<BackupHistory>> {
+  const nodes = nodesInScope(context);
+  const guests = guestsInScope(context).filter(({ node }) => nodes.includes(node));
+  return readBackupHistory(context.call, context.base.inventory, { guests, nodes, vmid: context.vmid });
+}
+
+async function readFailedRuns(context: ReadContext): Promise<Fact<readonly FailedRuns[]>> {
+  const [known, { data, omissions }] = await Promise.all([context.once(jobs.read), context.once(backupHistory.read)]);
+  const failed = known.data && data && failedRunsIn(data);
+  return { data: failed, omissions: [...known.omissions, ...omissions] };
+}
+
+async function readWorkingJobs({ call, base: { inventory }, once }: ReadContext): Promise<Reading<ReadonlySet<string>>> {
+  const isAway = (storage: string): boolean => {
+    const states = inventory.storages.filter((row) => row.storage === storage).map(({ status }) => status);
+    return states.includes('inactive') || !states.includes('available');
+  };
+  const wanted = (await once(jobs.read)).data?.filter((job) => job.enabled && targetsOf(job).some(isAway)) ?? [];
+  if (wanted.length === 0) return withGaps(new Set());
+  const nodes = onlineNodes(inventory);
+  const also = wanted.flatMap((job) => nodes.map((node) => lastRunOf(job, node)));
+  const history = await readBackupHistory(call, inventory, { guests: [], nodes, also });
+  return withGaps(workingJobsIn(history.data), history);
 }

@@ -1,12 +1,13 @@
 /** The notifications that the nodes could not send. */
 
 import { atLeast, parseRelease } from '../../api/release.ts';
+import { latestRuns } from '../../models/backups/history/history.ts';
 import type { NodeDigest } from '../../pve/logs/read-digest.ts';
+import { backupHistory } from '../backups/facts.ts';
 import type { Fact, Facts, ReadContext } from '../engine/define-fact.ts';
 import { whole } from '../engine/readings.ts';
 import { journalFacts, readLastDay } from '../journal/facts.ts';
 import { nodeFacts } from '../nodes/facts.ts';
-import { lastRuns } from '../tasks/facts.ts';
 import { type Undelivered, undeliveredIn } from './undelivered.ts';
 
 interface Deliveries {
@@ -21,7 +22,7 @@ const WITH_WORKER = '9.2.32';
 export const deliveryFacts = {
   undelivered: {
     what: 'delivery of notifications',
-    from: [lastRuns, nodeFacts.nodeStatus],
+    from: [backupHistory, nodeFacts.nodeStatus],
     isLast: true,
     when: 'at once',
     readings: whole<Deliveries>(({ isConclusive }) => ({ state: isConclusive })),
@@ -30,13 +31,14 @@ export const deliveryFacts = {
 } as const satisfies Facts;
 
 async function readDeliveries(context: ReadContext): Promise<Fact<Deliveries>> {
-  const [runs, statuses] = await Promise.all([context.once(lastRuns.read), context.once(nodeFacts.nodeStatus.read)]);
+  const [runs, statuses] = await Promise.all([context.once(backupHistory.read), context.once(nodeFacts.nodeStatus.read)]);
   const updated = [...(statuses.data ?? [])].filter(([, { manager }]) => hasWorker(manager)).map(([node]) => node);
   const journals = await readJournals(context, updated);
   const digests = journals.data ?? [];
   const attempts = digests.flatMap(({ node, deliveries }) => deliveries.map((delivery) => ({ ...delivery, node })));
   // Just after its update, a node's latest backup still has the last word.
-  const logs = runs.data?.logs.filter(({ task }) => attempts.every(({ node }) => node !== task.node)) ?? [];
+  const latest = runs.data === undefined ? [] : latestRuns(runs.data);
+  const logs = latest.filter(({ task, log }) => log !== undefined && attempts.every(({ node }) => node !== task.node));
   const failures = [...undeliveredIn(logs), ...attempts.filter((attempt): attempt is Undelivered => attempt.error !== undefined)];
   const hasOlderNodes = (statuses.data?.size ?? 0) > updated.length;
   const omissions = [...(hasOlderNodes ? runs.omissions : []), ...statuses.omissions, ...journals.omissions];

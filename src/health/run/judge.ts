@@ -123,7 +123,7 @@ function objectsIn({ details, nodes, storages }: HealthFacts, guests: readonly G
   const configs = new Map([...(details.data?.values() ?? [])].map(({ guest, config }) => [guest.vmid, config]));
   const known = guests.map(({ vmid, type, name, node, tags }): [number, TaggedGuest] => [
     vmid,
-    { type, name, node, tags, created: creationTimeOf(configs.get(vmid), []) },
+    { type, name, node, tags, created: creationTimeOf(configs.get(vmid)) },
   ]);
   const names = (nodes.data ?? []).map(({ node }) => node);
   const places = [...names, ...(storages.data ?? []).map(({ storage }) => storage)];

@@ -3,7 +3,7 @@
 import type { CheckContext } from '../../findings/check.ts';
 import type { LoggedBackups } from '../../findings/health-run.ts';
 import { restsOnLogs } from '../../models/backups/coverage.ts';
-import { unlistedPlace } from '../../models/backups/logs/logged-copies.ts';
+import { unlistedPlace } from '../../models/backups/read-coverage.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import type { HealthFacts } from '../all-facts.ts';
 import { coverageByVmid } from '../backups/judged-backups.ts';
@@ -23,7 +23,10 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
     definitions: facts.definitions.data,
     allStorages: facts.allStorages.data,
   };
-  const coverage = unlisted.length === 0 ? [] : [...coverageByVmid({ ...given, backups, guests }, by).values()];
+  const coverage =
+    unlisted.length > 0 || backups.places.some(({ standIn }) => standIn)
+      ? [...coverageByVmid({ ...given, backups, guests }, by).values()]
+      : [];
   const targets = coverage.flatMap(({ targets = [] }) => targets);
   const inUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   const whole = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>

@@ -62,6 +62,6 @@ async function readGuests(
     .filter(({ node }) => isOnline(nodes, node))
     .slice(0, MAX_DATED);
   const configs = await Promise.all(dated.map((guest) => attempt({}, () => readGuestConfig(call, guest))));
-  const created = new Map(dated.map(({ vmid }, index) => [vmid, creationTimeOf(configs[index]?.data, [])]));
+  const created = new Map(dated.map(({ vmid }, index) => [vmid, creationTimeOf(configs[index]?.data)]));
   return new Map(guests.map(({ vmid, type, name }) => [vmid, { type, name, created: created.get(vmid) }]));
 }

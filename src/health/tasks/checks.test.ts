@@ -2,9 +2,8 @@ import { expect, test } from 'vitest';
 import { finds, verdictOn } from '../../../test/support/findings.ts';
 import { findingsOf, gradesOf } from '../../../test/support/findings-of.ts';
 import { DAY, type GivenFacts, guest, job, NOW, node, replication, task } from '../../../test/support/health-facts.ts';
-import { lastRunWith } from '../../../test/support/last-runs.ts';
+import { historyOf, lastRunWith } from '../../../test/support/last-runs.ts';
 import { problemsIn } from '../../findings/causes.ts';
-import { survivedErrors } from '../../pve/tasks/survived-errors.ts';
 
 const failed = (type: string, id = '100', status = 'timeout') =>
   task(type, { id, status, state: 'failed', upid: `${type} ${id}` });
@@ -25,13 +24,7 @@ test.each<[string, GivenFacts, string]>([
   ['a restore that a shutdown cut off', { ended: [interrupted], latestTasks: [stopAll(0)] }, 'warning'],
   ['a restore that was stopped hours before a shutdown', { ended: [interrupted], latestTasks: [stopAll(9_000)] }, 'info'],
   ['a download', { ended: [failed('download', 'debian.iso')] }, 'info'],
-  ['a backup that was repeated', { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [] }, 'info'],
-  [
-    'a backup that was repeated to another storage',
-    { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [], savedElsewhere: new Set([backup.upid]) },
-    'warning',
-  ],
-  ["a job's backup, beside another job's", { ended: [backup], latestTasks: [later('vzdump')], failedRuns: [failing] }, 'warning'],
+  ['a backup that was repeated', { ended: [backup], latestTasks: [later('vzdump')], lastRuns: historyOf([]) }, 'info'],
 ])('a failed task: %s', (_, given, severity) => {
   expect(gradesOf('T01', given)).toEqual([severity]);
 });
@@ -100,7 +93,7 @@ test.each([
   ['of the next night', DAY, 'info'],
 ])('a failed backup of several guests, and a successful one %s', (_, after, severity) => {
   const latestTasks = [task('vzdump', { start: NOW - DAY + after })];
-  expect(gradesOf('T01', { ended: [ofSeveral('a', NOW - DAY)], latestTasks, failedRuns: [] })).toEqual([severity]);
+  expect(gradesOf('T01', { ended: [ofSeveral('a', NOW - DAY)], latestTasks, lastRuns: historyOf([]) })).toEqual([severity]);
 });
 
 test('each hung task is a fault of its own, and the oldest keeps its name', () => {
@@ -132,11 +125,9 @@ test("a later backup whose log wasn't read doesn't hide an error", () => {
 });
 
 test("an error outside every guest's part is the node's, unless the run failed", () => {
-  const { logs, ...found } = lastRunWith();
-  const errors = survivedErrors([{ n: 1, text: 'ERROR: unheard of' }]);
   const on = (state: 'ok' | 'failed') =>
     findingsOf('T05', {
-      lastRuns: { ...found, logs: logs.map((log) => ({ ...log, errors, task: { ...log.task, state } })) },
+      lastRuns: historyOf([task('vzdump', { state, log: ['ERROR: unheard of'] })]),
       guests: [],
     }).map((finding) => finding.on.name);
   expect([on('ok'), on('failed')]).toEqual([['n1'], []]);

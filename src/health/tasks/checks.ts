@@ -2,7 +2,7 @@ import { formatDuration } from '../../answer/units.ts';
 import { overSsh } from '../../findings/advice.ts';
 import { type Cause, type Finding, onNode, onObject, related, sameFault } from '../../findings/finding.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { refusedPlace } from '../../pve/backups/read-elsewhere.ts';
+import { refusedPlace } from '../../models/backups/history/build-history.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { newestTaskFirst, runsSince, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import { type Streak, streaksOf } from '../../pve/tasks/streaks.ts';
@@ -49,7 +49,7 @@ export const taskChecks: readonly Check[] = [
     remark: "read why in the task's log, remove the cause, and run the task again if it is still needed",
     next: see('list_recent_tasks', 'node=<node> state=failed since=24h'),
     needs: ['ended'],
-    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'savedElsewhere'],
+    uses: ['latestTasks', 'taskCauses', 'guestOutcomes', 'guests', 'allGuests', 'failedRuns', 'lastRuns'],
     judge: ({ ended, taskCauses, guestOutcomes, ...since }) =>
       findingsOf(
         streaksOf(ended, since.latestTasks ?? [], 'failed')

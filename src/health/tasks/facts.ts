@@ -1,11 +1,12 @@
 /** Facts about recent tasks and notifications. */
 
 import { capFor } from '../../api/call.ts';
+import { eachOnItsNode } from '../../api/fan-out.ts';
 import { attempt, complete, type Reading, withGaps } from '../../api/reading.ts';
 import { atLeast } from '../../api/release.ts';
-import { readSavedElsewhere } from '../../pve/backups/read-elsewhere.ts';
-import { type LastRuns, readLastRunOf, readLastRuns } from '../../pve/backups/read-last-runs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { recentRunsOf } from '../../models/backups/history/history.ts';
+import type { BackupLog } from '../../pve/backups/backup-log.ts';
+import { readBackupLog } from '../../pve/backups/read-backup-log.ts';
 import { readMetricServers } from '../../pve/maintenance/read-cluster-config.ts';
 import { hasLeftOverLock } from '../../pve/tasks/left-over-lock.ts';
 import { readEvidence } from '../../pve/tasks/read-causes.ts';
@@ -13,9 +14,11 @@ import { readCrashes } from '../../pve/tasks/read-crashes.ts';
 import { readLastDayTasks } from '../../pve/tasks/read-last-day-tasks.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { FAILURES, newestTaskFirst, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
-import { streaksOf, taskStreaks } from '../../pve/tasks/streaks.ts';
+import { taskStreaks } from '../../pve/tasks/streaks.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
+import { backupHistory } from '../backups/facts.ts';
 import {
   audited,
   clusterFact,
@@ -27,19 +30,12 @@ import {
   type ReadContext,
   SOURCE_ONLY,
 } from '../engine/define-fact.ts';
-import type { Omission } from '../engine/missing-data.ts';
 import { COMPLETE, EXTRA, LISTING } from '../engine/readings.ts';
 import { IF_INFRASTRUCTURE, ofNode } from '../engine/when.ts';
 import { reliesOnLocalMail } from '../notifications/failure-recipients.ts';
 
 /** Maximum number of logs that are read to explain failed tasks. */
 const MAX_CAUSES = 6;
-
-/** Maximum number of repeated backups whose two logs are compared. */
-const MAX_REPEATED = 3;
-
-/** Maximum number of a node's backup runs whose logs are searched for errors. */
-const MAX_RUNS = 3;
 
 /** A lock is dated on this many nodes, by the tasks that died in this period. An older one may have nothing to do with it. */
 const MAX_LOCKED_NODES = 3;
@@ -60,27 +56,6 @@ const failureLogs = audited(
   { from: [tasks], ...SOURCE_ONLY },
 );
 
-export const lastRuns = onlineOnly(
-  audited(
-    'logs of the latest backups',
-    0,
-    ({ call, base, node, vmid }) => {
-      const guest = base.inventory.guests.find((one) => one.vmid === vmid);
-      if (guest !== undefined) return readLastRunOf(call, base.inventory, guest, MAX_RUNS);
-      return readLastRuns(call, base.inventory, { nodes: nodesInScope({ base, node }), logs: MAX_RUNS });
-    },
-    { node: 1 + MAX_RUNS, ...SOURCE_ONLY },
-  ),
-);
-
-/** The errors that matter come from freezing a guest or from copying its files while it runs. */
-function unsearchedOmissions(unsearched: readonly Guest[], vmid: number | undefined): readonly Omission[] {
-  const guests = unsearched.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && guest.status !== 'stopped');
-  if (guests.length === 0) return [];
-  const why = `only ${MAX_RUNS} backup logs per node were searched for errors`;
-  return [{ why, nodes: [...new Set(guests.map(({ node }) => node))], isByDesign: true }];
-}
-
 async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: ReadContext): Promise<Reading<readonly Task[]>> {
   const { running = [] } = (await once(tasks.read)).data ?? {};
   const inScope = inventory.guests.filter((guest) => (vmid ?? guest.vmid) === guest.vmid && (node ?? guest.node) === guest.node);
@@ -89,7 +64,18 @@ async function readDeadTasks({ call, base: { inventory }, once, node, vmid }: Re
   const readings = await Promise.all(
     nodes.slice(0, capFor(call, MAX_LOCKED_NODES)).map((name) => readTasks(call, inventory, { ...query, node: name })),
   );
-  return withGaps(readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst), ...readings);
+  const dead = readings.flatMap(({ data }) => data.tasks).sort(newestTaskFirst);
+  const logs = await eachOnItsNode(call, dead.filter(isBackupJob).slice(0, MAX_CAUSES), readBackupLog);
+  return withGaps(
+    dead.flatMap((task) => (isBackupJob(task) ? atLastGuest(task, logs.byItem.get(task)) : task)),
+    ...readings,
+    logs.gaps,
+  );
+}
+
+/** A backup of several guests can only have left its lock on the one that it was saving. */
+function atLastGuest(task: Task, log: BackupLog | undefined): readonly Task[] {
+  return log?.guests.filter(({ result }) => result === 'unfinished').map(({ vmid }) => ({ ...task, id: String(vmid) })) ?? [];
 }
 
 const notifications = clusterFact('notification targets and matchers', 2, ({ call }) => readNotifications(call, false), {
@@ -107,32 +93,14 @@ export const taskFacts = {
   deadTasks: audited('tasks that died', 0, readDeadTasks, { from: [tasks], ...EXTRA }),
   taskCauses: derivedFact(failureLogs, ({ causes }) => causes, EXTRA),
   guestOutcomes: derivedFact(failureLogs, ({ outcomes }) => outcomes, EXTRA),
-  /** The failed backups whose later success went to another place. It costs nothing until a guest's backup has been repeated. */
-  savedElsewhere: audited(
-    'logs of repeated backups',
-    0,
-    async ({ call, once }) => {
-      const { problemTasks = [], latest = [] } = (await once(tasks.read)).data ?? {};
-      return readSavedElsewhere(call, streaksOf(problemTasks, latest, 'failed'), capFor(call, MAX_REPEATED));
-    },
-    { from: [tasks], ...EXTRA },
-  ),
   /** The last run of each backup job, with what its log says. */
-  lastRuns: {
-    from: [lastRuns],
+  lastRuns: derivedFact(backupHistory, (history) => history, {
     when: 'at once',
     readings: {
-      objects: ({ byGuest }: LastRuns, { guests }) =>
-        guests.map(({ vmid }) => ({ name: String(vmid), state: byGuest.has(vmid) })),
+      objects: (history, { guests }) =>
+        guests.map(({ vmid }) => ({ name: String(vmid), state: recentRunsOf(history, vmid).length > 0 })),
     },
-    async read(context: ReadContext): Promise<Fact<LastRuns>> {
-      const { data, omissions } = await context.once(lastRuns.read);
-      const nodes = data?.logs.flatMap(({ task, isWhole }) => (isWhole ? [] : [task.node])) ?? [];
-      const why = "a backup's log is long, and only part of it was read";
-      const cut: readonly Omission[] = nodes.length === 0 ? [] : [{ why, nodes, isByDesign: true }];
-      return { data, omissions: [...omissions, ...cut, ...unsearchedOmissions(data?.unsearched ?? [], context.vmid)] };
-    },
-  },
+  }),
   /** When each node booted after a crash, newest first. */
   crashes: onlineOnly(
     audited('recent boots', 0, (context) => readCrashes(context.call, context.base.inventory, nodesInScope(context)), {

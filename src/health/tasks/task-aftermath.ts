@@ -1,5 +1,6 @@
 /** Whether what has happened since a task failed shows that it needs no action. */
 
+import { recoveryOf } from '../../models/backups/history/job-results.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { newestTaskFirst, type Task, taskVmid } from '../../pve/tasks/read-tasks.ts';
 import type { Streak } from '../../pve/tasks/streaks.ts';
@@ -23,21 +24,13 @@ export interface Aftermath {
   readonly allGuests: FactData['allGuests'] | undefined;
   readonly guests: FactData['guests'] | undefined;
   readonly latestTasks: FactData['latestTasks'] | undefined;
-  readonly failedRuns: FactData['failedRuns'] | undefined;
-  readonly savedElsewhere: FactData['savedElsewhere'] | undefined;
+  readonly lastRuns: FactData['lastRuns'] | undefined;
 }
 
 /** Says why a failure needs no action any more; undefined if it may. */
-export function outcomeOf(
-  { last, recovery }: Streak,
-  { guests, allGuests, latestTasks = [], failedRuns, savedElsewhere }: Aftermath,
-): string | undefined {
-  if (does(last, 'backup')) {
-    // The later backup may be another job's or a script's, on another storage.
-    if (savedElsewhere?.has(last.upid) === true) return undefined;
-    const hasJobRecovered = failedRuns?.every((run) => run.last.upid !== last.upid) === true;
-    return recovery !== undefined && hasJobRecovered ? 'succeeded later' : undefined;
-  }
+export function outcomeOf(streak: Streak, { guests, allGuests, latestTasks = [], lastRuns }: Aftermath): string | undefined {
+  const { last, recovery } = streak;
+  if (does(last, 'backup')) return lastRuns && recoveryOf(lastRuns, streak) ? 'succeeded later' : undefined;
   if (recovery !== undefined) return 'succeeded later';
   if (INTERRUPTED.test(last.status ?? '') && !endedInShutdown(last, latestTasks)) return 'cancelled';
   if (does(last, 'transfer')) return 'only a file transfer';

@@ -39,7 +39,7 @@ const VERIFICATION_TEXT: Readonly<Record<Verification, string>> = {
  */
 export function bestCopyText(best: BackupCopy, now: number): string {
   const age = best.time === undefined ? 'of unknown age' : `${formatDuration(Math.max(0, now - best.time))} old`;
-  if (best.source === 'log') return `the last logged backup is ${age}, on ${best.storage}`;
+  if (best.source === 'log') return `the last logged backup is ${age}, on ${storageText(best)}`;
   const verification = verificationOf(best);
   const place = `the best copy is ${age}, on ${best.storage}`;
   // Only a backup server verifies.
@@ -47,4 +47,8 @@ export function bestCopyText(best: BackupCopy, now: number): string {
   const isPassed = verification === 'unseen' && best.verification === 'ok';
   const verified = isPassed ? 'verified, but perhaps only another copy' : VERIFICATION_TEXT[verification];
   return `${place}, ${verified}`;
+}
+
+export function storageText({ storage, isOff }: BackupCopy): string {
+  return isOff ? `${storage}, which is off now` : storage;
 }

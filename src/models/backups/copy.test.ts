@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { backup, D, guest, H, NOW } from '../../../test/support/backup-facts.ts';
 import { config, task } from '../../../test/support/health-facts.ts';
+import { historyOf } from '../../../test/support/last-runs.ts';
 import { isCopyOf, NO_CREATION_TIMES, otherNameOn } from './copy.ts';
+import { loggedCreationOf } from './history/lineage.ts';
 import { orphansOf } from './orphans.ts';
 import { creationTimeOf } from './read-creation-times.ts';
 
@@ -11,21 +13,22 @@ test("a copy is a guest's if it has its VMID and type, and isn't older than it",
   expect(copies.map((copy) => isCopyOf(copy, guest(), creationTimes))).toEqual([true, true, false, false, false]);
 });
 
+test("a VM's configuration says when it was created", () => {
+  expect(creationTimeOf(config('qemu', { meta: 'creation-qemu=9.2.0,ctime=1000' }))).toBe(1_000);
+});
+
 test.each([
-  ['a VM, from its configuration', 1_000, [], 1_000],
-  ['a container, from its task', undefined, ['vzcreate', 'vzdestroy'], 5_000],
-  ['a clone of an old template under a reused VMID', 1_000, ['qmstart', 'qmdestroy'], 4_000],
-  ['a restored VM, which keeps its older backups', 1_000, ['qmrestore', 'qmdestroy'], 1_000],
-  ['a restored container, which keeps its older backups', undefined, ['vzrestore', 'vzdestroy', 'vzcreate'], undefined],
-])('when %s was created', (_, ctime, types, birth) => {
-  const tasks = types.map((type, index) => task(type, { start: 5_000 - index * 1_000, state: 'ok' }));
-  expect(creationTimeOf(config('qemu', ctime === undefined ? {} : { meta: `creation-qemu=9.2.0,ctime=${ctime}` }), tasks)).toBe(
-    birth,
-  );
+  ['a container', ['vzcreate', 'vzdestroy'], 5_000],
+  ['a clone under a reused VMID', ['qmstart', 'qmdestroy'], 4_000],
+  ['a restored VM, which keeps its older backups', ['qmrestore', 'qmdestroy'], 0],
+  ['a restored container, which keeps its older backups', ['vzrestore', 'vzdestroy', 'vzcreate'], 3_000],
+])('when %s was created, going by the tasks', (_, types, birth) => {
+  const tasks = types.map((type, index) => task(type, { id: '100', start: 5_000 - index * 1_000, state: 'ok' }));
+  expect(loggedCreationOf(historyOf(tasks), guest(), [3_500])).toBe(birth);
 });
 
 test('a deletion that failed is no sign of a new guest', () => {
-  expect(creationTimeOf(undefined, [task('qmdestroy', { state: 'failed' })])).toBeUndefined();
+  expect(loggedCreationOf(historyOf([task('qmdestroy', { id: '100', state: 'failed' })]), guest(), [])).toBe(0);
 });
 
 test.each([

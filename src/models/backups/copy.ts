@@ -9,8 +9,10 @@ export interface BackupCopy {
   readonly standsFor?: number | undefined;
   /** Where it lies: a storage's id, or a place on a backup server. */
   readonly storage: string;
-  /** The node of a local storage, if a log shows the backup. */
+  /** The node of a local storage. */
   readonly node?: string | undefined;
+  /** True if its storage is off now, as it usually is. */
+  readonly isOff?: boolean | undefined;
   /** Identifies its datastore, if known. Copies on the same one are lost together. */
   readonly site?: string | undefined;
   /** The node on whose root file system it lies, because its shared storage isn't mounted there. */
@@ -79,7 +81,7 @@ export interface GuestId {
 }
 
 /**
- * When each guest was created, in seconds since the epoch, by vmid. A guest that was restored from a backup continues the guest
+ * When each guest was created, in seconds since the epoch, by vmid. A guest that was restored from its own backup continues the guest
  * in that backup, so the restore doesn't count as its creation.
  */
 export type CreationTimes = ReadonlyMap<number, number>;

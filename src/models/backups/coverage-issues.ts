@@ -4,14 +4,14 @@ import { counted, formatDuration, isoTime, shortList } from '../../answer/units.
 import { requirementText } from '../../api/requirement.ts';
 import { unknownJobText } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { describeError } from '../../pve/tasks/survived-errors.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { bestCopyText } from './best-copy.ts';
 import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
+import type { GuestRun } from './history/history.ts';
 import { goesByLogs, type JobTarget } from './job-targets.ts';
-import { lossText } from './left-out.ts';
+import { comingLossText, lossText } from './left-out.ts';
 import type { LostCopy } from './lost-copies.ts';
 import { nearMissText } from './near-miss.ts';
 import { safetyIssues } from './safety-issues.ts';
@@ -23,17 +23,18 @@ const QUOTED_CHARS = 100;
 export function issuesOf(c: GuestCoverage): readonly string[] {
   const { guest, state, targets = [], vanished } = c;
   const issues = [
-    ...new Set(targets.flatMap((target) => targetIssue(target, guest))),
+    ...new Set(targets.flatMap((target) => targetIssue(target, c))),
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
     c.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(c.undecidedJob)}`,
     c.nearMiss && nearMissText(c.nearMiss, guest),
     lossText(c.leftOut),
+    comingLossText(c.leftOut),
     c.running !== undefined && !c.isRecent && 'a new backup is running, and counts once it has finished',
     failedRunsText(c),
     unseenRunText(c),
     loggedErrorsText(c),
     dumpText(c),
-    vanished && `the successful backup from ${isoTime(vanished.time)?.slice(0, 16)}Z has been deleted`,
+    vanished && vanishedText(vanished),
     ...c.flaws,
     ...doubtsOn(c.good[0]),
     c.newFor !== undefined && c.runs.length === 0 && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
@@ -45,15 +46,25 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     ...c.lateJobs.map(lateJobText),
     ...c.lostCopies.map(lostCopyText),
     c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
-    state === 'no-usable-backup-found' && targets.some(goesByLogs) && unloggedText(c),
+    state === 'no-usable-backup-found' && targets.some(goesByLogs) && vanished === undefined && unloggedText(c),
     state === 'no-usable-backup-found' &&
       !c.isByLogs &&
       !c.isAllRead &&
       "there may be a backup on a storage that couldn't be read",
-    state === 'stale' && c.judged !== c.good[0] && `the last scheduled backup is ${formatDuration(c.age ?? 0)} old`,
+    overdueText(c),
     !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+export function overdueText({ state, judged, good, age = 0 }: GuestCoverage): string | false {
+  return state === 'stale' && judged !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
+}
+
+export function vanishedText({ time, fate, storage, deletion }: GuestRun): string {
+  const backup = `the successful backup from ${isoTime(time)?.slice(0, 16)}Z`;
+  if (fate === 'astray') return `${backup} is in a directory that ${storage} no longer uses`;
+  return deletion?.user === undefined ? `${backup} has been deleted` : `${backup} was deleted by ${deletion.user}`;
 }
 
 export function unloggedText({ allowed = 0 }: GuestCoverage): string {
@@ -76,7 +87,7 @@ function failedRunsText(c: GuestCoverage): string | undefined {
 
 /** A run that worked, where the storage can't show its backup. */
 function unseenRunText({ runs, good: [newest], state }: GuestCoverage): string | undefined {
-  const run = runs.find(({ ok, isOutside }) => ok && !isOutside);
+  const run = runs.find(({ ok, fate = 'kept' }) => ok && fate === 'kept');
   const isUnseen = state === 'unreachable' || state === 'hidden';
   if (run === undefined || !isUnseen || (newest?.time ?? 0) >= run.time - MINUTE) return undefined;
   return `a run backed it up at ${isoTime(run.time)?.slice(0, 16)}Z${run.storage === undefined ? '' : `, to ${run.storage}`}`;
@@ -145,10 +156,18 @@ function lostCopyText({ job, storage, age }: LostCopy): string {
   return `its second copy on ${storage} is ${formatDuration(age)} old: job ${backupJobTitle(job)} ${why}`;
 }
 
-function targetIssue({ storage, state, needs }: JobTarget, { node }: Guest): readonly string[] {
+function targetIssue({ storage, state, needs }: JobTarget, { guest: { node }, runs }: GuestCoverage): readonly string[] {
+  const there = runs.filter((run) => run.storage === storage);
+  const [last] = there;
   if (state === 'hidden')
     return [`backups on ${storage} not visible${needs === undefined ? '' : `: needs ${requirementText(needs)}`}`];
   if (state === 'unreachable') return [`backup storage ${storage} can't be read from ${node}`];
+  if (state === 'outside') return [`its job writes to the directory ${storage}, where backups can't be checked`];
+  if (state === 'logs-unread' && there.some(({ fate }) => fate === 'unsure'))
+    return [`the logs don't show whether a recent backup is left on ${storage} after a deletion`];
+  // The guest's very last run has an issue of its own.
+  if (state === 'not-logged' && last?.ok === false)
+    return last === runs[0] ? [] : [`its last run to ${storage} failed${last.why === undefined ? '' : `: ${last.why}`}`];
   if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read`];
   if (state === 'not-logged') return [`no task log shows a backup to ${storage}; the job or the guest may be new`];
   if (state === 'unasked') return [`${storage} was not checked`];

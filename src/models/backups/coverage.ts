@@ -1,10 +1,11 @@
 /** Gathers what is known of each guest's backups, and has it judged. */
 
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
-import { errorsThatStand, type GuestRun, type RunsByGuest } from '../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
+import { FAILURES } from '../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge } from '../../util/time/schedule.ts';
@@ -12,11 +13,21 @@ import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
-import { type BackupSearch, goesByLogs, isAllRead, type JobTarget, targetOfJob, wasSkipped } from './job-targets.ts';
-import { isScratchPath, type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
-import { logStateOf } from './logs/log-evidence.ts';
+import { type BackupHistory, errorsThatStand, type GuestRun, isUnknown, ownRunsOf, runsOn } from './history/history.ts';
+import { copyOfRun, logStateOf, runThatMade } from './history/log-evidence.ts';
+import {
+  type BackupSearch,
+  goesByLogs,
+  isAllRead,
+  isOutOfReach,
+  type JobTarget,
+  targetOfJob,
+  wasSkipped,
+} from './job-targets.ts';
+import { isScratchPath, type LeftOut, leftOutOfBackup, NOTHING_LEFT_OUT } from './left-out.ts';
 import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
 import { type NearMiss, nearMissOf } from './near-miss.ts';
+import { usesLogs } from './read-coverage.ts';
 import { isJoined } from './read-locations.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
@@ -31,9 +42,6 @@ export interface BackupFacts extends BackupSearch {
   readonly undated?: ReadonlySet<number> | undefined;
   /** What backups leave out, by vmid. */
   readonly leftOut?: ReadonlyMap<number, LeftOut> | undefined;
-  readonly runs?: RunsByGuest | undefined;
-  /** The nodes that may have had failed runs besides those. */
-  readonly withMoreFailures?: ReadonlySet<string> | undefined;
 }
 
 /** A job whose storage lacks a recent backup of a guest. */
@@ -75,6 +83,8 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
   readonly runs: readonly GuestRun[];
   readonly mayHaveMoreFailures: boolean;
   readonly lastRun: GuestRun | undefined;
+  /** Its jobs' last backup in a place that can't be reached or listed. It doesn't count. */
+  readonly lastLogged: BackupCopy | undefined;
   /** Its last successful run, if the backup that it made is gone. */
   readonly vanished: GuestRun | undefined;
 }
@@ -82,23 +92,28 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
   const { now } = options;
-  const { listing, places } = facts.everywhere;
+  const { listing, places, history } = facts.everywhere;
   // The logs stand in for a refused list, which is what an auditor gets every day.
-  const listable = { ...facts, everywhere: { ...facts.everywhere, places: places.filter(({ state }) => state !== 'logs') } };
+  const listable = {
+    ...facts,
+    everywhere: { ...facts.everywhere, places: places.filter(({ state, standIn }) => state !== 'logs' && standIn !== 'asleep') },
+  };
   const copiesOf = copiesByGuest([...facts.everywhere.backups, ...facts.server.backups], facts.creationTimes);
   const enabled = facts.jobs?.filter((job) => job.enabled);
   return (guest) => {
     const { own, others } = copiesOf(guest);
     const copies = withServerFacts(own, listing, facts.definitions);
     const good = copies.filter((copy) => flawOf(copy, now) === undefined);
+    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
+    const runs = ownRunsOf(history, guest, facts.creationTimes.get(guest.vmid));
     const targets = enabled
       ?.filter((job) => jobSelects(job, guest) === true)
-      .map((job) => withLogState(targetOfJob(job, guest, facts), guest, good, facts, options));
+      .map((job) => withLogState(targetOfJob(job, guest, facts), { guest, good, runs }, facts, options));
     const read = isAllRead(guest, facts);
     const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
-    const judged = decisiveBackup(good, targets ?? [], options);
-    const lived = now - (facts.creationTimes.get(guest.vmid) ?? 0);
-    const runs = (facts.runs?.get(guest.vmid) ?? []).filter(({ time }) => now - time <= lived);
+    const unchecked = uncheckedBackups(runs, targets ?? []);
+    const stopped = unchecked.find(({ storage }) => targets?.some((target) => target.storage === storage && target.hasStopped));
+    const judged = decisiveBackup(good, targets ?? [], options) ?? stopped;
     const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
     const isNodeOnline = isOnline(facts.nodes, guest.node);
     const hasNoJob = targets?.length === 0;
@@ -114,7 +129,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
       dump: hasNoJob ? recentDump(runs, now) : undefined,
       errors: errorsOfNewest(runs, good, guest, now),
-      leftOut: facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
+      leftOut: leftOutOfBackup(facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT, runThatMade(good[0], runs)),
       mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
       isByLogs: source === 'task-logs',
       wasSkipped: wasSkipped(guest, facts),
@@ -137,8 +152,9 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       flaws: flawsOf(copies, guest.lock, now),
       running: runningBackup(copies, guest.lock, now),
       runs,
-      mayHaveMoreFailures: facts.withMoreFailures?.has(guest.node) === true,
+      mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && hasUnreadFailures(history, guest),
       lastRun: runs[0],
+      lastLogged: unchecked[0],
       vanished: vanishedRun(runs, copies, (storage) => isAllRead(guest, facts, storage)),
       ...evidence,
       ...verdict,
@@ -153,16 +169,30 @@ export function restsOnLogs({ isByLogs, good, targets = [] }: GuestCoverage): bo
 
 function withLogState(
   target: JobTarget,
-  guest: Guest,
-  good: readonly BackupCopy[],
+  { guest, good, runs: all }: Pick<GuestCoverage, 'guest' | 'good' | 'runs'>,
   { everywhere: { history }, creationTimes }: BackupFacts,
   { now, maxAge }: CoverageOptions,
 ): JobTarget {
-  if (history === undefined || !goesByLogs(target)) return target;
+  if (history === undefined || !(goesByLogs(target) || isOutOfReach(target))) return target;
   const { job, storage } = target;
-  const newest = good.find((copy) => copy.storage === storage)?.time;
+  const runs = all.filter((run) => run.storage === storage);
+  const newest = [...good, ...uncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
   const dueSince = now - (maxAge ?? allowedAge(job));
-  return { ...target, state: logStateOf(history, { guest, job, created: creationTimes.get(guest.vmid), newest, dueSince, now }) };
+  const state = logStateOf(history, { guest, job, runs, created: creationTimes.get(guest.vmid), newest, dueSince, now });
+  if (goesByLogs(target)) return { ...target, state };
+  return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
+}
+
+function uncheckedBackups(runs: readonly GuestRun[], targets: readonly JobTarget[]): readonly BackupCopy[] {
+  return runs.flatMap((run) => {
+    const target = targets.find((one) => isOutOfReach(one) && one.storage === run.storage);
+    return target !== undefined && run.fate === 'kept' ? copyOfRun(run, target.storage) : [];
+  });
+}
+
+function hasUnreadFailures(history: BackupHistory, { node }: Guest): boolean {
+  const unread = runsOn(history, node).filter(isUnknown);
+  return history.listedSince.get(node) !== 0 || unread.some(({ task }) => isBackupJob(task) && FAILURES.includes(task.state));
 }
 
 /** Where a guest's backups were looked for in vain. The weakest source counts. */
@@ -176,7 +206,7 @@ function sourceWithoutBackup(
   if (listed.length > 0)
     return listed.every(({ storage }) => isJoined(everywhere.listing, storage)) ? 'backup-server' : 'storage-list';
   if (isRead) return 'storage-list';
-  return everywhere.history === undefined ? undefined : 'task-logs';
+  return everywhere.places.some(usesLogs) ? 'task-logs' : undefined;
 }
 
 /** A manual backup doesn't prove that a job works, so it counts only if the jobs made none, or with an explicit max_age. */
@@ -196,7 +226,7 @@ function errorsOfNewest(
   guest: Guest,
   now: number,
 ): readonly SurvivedError[] {
-  const run = runs.find(({ ok }) => ok);
+  const run = runs.find(({ ok, fate }) => ok && fate !== 'deleted');
   if (run === undefined || (good[0]?.time ?? 0) > (run.task.end ?? now)) return [];
   return errorsThatStand(run, guest, now);
 }
@@ -226,5 +256,6 @@ function vanishedRun(
   const run = runs.find(({ ok }) => ok);
   // Look for a backup made since the run started.
   const isGone = run !== undefined && !copies.some(({ time = run.time }) => time >= run.time - MINUTE);
+  if (run?.fate === 'deleted' || run?.fate === 'astray') return runThatMade(copies[0], [run]) ? undefined : run;
   return isGone && run.isOutside !== true && isRead(run.storage) ? run : undefined;
 }

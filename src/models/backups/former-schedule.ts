@@ -1,7 +1,6 @@
 /** How old the last backup of a guest in no job can be. The schedule that it used to have shows what its owner expects. */
 
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
-import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -9,6 +8,7 @@ import { DAY, HOUR } from '../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { rhythmOf } from '../backup-server/rhythm.ts';
 import type { BackupCopy } from './copy.ts';
+import type { GuestRun } from './history/history.ts';
 
 /** However often a guest was saved, a job that is disabled for a day's maintenance raises no alarm. */
 export const MIN_AGE_WITHOUT_JOB = 36 * HOUR;

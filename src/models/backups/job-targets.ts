@@ -4,8 +4,8 @@ import type { Requirement } from '../../api/requirement.ts';
 import { type BackupJob, targetOf } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline, type Node } from '../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
-import { LOG_STATES, type LogState } from './logs/log-evidence.ts';
-import type { ClusterBackups, LocationReading, ServerBackups } from './read-coverage.ts';
+import { LOG_STATES, type LogState } from './history/log-evidence.ts';
+import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace } from './read-coverage.ts';
 
 /** The backups that were found, and the places that were searched. */
 export interface BackupSearch {
@@ -24,14 +24,21 @@ export interface JobTarget {
   readonly storage: string;
   /**
    * State of the storage. `missing`, `disabled`: it can't hold new backups. `unasked`: it could have been read, but was skipped.
+   * `outside`: it is a plain directory, which can't be listed.
    */
-  readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked' | LogState;
+  readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked' | 'outside' | LogState;
+  /** True if it is unreachable or outside, and the logs show that the guest's backups there have stopped. */
+  readonly hasStopped?: boolean | undefined;
   /** The missing privilege, if any, e.g. `Datastore.Audit on /storage/x`. */
   readonly needs?: Requirement | undefined;
 }
 
 export function goesByLogs({ state }: JobTarget): boolean {
   return LOG_STATES.some((one) => one === state);
+}
+
+export function isOutOfReach({ state }: JobTarget): boolean {
+  return state === 'unreachable' || state === 'outside';
 }
 
 /** Whether a storage that is off now may be on when the job runs. Many servers and disks are there only for the night. */
@@ -46,6 +53,7 @@ export function wasSkipped({ vmid }: Guest, { server, everywhere }: BackupSearch
 
 /** Determines which storage a job backs the guest up to, and whether the backups on that storage could be listed. */
 export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): JobTarget {
+  if (job.directory !== undefined) return { job, storage: job.directory, state: 'outside' };
   const storage = targetOf(job, guest.node);
   if (storage === undefined)
     return {
@@ -53,6 +61,7 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
       storage: `the default storage of ${guest.node}`,
       state: isOnline(facts.nodes, guest.node) ? 'hidden' : 'unreachable',
     };
+  if (unlistedPlace(facts.everywhere.places, storage, guest)) return { job, storage, state: 'logs-unread' };
   if (facts.server.failed.get(guest.vmid)?.includes(storage) === true) return { job, storage, state: 'unreachable' };
   const place = facts.everywhere.places.find((p) => p.storage === storage && (p.node === undefined || p.node === guest.node));
   if (place === undefined) {
@@ -62,7 +71,7 @@ export function targetOfJob(job: BackupJob, guest: Guest, facts: BackupSearch): 
     if (facts.allStorages || definition !== undefined) return { job, storage, state: 'missing' };
     return { job, storage, state: 'hidden', needs: { privilege: 'Datastore.Audit', path: `/storage/${storage}` } };
   }
-  if (place.state === 'logs') return { job, storage, state: place.listed?.has(guest.vmid) ? 'read' : 'logs-unread' };
+  if (place.state === 'logs') return { job, storage, state: 'read' };
   if (place.state === 'guests') return { job, storage, state: facts.server.asked.has(guest.vmid) ? 'read' : 'unasked' };
   return { job, storage, state: place.state, needs: place.needs };
 }

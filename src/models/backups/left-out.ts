@@ -8,11 +8,14 @@ import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
 import { dataPathOn } from './data-paths.ts';
+import type { GuestRun } from './history/history.ts';
 
 /** A volume that isn't in a guest's backups. */
 export interface LeftOutVolume extends Partial<Pick<GuestDisk, 'kind' | 'volume' | 'size' | 'isSkipped'>> {
   /** The volume's configuration key, such as `scsi1` or `mp0`. */
   readonly key: string;
+  /** True if backups include it now, but the last one didn't. */
+  readonly isNew?: boolean | undefined;
 }
 
 export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
@@ -21,6 +24,10 @@ export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
   readonly data: readonly V[];
   /** How much of the guest's data a restore would lose. */
   readonly loss: 'nothing' | 'some' | 'most' | 'all';
+  /** The keys of the volumes with user data that the next backup will hold. */
+  readonly included?: readonly string[] | undefined;
+  /** The volumes with data that the last backup holds, but the next one won't. */
+  readonly dropped?: readonly V[] | undefined;
   /** True if neither its job nor its configuration could say which volumes are left out. */
   readonly isUnread?: boolean | undefined;
 }
@@ -49,12 +56,27 @@ export function leftOutOf(
   inside?: readonly FileSystem[],
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
-  if (volumes.length === 0) return NOTHING_LEFT_OUT;
-  const isEmpty = keptDisks(config).length === 0;
+  const included = keptDisks(config).map(({ key }) => key);
+  if (volumes.length === 0) return { included, ...NOTHING_LEFT_OUT };
+  const isEmpty = included.length === 0;
   const boot = bootDiskOf(config);
   const isVital = (disk: GuestDisk): boolean => isEmpty || disk === boot || dataPathOn(disk, config, inside) !== undefined;
   const data = volumes.filter((disk) => isVital(disk) || holdsData(disk, config, guest.maxMem ?? 0, definitions));
-  return { volumes, data, loss: lossOf(config, data) };
+  return { volumes, data, included, loss: lossOf(config, data) };
+}
+
+/** A backup holds the volumes that its log lists. Without that list, today's configuration is the best guess. */
+export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined): LeftOut {
+  const held = run?.part?.volumes;
+  if (held === undefined) return today;
+  const { included = [] } = today;
+  const added = included.filter((key) => !held.includes(key)).map((key) => ({ key, isNew: true }));
+  // The log lists a volume as included even if the job skips its path.
+  const dropped = today.data.filter(({ key, isSkipped }) => held.includes(key) && !isSkipped);
+  if (added.length + dropped.length === 0) return today;
+  const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...added];
+  const loss = held.length === 0 ? 'all' : 'some';
+  return { ...today, volumes: [...today.volumes, ...added], data, dropped, loss: data.length === 0 ? 'nothing' : loss };
 }
 
 /** How much of a guest a restore loses with these volumes. */
@@ -97,8 +119,11 @@ function holdsData(disk: GuestDisk, config: GuestConfig, memory: number, definit
 
 /** Lists volumes, e.g. `mp0 (bind mount /tank/shares), mp1 (200 GiB)`. */
 export function volumesText(volumes: readonly LeftOutVolume[]): string {
-  const about = ({ kind, volume, size }: LeftOutVolume): string =>
-    kind === 'bind' ? `bind mount ${volume}` : size === undefined ? 'size unknown' : formatBytes(size);
+  const about = ({ kind, volume, size, isNew }: LeftOutVolume): string => {
+    if (isNew) return 'included from the next run';
+    if (kind === 'bind') return `bind mount ${volume}`;
+    return size === undefined ? 'size unknown' : formatBytes(size);
+  };
   return volumes.map((volume) => `${volume.key} (${about(volume)}${volume.isSkipped ? ', exclude-path' : ''})`).join(', ');
 }
 
@@ -107,4 +132,8 @@ export function lossText({ data, loss, isUnread }: LeftOut): string | undefined 
   if (isUnread) return 'whether its backups hold all its volumes was not read';
   if (loss === 'nothing') return undefined;
   return loss === 'all' ? 'its backups contain its configuration but no disks' : `its backups lack ${volumesText(data)}`;
+}
+
+export function comingLossText({ dropped = [] }: LeftOut): string | false {
+  return dropped.length > 0 && `its next backups will lack ${volumesText(dropped)}`;
 }

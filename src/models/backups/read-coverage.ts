@@ -2,29 +2,51 @@ import { backlogFirst } from '../../api/backlog.ts';
 import { within } from '../../api/call.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import { fanOut } from '../../api/fan-out.ts';
-import { type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
 import type { Requirement } from '../../api/requirement.ts';
 import { type Call, remembering } from '../../pve/api/call.ts';
-import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { readByGuest } from '../../pve/inventory/guest-by-guest.ts';
 import { type Guest, type Inventory, onlineNodes, queryableStorages } from '../../pve/inventory/read-inventory.ts';
-import { type Backup, listedGuests, readDryRun } from '../../pve/storage/read-backups.ts';
+import { type Backup, readDryRun } from '../../pve/storage/read-backups.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { phrase, variable } from '../../util/words/phrase.ts';
-import type { ServerGroup } from '../backup-server/read-survey.ts';
+import type { ServerGroup } from '../backup-server/read-servers.ts';
 import { backupLocations } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
-import type { LogHistory } from './logs/log-evidence.ts';
-import type { UnlistedPlace } from './logs/logged-copies.ts';
-import { readLoggedBackups } from './logs/read-logged-backups.ts';
+import type { BackupHistory } from './history/history.ts';
+import { withCompletion } from './mark-unfinished.ts';
 import { readLocations } from './read-locations.ts';
 import { listedCopies, type ServerListing } from './servers/listing.ts';
 import { readGuestSnapshots } from './servers/read-guest-snapshots.ts';
 
-/** Whether the backups on a storage could be read. `guests`: only guest by guest. `logs`: only the tasks' logs show them. */
-export interface LocationReading extends UnlistedPlace {
+/** Whether the backups on a storage could be read. */
+export interface LocationReading {
+  readonly storage: string;
+  /** Only set if the storage is local. */
+  readonly node: string | undefined;
+  readonly isUnmounted?: boolean | undefined;
+  /** `guests`: only guest by guest. `logs`: the list was refused, so only the tasks' logs show them. */
   readonly state: 'read' | 'guests' | 'logs' | 'unreachable';
+  /** Why the logs stand in for a list that wasn't refused. */
+  readonly standIn?: 'asleep' | 'blocked' | undefined;
+  /** The guests whose backups were listed all the same. */
+  readonly listed?: ReadonlySet<number> | undefined;
   readonly needs: Requirement | undefined;
+  /** Why it is unreachable. `withLogs` decides which of these an answer reports. */
+  readonly problems?: readonly ReadProblem[] | undefined;
+}
+
+export function usesLogs({ state, standIn }: LocationReading): boolean {
+  return state === 'logs' || standIn !== undefined;
+}
+
+export function unlistedPlace(
+  places: readonly LocationReading[],
+  storage: string | undefined,
+  { node, vmid }: Pick<Guest, 'node' | 'vmid'>,
+): LocationReading | undefined {
+  const place = places.find((one) => one.storage === storage && (one.node ?? node) === node && usesLogs(one));
+  return place?.listed?.has(vmid) ? undefined : place;
 }
 
 export interface ClusterBackups {
@@ -32,8 +54,8 @@ export interface ClusterBackups {
   /** What the configured backup servers hold. Their backups are in `backups` too. */
   readonly listing?: ServerListing | undefined;
   readonly places: readonly LocationReading[];
-  /** Set once the logs have been searched for the storages that can't be listed. */
-  readonly history?: LogHistory | undefined;
+  /** Set by `withLogs`. */
+  readonly history?: BackupHistory | undefined;
   /** Backup servers that this token must query one guest at a time, with the nodes that can reach them. */
   readonly byGuest: readonly { readonly storage: string; readonly nodes: readonly string[] }[];
 }
@@ -42,6 +64,8 @@ interface OneGuest {
   readonly guest: Guest;
   /** Leaves out the other nodes' local storages. */
   readonly isOwnNodeOnly: boolean;
+  /** Maximum number of storages to query. */
+  readonly limit?: number;
 }
 
 /**
@@ -54,25 +78,28 @@ interface OneGuest {
 export async function readClusterBackups(call: Call, inventory: Inventory, only?: OneGuest): Promise<Reading<ClusterBackups>> {
   const home = only?.guest.node ?? onlineNodes(inventory)[0] ?? '';
   const locations = backupLocations(inventory, home, only?.isOwnNodeOnly !== true);
-  const { data, ...unread } = await readLocations(call, locations.places, locations.unreachable, only?.guest);
+  const { data, ...unread } = await readLocations(
+    call,
+    locations.places.slice(0, only?.limit),
+    locations.unreachable,
+    only?.guest,
+  );
   const { listing, unreachable } = data;
   const backups: (readonly BackupCopy[])[] = listing === undefined ? [] : [listedCopies(listing)];
   const readings = (listing?.joined ?? []).map(
     ({ storage }): LocationReading => ({ storage, node: undefined, state: 'read', needs: undefined }),
   );
-  const gaps: Gaps[] = [unread];
   const byGuest: { storage: string; nodes: readonly string[] }[] = [];
   for (const { place, reading } of data.readings) {
     const { storage, shared, isUnmounted } = place;
     const at = { storage, node: shared ? undefined : place.node };
-    backups.push(reading?.data ?? []);
+    backups.push(reading?.data.map((copy) => (shared ? copy : { node: place.node, ...copy })) ?? []);
     if (reading?.isRefused) {
       // A list that was itself refused is complete for no guest.
       const listed = reading.problems.length > 0 ? new Set<number>() : undefined;
       readings.push({ ...at, isUnmounted, listed, state: 'logs', needs: reading.hidden[0] });
     } else if (reading === undefined || reading.problems.length > 0) {
-      if (reading !== undefined) gaps.push(reading);
-      readings.push({ ...at, state: 'unreachable', needs: undefined });
+      readings.push({ ...at, isUnmounted, state: 'unreachable', needs: undefined, problems: reading?.problems });
     } else if (reading.hidden.length === 0) {
       readings.push({ ...at, state: 'read', needs: undefined });
     } else {
@@ -82,10 +109,9 @@ export async function readClusterBackups(call: Call, inventory: Inventory, only?
   }
   for (const problem of unreachable) {
     const { storage, node } = problem.where;
-    if (storage !== undefined) readings.push({ storage, node, state: 'unreachable', needs: undefined });
+    if (storage !== undefined) readings.push({ storage, node, state: 'unreachable', needs: undefined, problems: [problem] });
   }
-  const lost: Gaps = { problems: unreachable, coverage: unreachable.length === 0 ? 'complete' : 'partial', hidden: [] };
-  return { data: { backups: backups.flat(), listing, places: readings, byGuest }, ...mergeGaps(lost, ...gaps) };
+  return withGaps({ backups: backups.flat(), listing, places: readings, byGuest }, unread);
 }
 
 /** Reads these guests' snapshots on the configured backup servers or, if those are too many, the first guests' snapshots. */
@@ -99,29 +125,6 @@ export async function withSnapshots(
   const { data: listing, ...gaps } = await readGuestSnapshots(call, found.listing, guests, opens);
   const backups = [...found.backups.filter(({ source }) => source !== 'group'), ...listedCopies(listing)];
   return withGaps({ ...found, listing, backups }, gaps);
-}
-
-/** Adds what the tasks' logs show of these guests' backups on the storages whose lists were refused. */
-export async function withLogs(
-  call: Call,
-  inventory: Inventory,
-  found: ClusterBackups,
-  server: ServerBackups,
-  guests: readonly Guest[],
-  maxAge?: number,
-): Promise<Reading<ClusterBackups>> {
-  const places = await Promise.all(
-    found.places.map(async (place): Promise<LocationReading> => {
-      if (place.state !== 'logs' && !server.refused.has(place.storage)) return place;
-      return { ...place, state: 'logs', listed: place.listed ?? (await listedGuests(call, place.storage, guests)) };
-    }),
-  );
-  const unlisted = places.filter(({ state }) => state === 'logs');
-  if (unlisted.length === 0) return withGaps(found);
-  const known = [...found.backups, ...server.backups];
-  const { data, ...gaps } = await readLoggedBackups(call, inventory, unlisted, guests, known, maxAge);
-  const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
-  return withGaps({ ...found, places, byGuest, backups: [...found.backups, ...data.copies], history: data.history }, gaps);
 }
 
 function nodesOf(inventory: Inventory, storage: string): readonly string[] {
@@ -167,6 +170,7 @@ const IN_REPORT = { chunk: 16, reuseMs: 120_000 };
  */
 export async function readServerBackups(
   whole: Call,
+  inventory: Inventory,
   guests: readonly Guest[],
   servers: ClusterBackups['byGuest'],
   most: number,
@@ -199,12 +203,7 @@ export async function readServerBackups(
         const node = nodes[guest.vmid % Math.max(1, nodes.length)];
         return node === undefined ? [] : [{ node, storage, vmid: guest.vmid }];
       });
-      const out = await fanOut(
-        quiet,
-        places,
-        (place) => place,
-        async (place) => withCompletion(quiet, await readUnlessRefused(place)),
-      );
+      const out = await fanOut(quiet, places, (place) => place, readUnlessRefused);
       if (out.left.length > 0)
         throw new ApiError('timeout', phrase`Guest ${variable('vmid', guest.vmid)} was not read in time.`, { about: 'backups' });
       return out;
@@ -220,9 +219,12 @@ export async function readServerBackups(
     const here = where.storage === undefined ? servers.map((s) => s.storage) : [where.storage];
     failed.set(where.vmid, [...(failed.get(where.vmid) ?? []), ...here]);
   }
+  // While nodes are updated one by one, only some of them refuse.
+  const listed = results
+    .flatMap(({ data }) => data.results.flatMap((r) => r.data))
+    .filter(({ storage }) => !refused.has(storage));
   return {
-    // While nodes are updated one by one, only some of them refuse.
-    backups: results.flatMap(({ data }) => data.results.flatMap((r) => r.data)).filter(({ storage }) => !refused.has(storage)),
+    backups: await withCompletion(whole, listed, inventory),
     refused,
     asked: new Set(results.map(({ guest }) => guest.vmid)),
     failed,

@@ -1,58 +1,48 @@
 /** Finds out when guests were created, so that the backups of earlier guests with the same VMID can be told apart. */
 
 import { counted } from '../../answer/units.ts';
-import { fanOut } from '../../api/fan-out.ts';
+import { eachGuest } from '../../api/fan-out.ts';
 import { propertiesOf, timeOf } from '../../api/lenient.ts';
-import { capGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { capGaps, NOT_ASKED, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
-import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from './copy.ts';
+import type { BackupHistory } from './history/history.ts';
+import { changesOfGuest, loggedCreationOf } from './history/lineage.ts';
+import type { Search } from './history/logs-to-read.ts';
+import { readBackupHistory } from './history/read-history.ts';
 import { groupsOf, type ServerListing } from './servers/listing.ts';
 
-/** Maximum number of guests looked up in one call on a large cluster. Each costs up to two requests. */
+/** Maximum number of VMs whose configuration is read in one call on a large cluster. */
 export const MAX_LOOKUPS = 30;
 /** Among this many guests or fewer, all are looked up. */
 const FEW_GUESTS = 60;
-const MAX_TASKS = 500;
 
-/**
- * Returns the earliest time at which a guest can have been created, if that is known. A VM's configuration records it, and a
- * restore keeps that record. Containers have no such record and clones inherit their source's, so the tasks count too: the last
- * creation or deletion under this VMID, unless a restore followed.
- *
- * @param tasks the guest's tasks, newest first
- */
-export function creationTimeOf(config: GuestConfig | undefined, tasks: readonly Task[]): number | undefined {
-  const recorded = timeOf(propertiesOf(config?.values.get('meta')).get('ctime'));
-  // A VM's creation is in its configuration.
-  const event = tasks.filter(hasSucceeded).find((task) => does(task, 'destroy', 'restore') || task.type === 'vzcreate');
-  const logged = does(event, 'restore') ? undefined : event?.start;
-  return logged === undefined ? recorded : Math.max(logged, recorded ?? 0);
+/** A VM's configuration records its creation, and a restore keeps that record. A clone inherits its source's. */
+export function creationTimeOf(config: GuestConfig | undefined): number | undefined {
+  return timeOf(propertiesOf(config?.values.get('meta')).get('ctime'));
 }
 
 /** The backups of a guest that may be older than it. A guest can't have been created since it last started. */
 interface UncertainGuest {
   readonly guest: Guest;
-  /** The time of its oldest backup, or how far back a new guest without one is looked for. */
-  readonly since: number;
+  /** The times of its backups, newest first. */
+  readonly times: readonly number[];
   /** The time of its newest backup. */
   readonly newest: number;
   /** Whether even the newest may be older than the guest, so that it would have no backup at all. */
   readonly isDecisive: boolean;
-  /** Whether it is worth reading its tasks, which are the only record of a container's creation. */
-  readonly asksLog: boolean;
 }
 
 /**
  * Reads when guests were created, for those whose uptime doesn't show that they are older than their backups. Guests with the
  * oldest backups come first.
  *
- * Source: GET /nodes/{node}/qemu/{vmid}/pending, GET /nodes/{node}/tasks?vmid=.
+ * Source: GET /nodes/{node}/qemu/{vmid}/pending, and the history of backups.
  *
  * @param listing with it, answers say how far back a guest's backups go and where they are copied, so the older ones matter too
  * @param configs configurations that have been read already
@@ -77,35 +67,44 @@ export async function readCreationTimes(
       const onServers = listing === undefined ? [] : oldestTimes(listing, guest);
       const since = Math.min(own.at(-1)?.time ?? newest, ...onServers);
       const started = now - (guest.uptime ?? 0);
-      const isDecisive = newest < started;
-      const asksLog = isDecisive || (guest.type === 'lxc' && onServers.length > 0 && isFew);
-      return since < started && (asksLog || guest.type === 'qemu') ? [{ guest, since, newest, isDecisive, asksLog }] : [];
+      const times = own.flatMap(({ time }) => time ?? []);
+      return since < started ? [{ guest, times, newest, isDecisive: newest < started }] : [];
     })
     .sort((a, b) => Number(b.isDecisive) - Number(a.isDecisive) || a.newest - b.newest);
+  const vms = doubts.filter(({ guest }) => guest.type === 'qemu' || configs.has(guest.vmid));
   const usual = isFew ? FEW_GUESTS : MAX_LOOKUPS;
-  const most = call.readsAll ? Math.max(usual, doubts.filter(({ isDecisive }) => isDecisive).length) : usual;
-  const left = doubts.slice(most).filter(({ isDecisive }) => isDecisive).length;
+  const most = call.readsAll ? Math.max(usual, vms.filter(({ isDecisive }) => isDecisive).length) : usual;
+  const left = vms.slice(most).filter(({ isDecisive }) => isDecisive).length;
   const why = `the check for a reused VMID was skipped for ${counted(left, 'guest')}; vmid= runs it`;
-  const out = await fanOut(
-    call,
-    doubts.slice(0, most),
-    ({ guest: { node, vmid } }) => ({ node, vmid }),
-    async (doubt) => {
-      const { guest } = doubt;
-      const config = configs.get(guest.vmid) ?? (guest.type === 'qemu' ? await readRunningConfig(call, guest) : undefined);
-      const recorded = creationTimeOf(config, []);
-      const isSettled = !doubt.asksLog || (recorded ?? 0) > doubt.newest;
-      return isSettled ? withGaps(recorded) : readLoggedCreation(call, inventory, doubt, config);
-    },
-  );
-  const creationTimes = out.results.flatMap(({ item, data: { data } }) =>
-    data === undefined ? [] : [[item.guest.vmid, data] as const],
-  );
+  const readRecorded = async (_: Call, guest: Guest): Promise<number | undefined> =>
+    creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
+  const isByLogs = copies.some(({ source }) => source === 'log');
+  const [recorded, { data: history, problems }] = await Promise.all([
+    eachGuest(
+      call,
+      vms.slice(0, most).map(({ guest }) => guest),
+      readRecorded,
+    ),
+    doubts.length === 0
+      ? NOT_ASKED
+      : readChanges(
+          call,
+          inventory,
+          doubts.map(({ guest }) => guest),
+          isByLogs,
+        ),
+  ]);
+  const creationTimes = doubts.map(({ guest, times }): [number, number] => {
+    const logged = history === undefined ? 0 : loggedCreationOf(history, guest, times);
+    return [guest.vmid, Math.max(logged, recorded.byItem.get(guest) ?? 0)];
+  });
+  // Only a task that is found changes anything, so it is no gap that older ones have been dropped.
+  const failures = problems.filter(({ where }) => doubts.some(({ guest }) => guest.node === where.node));
   return withGaps(
-    new Map(creationTimes),
+    new Map(creationTimes.filter(([, time]) => time > 0)),
     capGaps(left > 0, "some guests' creation times", why),
-    out.gaps,
-    ...out.results.map(({ data }) => data),
+    recorded.gaps,
+    problemGaps(failures),
   );
 }
 
@@ -126,20 +125,20 @@ export async function readRunningConfig(call: Call, guest: Guest): Promise<Guest
   return parseGuestConfig((await readPending(call, guest)).running, guest.type);
 }
 
-async function readLoggedCreation(
+async function readChanges(
   call: Call,
   inventory: Inventory,
-  { guest, since }: UncertainGuest,
-  config: GuestConfig | undefined,
-): Promise<Reading<number | undefined>> {
-  // Only a task that is found changes anything, so how far back the list reaches isn't asked.
-  const query = { vmid: guest.vmid, since: since || undefined, completeSince: Number.POSITIVE_INFINITY, perNode: MAX_TASKS };
-  const own = await readTasks(call, inventory, { ...query, node: guest.node });
-  // The guest may have been restored on another node since.
-  const asksAll = creationTimeOf(undefined, own.data.tasks) !== undefined && inventory.nodes.length > 1;
-  const { data, problems } = asksAll ? await readTasks(call, inventory, query) : own;
-  return withGaps(
-    creationTimeOf(config, data.tasks),
-    problems.length === 0 ? NO_GAPS : { ...NO_GAPS, problems, coverage: 'partial' },
+  guests: readonly Guest[],
+  asksAll: boolean,
+): Promise<Reading<BackupHistory>> {
+  const also = guests.map(
+    ({ vmid }): Search =>
+      (history) =>
+        changesOfGuest(history, vmid).filter((task) => does(task, 'restore')),
   );
+  const nodes = asksAll ? onlineNodes(inventory) : guests.map(({ node }) => node);
+  const history = await readBackupHistory(call, inventory, { guests: [], also }, nodes);
+  // A guest that was removed here may have been restored on another node.
+  const isSettled = asksAll || guests.every(({ vmid }) => changesOfGuest(history.data, vmid).length === 0);
+  return isSettled ? history : readChanges(call, inventory, guests, true);
 }

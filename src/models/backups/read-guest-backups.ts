@@ -8,7 +8,6 @@ import {
   mergeGaps,
   NO_GAPS,
   type Reading,
-  type ReadProblem,
   truncationGaps,
   withGaps,
 } from '../../api/reading.ts';
@@ -22,15 +21,16 @@ import { flawOf, flawsOf } from './backup-flaws.ts';
 import { backupLocations } from './backup-locations.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, copiesByGuest, countOfCopies, otherNameOn } from './copy.ts';
-import { type LeftOut, NOTHING_LEFT_OUT } from './left-out.ts';
-import { readLoggedBackups } from './logs/read-logged-backups.ts';
+import { type GuestRun, ownRunsOf } from './history/history.ts';
+import { runThatMade } from './history/log-evidence.ts';
+import { type LeftOut, leftOutOfBackup, NOTHING_LEFT_OUT } from './left-out.ts';
+import { type LocationReading, NO_SERVER, readClusterBackups, usesLogs, withSnapshots } from './read-coverage.ts';
 import { readCreationTimes } from './read-creation-times.ts';
 import { readLeftOutOf } from './read-left-out.ts';
-import { isJoined, readLocations, type SearchedStorages } from './read-locations.ts';
+import { isJoined } from './read-locations.ts';
+import { withLogs } from './read-logged-backups.ts';
 import { type Safety, safetyOf } from './safety.ts';
 import { withServerFacts } from './server-facts.ts';
-import { listedCopies, type ServerListing } from './servers/listing.ts';
-import { readGuestSnapshots } from './servers/read-guest-snapshots.ts';
 
 /** A guest's backups on one storage. */
 export interface StorageBackups {
@@ -65,6 +65,8 @@ export interface GuestBackups {
   /** The one to restore from, which may be a synced copy. */
   readonly best: BackupCopy | undefined;
   readonly leftOut: LeftOut;
+  /** Its last run that made a backup, if the storages that were read show none. */
+  readonly unseenRun?: GuestRun | undefined;
   /** Only set if a backup server is configured. */
   readonly safety: Safety | undefined;
 }
@@ -93,26 +95,21 @@ export async function readGuestBackups(
   inventory: Inventory,
   query: GuestBackupQuery,
 ): Promise<Reading<GuestBackups>> {
-  const { places, unreachable: all } = backupLocations(inventory, guest.node, query.thorough);
-  const asked = places.slice(0, Math.max(0, query.limit));
-  const { config } = query;
-  const [{ data: searched, ...unread }, known, leftOut] = await Promise.all([
-    readLocations(call, asked, all, guest),
-    query.thorough ? storageCoverage(call) : undefined,
+  const { config, limit, thorough } = query;
+  const [listed, known, leftOut] = await Promise.all([
+    readClusterBackups(call, inventory, { guest, limit, isOwnNodeOnly: !thorough }),
+    thorough ? storageCoverage(call) : undefined,
     readGuestLeftOut(call, guest, config),
   ]);
-  const { unreachable } = searched;
-  const { data: listing, ...snapshots } = searched.listing
-    ? await readGuestSnapshots(call, searched.listing, [guest])
-    : withGaps(undefined);
-  const listed = [...placesRead(searched), ...placesListed(listing, guest)];
-  const logged = await readPlacesLogged(call, inventory, guest, searched, listed);
-  const read = [...listed, ...logged.data].map((place) => ({
-    ...place,
-    copies: withServerFacts(place.copies, listing, []),
-  }));
+  const opened = await withSnapshots(call, listed.data, [guest]);
+  const logged = await withLogs(call, inventory, opened.data, NO_SERVER, { guests: [guest], isBrief: !thorough });
+  const { listing, places, history, backups } = logged.data;
   const now = call.now() / 1000;
-  const found = read.flatMap(({ copies }) => copies);
+  const found = withServerFacts(
+    backups.filter(({ vmid }) => vmid === guest.vmid),
+    listing,
+    [],
+  );
   const creationTimes = await readCreationTimes(
     call,
     inventory,
@@ -123,47 +120,50 @@ export async function readGuestBackups(
   );
   const { own: copies, others } = copiesByGuest(found, creationTimes.data)(guest);
   const good = copies.filter((copy) => flawOf(copy, now) === undefined);
-  const storages = read.map((place) =>
-    summarize({ ...place, copies: copies.filter((copy) => place.copies.includes(copy)) }, now),
-  );
+  const copiesAt = ({ storage, node }: LocationReading) =>
+    copies.filter((copy) => copy.storage === storage && copy.node === node);
+  // A storage that couldn't be read must not appear to have no backups.
+  const failed = places.filter((place) => place.state === 'unreachable' && !usesLogs(place) && copiesAt(place).length === 0);
+  const storages = places
+    .filter((place) => !failed.includes(place))
+    .map((place) => summarize({ ...place, isByLogs: usesLogs(place), copies: copiesAt(place) }, now));
   storages.sort(
     (a, b) => (b.newest?.time ?? 0) - (a.newest?.time ?? 0) || byText(a.storage, b.storage) || byText(a.node, b.node),
   );
   const recent = storages.some((s) => s.newest?.time !== undefined && s.newest.time > now - RECENT_SECONDS);
   // Hidden storages matter even beside a recent backup if the answer says whether there is a second copy.
   const coverage = known ?? (recent && listing === undefined ? NO_GAPS : await storageAuditGaps(call));
-  const notAsked = places
-    .slice(asked.length)
+  const notAsked = backupLocations(inventory, guest.node, thorough)
+    .places.slice(limit)
     .filter(({ storage }) => !isJoined(listing, storage))
     .map(({ storage, shared, node }) => (shared ? storage : `${storage} (${node})`));
   // Finding no backups is inconclusive unless the other nodes' local storages were also read.
   const isInconclusive = !query.thorough && inventory.nodes.length > 1 && storages.every((s) => s.count === 0);
-  const left = searchGaps(unreachable, notAsked, isInconclusive);
-  const failed = unreachable.length + searched.readings.length - placesRead(searched).length - logged.data.length;
   // As in the coverage, what another node keeps on its own disks is no second copy to count on.
-  const offNode = unreachable.filter(({ where }) => (where.node ?? guest.node) !== guest.node).length;
-  const isAllRead = failed - offNode + notAsked.length + coverage.hidden.length + logged.data.length === 0;
+  const unlisted = places.filter(({ state, node = guest.node }) => state !== 'read' && node === guest.node);
+  const isAllRead = unlisted.length + notAsked.length + coverage.hidden.length === 0;
+  const runs = ownRunsOf(history, guest, creationTimes.data.get(guest.vmid));
   const safety = listing && safetyOf(guest, good, { listing, creationTimes: creationTimes.data, now, isAllRead });
   return withGaps(
     {
       storages,
       notAsked,
-      unread: failed,
+      unread: failed.length,
       hidden: coverage.hidden.length > 0,
       flaws: flawsOf(copies, guest.lock, now),
       others,
       otherName: good[0] && otherNameOn(good[0], guest),
-      leftOut: leftOut.data,
+      leftOut: leftOutOfBackup(leftOut.data, runThatMade(good[0], runs)),
+      unseenRun: copies.length === 0 ? runs.find(({ fate }) => fate !== undefined) : undefined,
       best: bestCopy(safety?.everywhere ?? good),
       safety,
     },
     mergeGaps(
-      left,
-      unread,
-      ...searched.readings.flatMap(({ reading }) => (reading === undefined || reading.isRefused ? [] : reading)),
+      searchGaps(notAsked, isInconclusive),
+      listed,
       logged,
       listing?.gaps ?? NO_GAPS,
-      snapshots,
+      opened,
       coverage,
       creationTimes,
       leftOut,
@@ -172,18 +172,10 @@ export async function readGuestBackups(
   );
 }
 
-function searchGaps(problems: readonly ReadProblem[], notAsked: readonly string[], isInconclusive: boolean): Gaps {
-  const gaps: Gaps = { problems, coverage: problems.length > 0 ? 'partial' : 'complete', hidden: [] };
-  if (notAsked.length > 0)
-    return mergeGaps(
-      gaps,
-      truncationGaps(true, `backups on ${inSentence(notAsked)} were not checked`, `backups on ${inSentence(notAsked)}`),
-    );
-  if (!isInconclusive) return gaps;
-  return mergeGaps(gaps, {
-    ...truncationGaps(true, "backups on other nodes' local storages were not checked", "backups on other nodes' local storages"),
-    coverage: 'unknown',
-  });
+function searchGaps(notAsked: readonly string[], isInconclusive: boolean): Gaps {
+  const skipped = (what: string): Gaps => truncationGaps(true, `${what} were not checked`, what);
+  if (notAsked.length > 0) return skipped(`backups on ${inSentence(notAsked)}`);
+  return isInconclusive ? { ...skipped("backups on other nodes' local storages"), coverage: 'unknown' } : NO_GAPS;
 }
 
 async function readGuestLeftOut(call: Call, guest: Guest, config: GuestConfig | undefined): Promise<Reading<LeftOut>> {
@@ -209,45 +201,6 @@ async function storageAuditGaps(call: Call): Promise<Gaps> {
 
 interface PlacedCopies extends Pick<StorageBackups, 'storage' | 'node' | 'isByLogs'> {
   readonly copies: readonly BackupCopy[];
-}
-
-/** Leaves out storages that couldn't be read, which would otherwise appear to have no backups. */
-function placesRead({ readings }: SearchedStorages): readonly PlacedCopies[] {
-  return readings.flatMap(({ place: { storage, shared, node }, reading }) =>
-    reading !== undefined && !reading.isRefused && (reading.data.length > 0 || reading.problems.length === 0)
-      ? [{ storage, node: shared ? undefined : node, copies: reading.data }]
-      : [],
-  );
-}
-
-async function readPlacesLogged(
-  call: Call,
-  inventory: Inventory,
-  guest: Guest,
-  { readings }: SearchedStorages,
-  listed: readonly PlacedCopies[],
-): Promise<Reading<readonly PlacedCopies[]>> {
-  const refused = readings.filter(({ reading }) => reading?.isRefused);
-  const places = refused.map(({ place }) => ({ ...place, node: place.shared ? undefined : place.node }));
-  if (places.length === 0) return withGaps([]);
-  const known = listed.flatMap(({ copies }) => copies);
-  const { data, ...gaps } = await readLoggedBackups(call, inventory, places, [guest], known);
-  const logged = places.map(({ storage, node }) => ({
-    storage,
-    node,
-    isByLogs: true,
-    copies: data.copies.filter((copy) => copy.storage === storage && copy.node === node),
-  }));
-  return withGaps(logged, gaps);
-}
-
-function placesListed(listing: ServerListing | undefined, { vmid }: Guest): readonly PlacedCopies[] {
-  const own = listing === undefined ? [] : listedCopies(listing).filter((copy) => copy.vmid === vmid);
-  return (listing?.joined ?? []).map(({ storage }) => ({
-    storage,
-    node: undefined,
-    copies: own.filter((c) => c.storage === storage),
-  }));
 }
 
 /** Expects the newest copy first. */

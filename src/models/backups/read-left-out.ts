@@ -56,10 +56,11 @@ export async function readLeftOut(
   const patterns = await readNodePatterns(call, containers, enabled);
   const exclusions = { jobs: enabled, nodePatterns: patterns.data };
   const unsure = guests
-    .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.has(vmid))
+    .filter(({ vmid }) => withMounts.has(vmid) && !leftOut.get(vmid)?.volumes.length)
     .filter((guest) => allJobsSkip(exclusions, guest, (pattern) => !isScratchPath(pattern)));
   for (const { vmid } of [...unread, ...unsure]) leftOut.set(vmid, { ...NOTHING_LEFT_OUT, isUnread: true });
-  const wanted = guests.filter(({ vmid, node }) => leftOut.has(vmid) && isOnline(nodes, node));
+  const needsConfig = ({ volumes, isUnread }: LeftOut = NOTHING_LEFT_OUT): boolean => isUnread === true || volumes.length > 0;
+  const wanted = guests.filter(({ vmid, node }) => needsConfig(leftOut.get(vmid)) && isOnline(nodes, node));
   const configs = await eachGuest(call, wanted.slice(0, capFor(call, MAX_CONFIGS)), readRunningConfig);
   const configured = configs.results.map(({ item, data }) => ({
     guest: item,
@@ -101,7 +102,7 @@ function guestsWithMounts(data: unknown): readonly number[] {
   return volumes.flatMap(({ id }) => vmidOf(/^(\d+):mp/.exec(textOf(id) ?? '')?.[1]) ?? []);
 }
 
-/** Parses a job's volumes into what it leaves out, for the guests where it leaves out any. */
+/** Parses a job's volumes into what it leaves out of each guest. */
 export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut> {
   const guests = new Map<number, LeftOut>();
   for (const row of listOf(rawOf(data)['children'], "the job's volumes")) {
@@ -113,10 +114,11 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
       return key === undefined ? [] : [{ key: cleanText(key), ...bind, isOut: boolOf(volume['included']) === false }];
     });
     const volumes = all.flatMap(({ isOut, ...volume }) => (isOut ? [volume] : [])).sort((a, b) => compareKeys(a.key, b.key));
-    if (vmid === undefined || volumes.length === 0) continue;
+    if (vmid === undefined || all.length === 0) continue;
     // An EFI disk or a TPM state holds no user data.
-    const isEmpty = all.every(({ key, isOut }) => isOut || /^(?:efidisk|tpmstate)/.test(key));
-    guests.set(vmid, { volumes, data: volumes, loss: isEmpty ? 'all' : 'some' });
+    const included = all.filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key)).map(({ key }) => key);
+    const loss = included.length === 0 ? 'all' : 'some';
+    guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
   }
   return guests;
 }

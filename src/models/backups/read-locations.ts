@@ -3,11 +3,11 @@ import { textOf } from '../../api/lenient.ts';
 import { attemptReading, type Reading, type ReadProblem, withGaps } from '../../api/reading.ts';
 import { parseVerification } from '../../pbs/snapshots/verification.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type BackupList, readStorageBackups } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions } from '../../pve/storage/read-storage.ts';
 import type { StorageLocation } from './backup-locations.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
+import { withCompletion } from './mark-unfinished.ts';
 import type { ServerListing } from './servers/listing.ts';
 import { readServerListing } from './servers/read-listing.ts';
 

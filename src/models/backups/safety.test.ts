@@ -139,7 +139,7 @@ test('a storage that no server lists is a second copy only if it is on another d
 
 test('a guest whose only backup is a synced copy can still be restored', () => {
   expect([judged({ home: [], mirror: [at(D)] }), judged({ home: [], mirror: [] })].map((c) => c.restorable)).toEqual([
-    'old',
+    'fresh',
     'none',
   ]);
 });

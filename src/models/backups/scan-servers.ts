@@ -2,7 +2,7 @@ import type { SortKey } from '../../answer/spec.ts';
 import { capFor } from '../../api/call.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { type ClusterBackups, NO_SERVER, readServerBackups, type ServerBackups } from './read-coverage.ts';
 
 /** Maximum number of per-guest requests to backup servers in one call; each starts a program on a node. */
@@ -34,6 +34,7 @@ export function guestsPerCall({ byGuest }: ClusterBackups): number {
 
 export async function readServers(
   call: Call,
+  inventory: Inventory,
   guests: readonly Guest[],
   everywhere: ClusterBackups,
   after: SortKey | undefined,
@@ -46,7 +47,7 @@ export async function readServers(
   const most = capFor(call, guestsPerCall(everywhere));
   // If all guests fit in one call, ignore `limit` and read them all, so that the rows can be sorted worst first.
   const several = continued || rest.length > most;
-  const server = await readServerBackups(call, rest, servers, several ? Math.min(most, limit ?? most) : most);
+  const server = await readServerBackups(call, inventory, rest, servers, several ? Math.min(most, limit ?? most) : most);
   if (server.refused.size === servers.length && !continued) return { ...NO_SCAN, server };
   const from = continued ? Number(after?.[1] ?? 0) : 0;
   const isReached = (vmid: number): boolean =>

@@ -1,12 +1,12 @@
 /** The verdict on whether a guest can be restored, as one ordered list of cases. */
 
-import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherNameOn } from './copy.ts';
-import type { JobTarget } from './job-targets.ts';
+import type { GuestRun } from './history/history.ts';
+import { isOutOfReach, type JobTarget } from './job-targets.ts';
 import type { LeftOut } from './left-out.ts';
 
 /**
@@ -93,21 +93,22 @@ export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): B
   const { now, maxAge } = options;
   const limitOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
   const overdue = (targets ?? []).filter((target) => age === undefined || age > limitOf(target));
-  // The backups on an unreachable storage can't be checked, so only the other jobs are known to have failed.
-  const failed = overdue.filter(({ state }) => state !== 'unreachable');
+  // The backups on an unreachable storage can't be checked, so only the logs can show that its job has failed.
+  const failed = overdue.filter((target) => !isOutOfReach(target) || target.hasStopped);
   const strictest = (jobs: readonly JobTarget[] = []) => (jobs.length === 0 ? maxAge : Math.min(...jobs.map(limitOf)));
   const allowed = strictest(targets);
 
-  if (guest.template) return notRecent('template', evidence, undefined);
+  if (guest.template) return notRecent('template', evidence, undefined, now);
   if (evidence.isPoolHidden || evidence.undecidedJob !== undefined) return unknown('hidden', undefined);
   if (targets?.length === 0) return withoutJob(evidence, now);
   // Without the schedules, an age can only be held against an explicit max_age.
   if (allowed === undefined || (targets === undefined && age === undefined)) return unknown('hidden', allowed);
   if (overdue.length > 0 && mayHaveNewer(evidence, overdue, maxAge)) return unknown('hidden', strictest(overdue));
+  if (failed.length === 0 && overdue.some(({ state }) => state === 'outside')) return unknown('hidden', strictest(overdue));
   if (overdue.length > 0 && failed.length === 0) return unknown('unreachable', strictest(overdue));
   if (judged === undefined && failed.every(({ state }) => state === 'not-logged')) return unknown('hidden', allowed);
-  if (judged === undefined) return notRecent('no-usable-backup-found', evidence, strictest(failed));
-  if (age === undefined || age > allowed) return notRecent('stale', evidence, strictest(failed));
+  if (judged === undefined) return notRecent('no-usable-backup-found', evidence, strictest(failed), now);
+  if (age === undefined || age > allowed) return notRecent('stale', evidence, strictest(failed), now);
 
   const freshSince = now - allowed;
   const fresh = evidence.good.filter(({ time = 0 }) => time >= freshSince);
@@ -125,10 +126,12 @@ function unknown(state: CoverageState, allowed: number | undefined): BackupVerdi
   return { state, allowed, isRecent: false, restorable: 'unseen' };
 }
 
-function notRecent(state: CoverageState, evidence: BackupEvidence, allowed: number | undefined): BackupVerdict {
+function notRecent(state: CoverageState, evidence: BackupEvidence, allowed: number | undefined, now: number): BackupVerdict {
   const verdict = { state, allowed, isRecent: false };
   // Without a job, any storage is as likely as another to hold a newer backup.
   if (state === 'no-job' && evidence.hasUnreadStorage) return unknown(state, allowed);
+  // A synced copy or a backup by hand can be fresh, although the job has left none.
+  if (allowed !== undefined && restorableSince(now - allowed, evidence) === 'fresh') return { ...verdict, restorable: 'fresh' };
   if (evidence.best !== undefined) return { ...verdict, restorable: 'old' };
   return { ...verdict, restorable: mayHaveUnseen(evidence) ? 'unseen' : 'none' };
 }
@@ -143,7 +146,7 @@ function withoutJob(evidence: BackupEvidence, now: number): BackupVerdict {
   const allowed = formerMaxAge < UNKNOWN_SCHEDULE ? formerMaxAge : undefined;
   if (judged === undefined || age === undefined || age > formerMaxAge) {
     // The API can't show whether the file that a run wrote outside the storages is still there.
-    return dump === undefined ? notRecent('no-job', evidence, allowed) : { ...unknown('no-job', undefined), isRecent: true };
+    return dump === undefined ? notRecent('no-job', evidence, allowed, now) : { ...unknown('no-job', undefined), isRecent: true };
   }
   if (judged.mayBeUnfinished) return unknown('no-job', undefined);
   if ((otherNameOn(judged, guest) ?? judged.otherOwner) !== undefined) return unknown('no-job', undefined);

@@ -33,7 +33,7 @@ export class WouldHang extends ApiError {
 
   constructor(sign: WouldHang['sign'], why: Words) {
     const hint = phrase`Repeating the call won't help for now.${onlyWith('check_health', ' check_health shows what is wrong.')}`;
-    super('timeout', phrase`Not read: ${why}.`, { hint, isUnsent: true });
+    super('timeout', phrase`Not read: ${why}.`, { hint, isUnsent: true, isNodeBlocked: sign !== 'storage' });
     this.sign = sign;
   }
 }

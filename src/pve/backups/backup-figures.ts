@@ -34,7 +34,7 @@ export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Re
       started = undefined;
       byGuest.set(mark.vmid, figures);
     }
-    if (mark?.step === 'finished') figures.took = secondsIn(text);
+    if (mark?.step === 'finished') figures.took = durationIn(text);
     // Only the node's clock tells how long a failed backup took.
     const [, event, day, time] = CLOCK.exec(text) ?? [];
     if (event === 'Backup started') started = Date.parse(`${day}T${time}Z`);
@@ -49,7 +49,7 @@ export function backupFigures(lines: readonly LogLine[]): ReadonlyMap<number, Re
   return byGuest;
 }
 
-function secondsIn(line: string): number | undefined {
+export function durationIn(line: string): number | undefined {
   const [, hours, minutes, seconds] = /\((\d+):(\d\d):(\d\d)\)/.exec(line) ?? [];
   return hours === undefined ? undefined : Number(hours) * HOUR + Number(minutes) * MINUTE + Number(seconds);
 }

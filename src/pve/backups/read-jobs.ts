@@ -1,4 +1,4 @@
-import { flatSettings } from '../../answer/shown-text.ts';
+import { flat, flatSettings } from '../../answer/shown-text.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { boolOf, byText, commaList, intOf, isRaw, listOf, textOf, timeOf, vmidOf } from '../../api/lenient.ts';
 import { attemptReading, complete, hiddenGaps, type Reading, withGaps } from '../../api/reading.ts';
@@ -18,6 +18,8 @@ export interface BackupJob {
   /** Seconds since the epoch; missing in old releases and for disabled jobs. */
   readonly nextRun: number | undefined;
   readonly storage: string | undefined;
+  /** Set if it writes to a directory instead of a storage. */
+  readonly directory?: string | undefined;
   /** Each node's default storage, if readable. Used when the job doesn't specify a storage. */
   readonly defaults: ReadonlyMap<string, string>;
   readonly selection:
@@ -40,6 +42,7 @@ export interface BackupJob {
   readonly excludedPaths: readonly string[];
   readonly mode: string;
   readonly compress: string | undefined;
+  readonly notesTemplate?: string | undefined;
   /** In KiB/s. */
   readonly bandwidthLimit?: number | undefined;
   /** The storage of the images that keep a slow backup from slowing down a VM's writes, if the job uses them. */
@@ -90,13 +93,17 @@ export async function readSelections(call: Call): Promise<Reading<readonly Backu
  */
 export async function readBackupJobs(call: Call, inventory: Inventory): Promise<Reading<readonly BackupJob[]>> {
   const { data: jobs, ...gaps } = await readSelections(call);
-  if (!jobs.some((job) => job.enabled && job.storage === undefined)) return { data: jobs, ...gaps };
+  if (!jobs.some((job) => job.enabled && usesDefault(job))) return { data: jobs, ...gaps };
   const { data: defaults, ...unread } = await readDefaultStorages(call, inventory);
   return withGaps(
-    jobs.map((job) => (job.storage === undefined ? { ...job, defaults } : job)),
+    jobs.map((job) => (usesDefault(job) ? { ...job, defaults } : job)),
     gaps,
     unread,
   );
+}
+
+function usesDefault({ storage, directory }: BackupJob): boolean {
+  return storage === undefined && directory === undefined;
 }
 
 /** Like `readBackupJobs`, but a token that can't read the jobs gets undefined, and a gap that says why. */
@@ -125,7 +132,7 @@ export function targetsOf(job: Pick<BackupJob, 'storage' | 'defaults' | 'node'>)
 
 export function backupJobTitle(job: BackupJob): string {
   const from = job.node === undefined ? '' : `from ${job.node} `;
-  return jobTitle({ ...job, target: `${from}to ${targetsOf(job).join(', ') || 'the default storage'}` });
+  return jobTitle({ ...job, target: `${from}to ${targetsOf(job).join(', ') || job.directory || 'the default storage'}` });
 }
 
 export function parseBackupJobs(data: unknown): readonly BackupJob[] {
@@ -150,6 +157,7 @@ export function parseBackupJobs(data: unknown): readonly BackupJob[] {
           schedule: textOf(row['schedule']) ?? legacySchedule(row['dow'], row['starttime']),
           nextRun: timeOf(row['next-run']),
           storage: textOf(row['storage']),
+          directory: flat(row['dumpdir']),
           defaults: new Map(),
           selection,
           unknown: nonEmpty(unknownSettings(row, { keys: [...PLAIN_KEYS, ...OPTION_KEYS] })),
@@ -157,6 +165,7 @@ export function parseBackupJobs(data: unknown): readonly BackupJob[] {
           excludedPaths: pathsOf(row['exclude-path']),
           mode: textOf(row['mode']) ?? 'snapshot',
           compress: textOf(row['compress']),
+          notesTemplate: textOf(row['notes-template']),
           bandwidthLimit: intOf(row['bwlimit']),
           fleecingStorage: fleecingStorageOf(row['fleecing']),
           temporaryDirectory: textOf(row['tmpdir']),

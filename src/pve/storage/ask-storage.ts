@@ -67,7 +67,7 @@ export async function askStorage<T>(
 }
 
 /** The nodes on which a request for the storage is lost or overdue. */
-function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
+export function nodesWaitingFor({ session }: Call, storage: string): readonly string[] {
   const isForIt = (request: RecordedRequest): boolean => storageOf(request) === storage;
   return session.ledger.nodesWith(isForIt).filter((node) => overdueOn(session, node).some(isForIt));
 }

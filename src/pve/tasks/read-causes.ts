@@ -1,7 +1,8 @@
 import { fanOut } from '../../api/fan-out.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
-import type { Call } from '../api/call.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
+import { type Call, remembering } from '../api/call.ts';
 import type { Guest } from '../inventory/read-inventory.ts';
 import { taskExcerpt } from './failure-reason.ts';
 import { readTaskLogForSearch } from './read-task-log.ts';
@@ -16,6 +17,11 @@ export function hasProblem({ state }: Pick<Task, 'state'>): boolean {
 /** Whether a task failed, died or warned, and only its log can tell why. */
 export function isUnexplained(task: Pick<Task, 'state' | 'status'>): boolean {
   return task.state === 'warning' || (FAILURES.includes(task.state) && isVague(task));
+}
+
+/** Several of a report's questions need the text of a task that went wrong. Of other tasks, their records are enough. */
+export function sharingLogOf(call: Call, task: Task): Call {
+  return call.backlog !== undefined && hasProblem(task) ? remembering(call, LIMIT_MS.report) : call;
 }
 
 export interface Evidence {
@@ -49,7 +55,7 @@ export async function readEvidence(call: Call, guests: readonly Guest[], query: 
     ({ node }) => ({ node }),
     // A report reads many logs, so their lines aren't kept.
     async (task) => {
-      const log = await readTaskLogForSearch(call, task.node, task.upid);
+      const log = await readTaskLogForSearch(sharingLogOf(call, task), task.node, task.upid);
       return {
         cause: isUnexplained(task) ? causeIn(log, task, guests) : undefined,
         outcomes: backupOutcomes(log.lines),

@@ -6,9 +6,9 @@ import type { LogLine } from '../../logs/log-excerpt.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 import type { Call } from '../api/call.ts';
 import type { Inventory } from '../inventory/read-inventory.ts';
-import { readCauses } from './read-causes.ts';
+import { readCauses, sharingLogOf } from './read-causes.ts';
 import { MAX_GUEST_TASKS } from './read-guest-tasks.ts';
-import { readTaskLogHead } from './read-task-log.ts';
+import { readTaskLogUpTo } from './read-task-log.ts';
 import { hasSucceeded, newestTaskFirst, readTasks, type Task, taskVmid } from './read-tasks.ts';
 import { type Action, does } from './task-types.ts';
 
@@ -51,11 +51,11 @@ export function isLogOfHa([first]: readonly LogLine[]): boolean {
 /**
  * Whether HA ran each of these tasks, by UPID. A task whose log is gone or unread is missing.
  *
- * Source: GET /nodes/{node}/tasks/{upid}/log, one line of each.
+ * Source: GET /nodes/{node}/tasks/{upid}/log, the first page of each, which other readers of that log share.
  */
 export async function readRunByHa(call: Call, tasks: readonly Task[]): Promise<Reading<ReadonlyMap<string, boolean>>> {
-  const { results, gaps } = await eachOnItsNode(call, tasks.filter(canBeOfHa), (_, { node, upid }) =>
-    readTaskLogHead(call, node, upid, 1),
+  const { results, gaps } = await eachOnItsNode(call, tasks.filter(canBeOfHa), (_, task) =>
+    readTaskLogUpTo(sharingLogOf(call, task), task.node, task.upid, 1),
   );
   return withGaps(new Map(results.flatMap(({ item, data }) => (data.gone ? [] : [[item.upid, isLogOfHa(data.lines)]]))), gaps);
 }

@@ -31,7 +31,7 @@ function endsIn(list: unknown): readonly number[] {
 }
 
 /** Whether a node still lists a task that had ended by a time. Source: GET /nodes/{node}/tasks?until=. */
-export async function keepsTasksOf(call: Call, node: string, time: number): Promise<boolean> {
+async function keepsTasksOf(call: Call, node: string, time: number): Promise<boolean> {
   const { data } = await call.get('/nodes/{node}/tasks', { node }, { until: Math.floor(time), limit: 10 });
   return reachesBack(data, time);
 }

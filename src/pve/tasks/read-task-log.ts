@@ -1,3 +1,4 @@
+import { isOutOfTime } from '../../api/call.ts';
 import { intOf, listOf, textOf } from '../../api/lenient.ts';
 import type { LogLine } from '../../logs/log-excerpt.ts';
 import { cleanText, repairMojibake } from '../../redact/plain-text.ts';
@@ -35,9 +36,17 @@ export function readTaskLogHead(call: Call, node: string, upid: string, count: n
   return readPage(call, node, upid, 0, count);
 }
 
-/** Reads the first page of a log, which is nearly always the whole log. */
-export function readTaskLogPage(call: Call, node: string, upid: string): Promise<TaskLog> {
-  return readPage(call, node, upid, 0, PAGE);
+/** Reads about `most` lines from the start. If time runs out on a later page, the log is long, and its node isn't silent. */
+export async function readTaskLogUpTo(call: Call, node: string, upid: string, most: number): Promise<TaskLog> {
+  const first = await readPage(call, node, upid, 0, PAGE);
+  const lines = [...first.lines];
+  try {
+    for (let start = lines.length; start < Math.min(first.total, most); start += PAGE)
+      lines.push(...(await readPage(call, node, upid, start, PAGE)).lines);
+  } catch (thrown) {
+    if (!isOutOfTime(call)) throw thrown;
+  }
+  return { ...first, lines };
 }
 
 /** The lines to search: the whole log, or its last `most` lines if it is more than a page longer. */

@@ -47,10 +47,6 @@ export const LONG_TASK_S = 14 * DAY;
 /** As much as a table cell shows. */
 export const MAX_STATUS_CHARS = 200;
 
-/** The note added to a guest's task list to explain that it omits multi-guest backup tasks, even failed ones. */
-export const JOBS_NAME_NO_GUEST =
-  "Backup tasks that cover several guests don't appear in a guest's task history: use list_recent_tasks type=vzdump without vmid=.";
-
 /** Whether a task did its work, with warnings or without. */
 export function hasSucceeded({ state }: Pick<Task, 'state'>): boolean {
   return state === 'ok' || state === 'warning';

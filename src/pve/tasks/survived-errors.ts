@@ -47,6 +47,9 @@ const UNMARKED_ERRORS: readonly RegExp[] = [
   HOOK_ERROR,
 ];
 
+/** A long line is shortened in its middle, so only its start can be compared. */
+const COMPARED_CHARS = 40;
+
 /** The first match counts. */
 const BY_WORDS: readonly (readonly [RegExp, Kind])[] = [
   [/^could not notify\b/, 'notification'],
@@ -79,7 +82,7 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   for (const { n, text } of lines) {
     const mark = backupStepOf(text);
     if (mark !== undefined) {
-      const kept = mark.step === 'failed' ? pending.filter(({ bearsOn }) => bearsOn === 'guest') : pending;
+      const kept = mark.step === 'failed' ? pending.filter((error) => outlasts(error, mark.failure)) : pending;
       for (const error of kept) found.push(mark.step === 'started' ? error : { ...error, vmid: mark.vmid });
       pending = [];
       step = text;
@@ -91,6 +94,13 @@ export function survivedErrors(lines: readonly LogLine[]): readonly SurvivedErro
   }
   const order = Object.keys(KINDS);
   return [...found, ...pending].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
+}
+
+/** If QEMU can't start a backup, vzdump thaws the guest first, and only then logs the error that fails the backup. */
+function outlasts({ bearsOn, line }: SurvivedError, failure: string): boolean {
+  const message = messageOf(line.text);
+  const isNamed = BY_WORDS.some(([words]) => words.test(message));
+  return bearsOn === 'guest' && (isNamed || !failure.includes(message.slice(0, COMPARED_CHARS)));
 }
 
 function kindOf(line: string, step: string): Kind | undefined {

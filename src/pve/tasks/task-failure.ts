@@ -119,6 +119,8 @@ const SNAPSHOT_BEGUN = /^INFO: creating Proxmox Backup Server archive '\w+\/\d+\
 const SNAPSHOT_ACCEPTED = /^INFO: (?:transferred .* seconds|backup was done incrementally|Duration: |End Time: )/;
 const LATER_STEP = /^INFO: (?:archive file size|adding notes to backup|marking backup as protected|prune older backups)/;
 const LATER_FAILURE = / - (?:error pruning backups|unable to set protected flag|command '.* backup-end)\b/;
+/** An external provider is told that such a backup has failed, and may discard it. */
+const BY_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
 
 function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
   const [time] = ofGuest.flatMap(({ text }) => SNAPSHOT_BEGUN.exec(text)?.[1] ?? []);
@@ -127,6 +129,7 @@ function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTi
 
 /** How far a backup came that has failed or hasn't ended. */
 function progressIn(ofGuest: readonly LogLine[], failure: string): Pick<GuestOutcome, 'snapshotTime' | 'isSaved'> {
+  if (ofGuest.some(({ text }) => BY_PROVIDER.test(text))) return {};
   const begun = ofGuest.findIndex(({ text }) => SNAPSHOT_BEGUN.test(text));
   const isAccepted = begun >= 0 && ofGuest.slice(begun).some(({ text }) => SNAPSHOT_ACCEPTED.test(text));
   const isSaved = isAccepted || LATER_FAILURE.test(failure) || ofGuest.some(({ text }) => LATER_STEP.test(text));

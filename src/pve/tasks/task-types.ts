@@ -39,6 +39,9 @@ const ACTIONS = {
   create: { types: ['qmcreate', 'vzcreate'], name: 'creation', locks: ['create'] },
   destroy: { types: ['qmdestroy', 'vzdestroy'], name: 'removal', stopsGuest: true, locks: ['destroyed'] },
   template: { types: ['qmtemplate', 'vztemplate'], name: 'conversion to a template', stopsGuest: true },
+  // A volume is a backup, a disk or an image.
+  'delete-volume': { types: ['imgdel'], name: 'volume deletion' },
+  prune: { types: ['prunebackups'], name: 'backup pruning' },
   // These only hand a request to HA. The work is a task of its own.
   'ha-start': { types: ['hastart'], name: 'HA start request' },
   'ha-stop': { types: ['hastop'], name: 'HA stop request', stopsGuest: true },

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { backup, judge, place } from '../../../test/support/backup-facts.ts';
 import { task } from '../../../test/support/health-facts.ts';
+import { listedSince } from '../../../test/support/last-runs.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
-import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
+import type { GuestRun } from '../../models/backups/history/history.ts';
 import { daysOf, reasonOf } from './by-day.ts';
 
 const DAY = 86_400;
@@ -17,9 +17,6 @@ function guest(times: readonly number[], more: Partial<GuestCoverage> = {}): Gue
   return { ...none, good: times.map((time) => backup(0, { time })), ...more };
 }
 
-function runs(known: number | undefined, ...own: readonly GuestRun[]): BackupRuns {
-  return { byGuest: new Map([[100, own]]), knownSince: new Map(known === undefined ? [] : [['pve1', known]]) };
-}
 const ok = (ago: number): GuestRun => ({ task: task('vzdump'), time: night(ago), ok: true, why: undefined, storage: undefined });
 const failed = (ago: number, why?: string): GuestRun => ({
   task: task('vzdump'),
@@ -31,20 +28,20 @@ const failed = (ago: number, why?: string): GuestRun => ({
 
 test("a day without a backup is unknown unless that day's runs are known", () => {
   const kept = guest([night(0), night(1), night(2)]);
-  expect(daysOf(kept, 'fresh', runs(undefined), NOW)).toBe('???????????bbb');
-  expect(daysOf(kept, 'fresh', runs(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
-  expect(daysOf(kept, 'fresh', runs(night(5)), NOW)).toBe('?????????nnbbb');
+  expect(daysOf(kept, 'fresh', listedSince(undefined), NOW)).toBe('???????????bbb');
+  expect(daysOf(kept, 'fresh', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnbbb');
+  expect(daysOf(kept, 'fresh', listedSince(night(5)), NOW)).toBe('?????????nnbbb');
 });
 
 test('a successful run counts as a backup even if the backup has since been pruned', () => {
-  expect(daysOf(guest([night(1)]), 'fresh', runs(night(30), ok(1), failed(2), failed(3), ok(4), ok(5)), NOW)).toBe(
-    'nnnnnnnnbboobf',
-  );
+  expect(
+    daysOf(guest([night(1)], { runs: [ok(1), failed(2), failed(3), ok(4), ok(5)] }), 'fresh', listedSince(night(30)), NOW),
+  ).toBe('nnnnnnnnbboobf');
 });
 
 test('today shows the current state of the guest', () => {
-  expect(daysOf(guest([]), 'unseen', runs(night(30)), NOW)).toBe('nnnnnnnnnnnnn?');
-  expect(daysOf(guest([night(3)]), 'old', runs(undefined), NOW)).toBe('??????????b??o');
+  expect(daysOf(guest([]), 'unseen', listedSince(night(30)), NOW)).toBe('nnnnnnnnnnnnn?');
+  expect(daysOf(guest([night(3)]), 'old', listedSince(undefined), NOW)).toBe('??????????b??o');
 });
 
 test('gives the most specific known reason', () => {

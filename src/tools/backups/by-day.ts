@@ -2,14 +2,14 @@ import { formatDuration } from '../../answer/units.ts';
 import type { BackupCopy } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { doubtsOn, failureStreak, issuesOf, loggedErrorsText } from '../../models/backups/coverage-issues.ts';
+import { type BackupHistory, type GuestRun, isUnknown, runsOn } from '../../models/backups/history/history.ts';
 import { lossText } from '../../models/backups/left-out.ts';
 import { siteOf } from '../../models/backups/safety.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { mayHaveUnseen, type Restorable } from '../../models/backups/verdict.ts';
-import type { GuestRun } from '../../pve/backups/read-backup-log.ts';
-import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 
@@ -35,13 +35,13 @@ const TODAY: Readonly<Record<Restorable, string>> = { fresh: 'f', old: 'o', none
  *
  * @param now seconds since the epoch
  */
-export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, now: number): string {
-  const counted = c.isByLogs ? c.runs.filter((run) => isToKnownStorage(run, c)) : (runs.byGuest.get(c.guest.vmid) ?? []);
-  const made = counted.flatMap(({ time, ok }) => (ok ? [time] : []));
+export function daysOf(c: GuestCoverage, today: Restorable, history: BackupHistory, now: number): string {
+  const counted = c.isByLogs ? c.runs.filter((run) => isToKnownStorage(run, c)) : c.runs;
+  const made = counted.flatMap(({ time, ok, fate = 'kept' }) => (ok && fate === 'kept' ? [time] : []));
   const unconfirmed = c.good.filter(({ mayBeUnfinished }) => mayBeUnfinished);
   const times = [...c.good.flatMap(({ time, mayBeUnfinished }) => (mayBeUnfinished ? [] : (time ?? []))), ...made];
   const allowed = c.allowed ?? UNKNOWN_SCHEDULE;
-  const known = runs.knownSince.get(c.guest.node) ?? Number.POSITIVE_INFINITY;
+  const known = knownSince(history, c.guest.node);
   return eachDay(now, (begin) => {
     const end = Math.min(now, begin + DAY);
     const last = Math.max(...times.filter((time) => time <= end));
@@ -52,6 +52,13 @@ export function daysOf(c: GuestCoverage, today: Restorable, runs: BackupRuns, no
     if (Number.isFinite(last)) return 'o';
     return mayHaveUnseen(c) ? '?' : 'n';
   });
+}
+
+/** From when all of a node's runs are known. Only its log says which guests a run for several backed up. */
+function knownSince(history: BackupHistory, node: string): number {
+  const unread = runsOn(history, node).find((run) => isBackupJob(run.task) && isUnknown(run));
+  const oldest = unread?.task ?? history.tasks.findLast((task) => task.node === node);
+  return Math.max(history.listedSince.get(node) ?? 0, oldest?.end ?? Number.POSITIVE_INFINITY);
 }
 
 /** Without a list, a run to a directory or to a storage that is gone must not pass for a backup. */
@@ -101,7 +108,7 @@ export function reasonOf(c: GuestCoverage, today: Restorable): string | undefine
   if (c.state === 'doubtful' || (c.isRecent && c.state === 'hidden'))
     return [...c.flaws, ...doubtsOn(c.judged)][0] ?? loggedErrorsText(c) ?? lossText(c.leftOut);
   if (c.errors.some(isHarmful) && today === 'fresh') return loggedErrorsText(c);
-  if (today === 'fresh') return c.safety && [...c.flaws, ...safetyIssues(c.safety)][0];
+  if (today === 'fresh' && c.isRecent) return c.safety && [...c.flaws, ...safetyIssues(c.safety)][0];
   const { last, count, mayBeMore } = failureStreak(c);
   if (last !== undefined) {
     const times = count === 1 ? 'failed' : `failed ${mayBeMore ? 'at least ' : ''}${count} times`;

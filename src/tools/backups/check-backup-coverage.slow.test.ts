@@ -98,9 +98,11 @@ describe('check_backup_coverage', () => {
 
   test('orphans on the backup server are only found with the backup privileges', async () => {
     const of = (text: string) => tableOf(text, 'orphans').map((r) => `${r['vmid']} ${r['guest']}`);
-    expect(of((await as('full')).text)).toEqual(['777 (no such guest)', '901 (no such guest)', '9001 (no such guest)']);
+    // Container 204 was created a week ago, after its VMID's oldest backup.
+    const reused = '204 VMID now belongs to another guest';
+    expect(of((await as('full')).text)).toEqual([reused, '777 (no such guest)', '901 (no such guest)', '9001 (no such guest)']);
     const auditor = await as('auditor');
-    expect(of(auditor.text)).toEqual(['901 (no such guest)', '9001 (no such guest)']);
+    expect(of(auditor.text)).toEqual([reused, '901 (no such guest)', '9001 (no such guest)']);
     expect(auditor.text).toContain('only the backups of visible guests, not those of deleted guests');
     expect(auditor.text).toContain('may belong to another cluster');
   });
@@ -113,7 +115,7 @@ describe('check_backup_coverage', () => {
       tableOf(text, 'orphans')
         .map((r) => r['vmid'])
         .sort(),
-    ).toEqual(['9001', '901']);
+    ).toEqual(['204', '9001', '901']);
     expect(text).toContain(`Hidden: guests at /vms/${blindVmid}`);
   });
 
@@ -268,9 +270,12 @@ describe('check_backup_coverage', () => {
     const big = await openHarness({ nodes: 5, guests: 500, role: 'full' });
     try {
       const { stats, text } = await big.call('check_backup_coverage');
-      expect(stats.requests).toBeLessThanOrEqual(46 + 2 * MAX_LOOKUPS);
+      const logs = big.demo.requests.filter(({ path }) => path.endsWith('/log')).length;
+      // Each node has nine runs a night, and guests that last night's runs missed.
+      expect(logs).toBeLessThanOrEqual(5 * 24);
+      expect(stats.requests - logs).toBeLessThanOrEqual(48 + MAX_LOOKUPS);
       expect(text.length).toBeLessThanOrEqual(10_000);
-      expect(headlineOf(text)).toMatch(/^\d+ of \d+ guests/);
+      expect(headlineOf(text)).toMatch(/\. \d+ of \d+ guests/);
       for (const canary of big.demo.canaries) expect(text).not.toContain(canary);
     } finally {
       await big.close();

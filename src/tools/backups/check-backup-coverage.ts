@@ -1,20 +1,21 @@
 import { z } from 'zod';
 import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration } from '../../answer/units.ts';
+import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, mergeGaps, truncationGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
-import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { type OrphanGroup, orphansOf, REUSED } from '../../models/backups/orphans.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { readRunExcerpt } from '../../pve/backups/read-backup-runs.ts';
+import { readRunExcerpt } from '../../pve/backups/read-backup-log.ts';
 import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -96,9 +97,9 @@ export const checkBackupCoverage = defineTool({
       orphansText(orphans),
       templates > 0 && `${counted(templates, 'template is', 'templates are')} not counted`,
     );
-    const excerpt = one && (await readRunExcerpt(call, one.guest.vmid, one.lastRun));
+    const excerpt = one?.lastRun?.ok === false ? await readRunExcerpt(call, one.guest.vmid, one.lastRun.task) : one && NOT_ASKED;
     const rowOf = (c: GuestCoverage) => {
-      const row = guestRow(c, data.definitions, page.asked, byDay ? data.runs : undefined);
+      const row = guestRow(c, data.definitions, page.asked, byDay ? data.history : undefined);
       // The headline about one guest names its best copy.
       const better = one ? undefined : betterCopyText(c, page.asked);
       return better === undefined ? row : { ...row, issues: [...(row.issues ?? []), better] };
@@ -195,12 +196,13 @@ function orphanRow(o: LabelledOrphan) {
   };
 }
 
-function notesOf({ everywhere, covered, scan, unsearched }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
+function notesOf({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {
   const notes: string[] = [];
   const servers = everywhere.byGuest.map((s) => s.storage).join(', ');
   if (covered.some(({ safety }) => safety?.hasSecond === 'no')) notes.push(NO_SECOND_COPY_NOTE);
   if (covered.some(restsOnLogs)) notes.push(BY_LOGS_NOTE);
-  if (unsearched > 0) notes.push(`The last backup's log of ${counted(unsearched, 'guest')} was not searched for errors.`);
+  const asleep = unique(everywhere.places.filter(({ standIn }) => standIn === 'asleep').map(({ storage }) => storage));
+  if (asleep.length > 0) notes.push(`${inSentence(asleep)} ${asleep.length === 1 ? 'is' : 'are'} off now, as usual.`);
   if (scan.byNumber) notes.push('Rows are sorted by vmid, not worst first, because they span several pages.');
   if (servers !== '' && !scan.continued && covered.length > 1)
     notes.push(`On ${servers}, this token sees only the backups of visible guests, not those of deleted guests.`);

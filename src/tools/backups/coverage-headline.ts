@@ -5,8 +5,8 @@ import { counted } from '../../answer/units.ts';
 import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, issuesOf } from '../../models/backups/coverage-issues.ts';
-import { lossText } from '../../models/backups/left-out.ts';
+import { doubtsOn, issuesOf, othersText, overdueText, vanishedText } from '../../models/backups/coverage-issues.ts';
+import { comingLossText, lossText } from '../../models/backups/left-out.ts';
 import type { CoverageState } from '../../models/backups/verdict.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
@@ -30,7 +30,7 @@ const STATE_WORDS: Readonly<Record<Exclude<CoverageState, 'template'>, string>> 
 export function guestLines(c: GuestCoverage, now: number) {
   const copy = c.best && bestCopyText(c.best, now);
   const concerns = concernsOf(c).slice(0, 2).join(', and ');
-  if (c.restorable === 'fresh' && concerns === '')
+  if (c.restorable === 'fresh' && c.isRecent && concerns === '')
     return { headline: `Guest ${labelInSentence(c.guest)} has a fresh backup: ${copy}.` };
   return { headline: sentences([verdictText(c, concerns)]), subline: copy && sentences([capitalise(copy)]) };
 }
@@ -41,19 +41,21 @@ function verdictText(c: GuestCoverage, concerns: string): string {
   const [issue] = issuesOf(c);
   if (c.state === 'template' && c.restorable === 'unseen') return `Can't tell whether template ${guest} has a backup`;
   if (c.state === 'template') return c.best ? `Template ${guest} has a backup` : `No backup of template ${guest} was found`;
-  if (isMissingWhereRead(c)) return `No usable backup of guest ${guest} was found in what could be read${because(concerns)}`;
-  const doubt = c.state === 'no-job' && c.hasUnreadStorage ? concerns : (issue ?? concerns);
+  if (isMissingWhereRead(c))
+    return `No usable backup of guest ${guest} was found in what could be read${because(concerns || (c.isByLogs ? issue : undefined))}`;
+  const hasLostBackups = c.vanished !== undefined || (c.good.length === 0 && c.others.length > 0);
+  const doubt = hasLostBackups || (c.state === 'no-job' && c.hasUnreadStorage) ? concerns : (issue ?? concerns);
   if (c.restorable === 'unseen') return `Can't tell whether guest ${guest} can be restored${because(doubt)}`;
   if (c.restorable === 'none') return `No usable backup of guest ${guest} was found${because(concerns || issue)}`;
   const where = c.hasUnreadStorage ? ' in what could be read' : '';
   if (c.restorable === 'old') return `Guest ${guest} has only an old backup${where}${because(concerns || issue)}`;
   if (c.leftOut.loss !== 'nothing') return `Guest ${guest} can't be restored in full: ${concerns}`;
-  return `Guest ${guest} has a fresh backup, but ${concerns}`;
+  return `Guest ${guest} has a fresh backup, but ${concerns || 'its job is overdue'}`;
 }
 
 /** Its job has failed it, although a storage that wasn't read may hold a backup. */
-function isMissingWhereRead({ state, restorable, isByLogs }: GuestCoverage): boolean {
-  return state === 'no-usable-backup-found' && restorable === 'unseen' && !isByLogs;
+function isMissingWhereRead({ state, restorable }: GuestCoverage): boolean {
+  return state === 'no-usable-backup-found' && restorable === 'unseen';
 }
 
 /** Worst first. */
@@ -61,10 +63,14 @@ function concernsOf(c: GuestCoverage): readonly string[] {
   const error = c.errors.find(isHarmful);
   const [flaw] = c.copies[0] === c.good[0] ? [] : c.flaws;
   const concerns = [
-    c.isRecent && lossText(c.leftOut),
+    (c.isRecent || c.restorable === 'fresh') && lossText(c.leftOut),
     failedNewest(c.copies) === undefined ? flaw : 'the newest backup failed verification',
     ...doubtsOn(c.judged),
     error && `its last backup logged an error: ${error.means}`,
+    c.vanished && vanishedText(c.vanished),
+    c.good.length === 0 && othersText(c.others),
+    comingLossText(c.leftOut),
+    overdueText(c),
     c.state === 'no-job' && 'it is in no enabled backup job',
     c.lastRun?.ok === false && `its last backup run failed${c.lastRun.why === undefined ? '' : ` (${c.lastRun.why})`}`,
   ];
@@ -99,15 +105,12 @@ export function coverageNews(covered: readonly GuestCoverage[], noun: string, as
   const failed = those(({ copies }) => failedNewest(copies) !== undefined);
   const withErrors = those(({ errors }) => errors.some(isHarmful));
   const failing = those(({ lastRun }) => lastRun?.ok === false);
-  const jobless = those(({ state }) => state === 'no-job');
   const single = those(({ good, safety }) => good.length > 0 && safety?.hasSecond === 'no');
   return [
     freshness,
-    guestsHave(those(isMissingWhereRead), 'a job, but no usable backup was found'),
     failed.length > 0 && `The newest backup of ${vmidsText(failed)} failed verification`,
     withErrors.length > 0 && `The last backup of ${vmidsText(withErrors)} logged errors`,
     failing.length > 0 && `The last run failed for ${vmidsText(failing)}`,
-    jobless.length > 0 && `${counted(jobless.length, 'guest is', 'guests are')} in no backup job`,
     single.length > 0 && `${counted(single.length, 'guest has', 'guests have')} no second copy`,
   ];
 }

@@ -3,8 +3,8 @@ import { verificationOf } from '../../models/backups/best-copy.ts';
 import { countOfCopies, SOURCE_ABOUT } from '../../models/backups/copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
 import { issuesOf } from '../../models/backups/coverage-issues.ts';
+import type { BackupHistory } from '../../models/backups/history/history.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
-import type { BackupRuns } from '../../pve/backups/read-backup-runs.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import { retentionOf } from '../../pve/backups/retention.ts';
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
@@ -49,16 +49,16 @@ export const guestColumns = {
 
 /**
  * @param now seconds since the epoch
- * @param runs given if the columns about the last days are wanted
+ * @param history given if the columns about the last days are wanted
  */
 export function guestRow(
   c: GuestCoverage,
   definitions: readonly StorageDefinition[],
   now: number,
-  runs: BackupRuns | undefined,
+  history: BackupHistory | undefined,
 ): RowOf<typeof guestColumns> {
   const { guest, copies, best, restorable: today, targets = [] } = c;
-  const [last] = c.good;
+  const [last = c.lastLogged] = c.good;
   const isUncounted = (copies.length === 0 && !c.isAllRead) || copies.some(({ source }) => source === 'log');
   const rules = new Set(targets.flatMap(({ job, storage }) => retentionOf(job, storage, definitions) ?? []));
   return {
@@ -66,10 +66,10 @@ export function guestRow(
     state: c.state,
     today,
     source: c.source,
-    days: runs && daysOf(c, today, runs, now),
-    days_verified: runs && daysVerifiedOf(c, now),
-    days_copies: runs && daysCopiesOf(c, now),
-    reason: runs && reasonOf(c, today),
+    days: history && daysOf(c, today, history, now),
+    days_verified: history && daysVerifiedOf(c, now),
+    days_copies: history && daysCopiesOf(c, now),
+    reason: history && reasonOf(c, today),
     last_backup: last?.time,
     max_age: c.allowed,
     backup_storage: last?.storage,

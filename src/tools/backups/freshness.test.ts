@@ -1,13 +1,25 @@
 import { expect, test } from 'vitest';
-import { freshnessText } from './freshness.ts';
+import { freshnessOf, freshnessText } from './freshness.ts';
 
 test.each([
   [['fresh', 'fresh'], 'All 2 guests have a fresh backup.'],
-  [['fresh', 'none', 'none', 'old'], '1 of 4 guests has a fresh backup. 101 and 102 have none. 103 has only an old one.'],
-  [['fresh', 'unseen'], "1 of 2 guests has a fresh backup. Can't tell for 101."],
-  [['unseen', 'none'], "No fresh backup was found. 101 has none. Can't tell for 100."],
+  [
+    ['fresh', 'none', 'none', 'old'],
+    'No usable backup was found for 101 and 102. Backups are overdue for 103. 1 of 4 guests has a fresh backup.',
+  ],
+  [['fresh', 'unseen'], "Can't tell for 101. 1 of 2 guests has a fresh backup."],
+  [['unseen', 'none'], "No usable backup was found for 101. Can't tell for 100. No fresh backup was found."],
   [['unseen', undefined], "The backups of 2 guests can't be confirmed."],
 ])('%j: %s', (days, sentence) => {
   const guests = days.map((today, at) => ({ vmid: 100 + at, today }));
   expect(freshnessText(guests, 'guest')).toBe(sentence);
+});
+
+test.each([
+  ['no-usable-backup-found', 'none'],
+  ['stale', 'old'],
+  ['no-job', 'no-job'],
+  ['hidden', 'unseen'],
+])('a guest that is %s, and may have a backup that was not seen, counts as %s', (state, verdict) => {
+  expect(freshnessOf({ state, today: 'unseen' })).toBe(verdict);
 });

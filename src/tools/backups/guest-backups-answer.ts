@@ -1,12 +1,12 @@
 /** What get_guest says about a guest's backups. */
 
 import { bool, bytes, detail, int, type RowOf, text, time } from '../../answer/spec.ts';
-import { counted, formatDuration, inSentence } from '../../answer/units.ts';
-import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { counted, formatAge, formatDuration, inSentence } from '../../answer/units.ts';
+import { bestCopyText, storageText } from '../../models/backups/best-copy.ts';
 import { SOURCE_ABOUT, sourceOf } from '../../models/backups/copy.ts';
-import { doubtsOn, otherNameText, otherOwnerText, othersText } from '../../models/backups/coverage-issues.ts';
+import { doubtsOn, otherNameText, otherOwnerText, othersText, vanishedText } from '../../models/backups/coverage-issues.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { lossText } from '../../models/backups/left-out.ts';
-import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
 import { type GuestBackups, type StorageBackups, summarize } from '../../models/backups/read-guest-backups.ts';
 import { safetyIssues } from '../../models/backups/safety-issues.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
@@ -78,6 +78,10 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
 }
 
 function describeNewest(backups: GuestBackups, nowMs: number): string {
+  const { unseenRun: run } = backups;
+  if (run?.fate === 'deleted' || run?.fate === 'astray') return `no backup found: ${vanishedText(run)}`;
+  if (run !== undefined && backups.storages.every(({ storage, isByLogs }) => storage !== run.storage || isByLogs))
+    return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
   if (backups.storages.length === 0) return 'its backups are unknown';
   const good = backups.flaws.length > 0 ? 'good ' : '';
   const newest = backups.storages.find((s) => s.newest?.time !== undefined);
@@ -86,7 +90,7 @@ function describeNewest(backups: GuestBackups, nowMs: number): string {
     const left = backups.notAsked.length + backups.unread;
     const age = formatDuration(Math.max(0, nowMs / 1000 - newest.newest.time));
     const unread = left === 0 ? '' : `; ${counted(left, 'storage')} not checked for newer backups`;
-    return `its newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${newest.storage}${unread}`;
+    return `its newest ${newest.isByLogs ? 'logged ' : good}backup is ${age} old, on ${storageText(newest.newest)}${unread}`;
   }
   if (backups.storages.some(({ isByLogs }) => isByLogs)) return "its backups can't all be listed, and the logs read show none";
   // The storages that couldn't be read may hold a good backup.

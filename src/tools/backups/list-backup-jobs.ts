@@ -1,6 +1,7 @@
 import { extra, int, list, record, table, text, time } from '../../answer/spec.ts';
 import { counted, formatTime, inSentence, shareOf, shortList } from '../../answer/units.ts';
 import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-targets.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
@@ -10,7 +11,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, jobSelects, selectionGaps } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle, readBackupJobs, selectionText, targetsOf } from '../../pve/backups/read-jobs.ts';
 import { labelOf } from '../../pve/inventory/guest-names.ts';
-import { type Guest, guestCoverage, type Inventory, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, guestCoverage, type Inventory, readInventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { type Notifications, readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
@@ -58,6 +59,7 @@ export const listBackupJobs = defineTool({
     });
     const { jobs, notifications, definitions = [] } = data;
     const targets = await readTargets(call, inventory, jobs, definitions);
+    const unusable = data.definitions === undefined ? [] : await readUnusableTargets(call, jobs, definitions);
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const undecided = selectionGaps(jobs, inventory.guests);
     const enabled = jobs.filter((j) => j.enabled);
@@ -65,7 +67,7 @@ export const listBackupJobs = defineTool({
     const total = inventory.guests.filter((g) => !g.template).length;
     return {
       ...twoLines(
-        [...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
+        [...unusable, ...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
         `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
         nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,
       ),
@@ -106,7 +108,7 @@ function toRow(job: BackupJob, guests: readonly Guest[]) {
     options: nonEmpty(job.options ?? []),
     state: job.enabled ? 'enabled' : 'disabled',
     next_run: job.enabled ? job.nextRun : undefined,
-    storage: job.storage ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
+    storage: job.storage ?? job.directory ?? `default (${targetsOf(job).join(', ') || 'not known'})`,
     selection: selectionText(job),
     guests: job.unknown === undefined ? guests.filter((g) => jobSelects(job, g) === true).length : undefined,
   };
@@ -130,6 +132,22 @@ function recipientsOf(job: BackupJob, notifications: Notifications | undefined):
   if (route === 'unknown') return `unknown: notification-mode=${job.notifies}`;
   if (route === 'own mail') return job.mailto === undefined ? 'nobody: no email address is set' : `mail to ${job.mailto}`;
   return notifications && failureRecipients({ ...job, type: 'vzdump' }, notifications);
+}
+
+/** Names the jobs whose storage is gone or takes no backups. One that is disabled may be enabled for each run. */
+async function readUnusableTargets(
+  call: Call,
+  jobs: readonly BackupJob[],
+  definitions: readonly StorageDefinition[],
+): Promise<readonly string[]> {
+  const messages = jobs.flatMap((job) =>
+    targetsOf(job).flatMap((name) => {
+      const fault = targetFaultOf(definitions.find(({ storage }) => storage === name));
+      if (!job.enabled || fault === undefined || fault === 'disabled') return [];
+      return `Job ${backupJobTitle(job)} will fail: ${name} ${TARGET_FAULTS[fault]}`;
+    }),
+  );
+  return messages.length > 0 && (await storageCoverage(call)).coverage === 'complete' ? messages : [];
 }
 
 /** Names the jobs whose storage is unreachable or takes no writes. */

@@ -1,42 +1,35 @@
 /** Reads and judges the guests of one page of check_backup_coverage. */
 
 import type { SortKey } from '../../answer/spec.ts';
-import { capFor } from '../../api/call.ts';
 import { attemptReading, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { inTurns } from '../../logs/incidents.ts';
 import { type BackupCopy, type CreationTimes, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
 import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
 import { coverageRank } from '../../models/backups/coverage-issues.ts';
 import { gapsAbout } from '../../models/backups/guest-gaps.ts';
-import { type ClusterBackups, readClusterBackups, withLogs } from '../../models/backups/read-coverage.ts';
+import { type BackupHistory, mayHaveSaved } from '../../models/backups/history/history.ts';
+import type { Search } from '../../models/backups/history/logs-to-read.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
+import { type ClusterBackups, readClusterBackups } from '../../models/backups/read-coverage.ts';
 import { readCreationTimes, undatedAmong } from '../../models/backups/read-creation-times.ts';
 import { readLeftOut } from '../../models/backups/read-left-out.ts';
+import { withLogs } from '../../models/backups/read-logged-backups.ts';
 import { readServers, SCAN, type ServerScan, unscanned } from '../../models/backups/scan-servers.ts';
 import { readPageSnapshots, type SnapshotPart } from '../../models/backups/servers/read-page-snapshots.ts';
-import type { CoverageOptions } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { jobCoverage, selectionGaps } from '../../pve/backups/job-coverage.ts';
-import {
-  type BackupRuns,
-  isLastLogUnread,
-  type NewestBackup,
-  readBackupRuns,
-  withRunsThatMade,
-} from '../../pve/backups/read-backup-runs.ts';
-import { withRefusedRuns } from '../../pve/backups/read-failed-runs.ts';
 import { readVisibleJobs } from '../../pve/backups/read-jobs.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
+import { ranSince } from '../../pve/tasks/read-tasks.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
-import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
 import { RUNS_SPAN } from './by-day.ts';
 
 /** Maximum number of backup logs to read for the day-by-day history. */
 const MAX_LOGS = 60;
-/** Maximum number of backup logs to read if only each guest's last run matters. */
-const MAX_LAST_LOGS = 10;
-/** Maximum number of further logs to read for the guests whose newest backup wasn't among those. */
-const MAX_FURTHER_LOGS = 3;
 
 export interface CoveragePage {
   readonly covered: readonly GuestCoverage[];
@@ -51,9 +44,7 @@ export interface CoveragePage {
   /** Every backup that was found. */
   readonly found: readonly BackupCopy[];
   readonly creationTimes: CreationTimes;
-  readonly runs: BackupRuns;
-  /** The number of guests whose recent backup's log wasn't searched for errors. */
-  readonly unsearched: number;
+  readonly history: BackupHistory;
   readonly definitions: readonly StorageDefinition[];
 }
 
@@ -71,45 +62,6 @@ export async function readCoveragePage(
   page: PageRequest,
 ): Promise<Reading<CoveragePage>> {
   const options = { now: page.asked, maxAge };
-  const reach = byDay
-    ? { since: page.asked - RUNS_SPAN, logs: MAX_LOGS }
-    : { since: page.asked - UNKNOWN_SCHEDULE, logs: MAX_LAST_LOGS };
-  const [latest, { data: reading, ...gaps }] = await Promise.all([
-    readBackupRuns(call, inventory, { ...reach, byDay, vmids: new Set(guests.map(({ vmid }) => vmid)) }),
-    readPageFacts(call, inventory, guests, page, options),
-  ]);
-  const { facts, wanted, ...rest } = reading;
-  const { withMoreFailures } = latest.data;
-  const judgedBy = (read: BackupRuns) =>
-    wanted.map(backupJudge({ ...facts, withMoreFailures, runs: withRefusedRuns(read, facts.jobs ?? [], wanted) }, options));
-  const atFirst = judgedBy(latest.data);
-  const newest = atFirst.flatMap(newestIfRecent);
-  const further = await withRunsThatMade(call, latest.data, newest, capFor(call, MAX_FURTHER_LOGS));
-  const runs = withGaps(further.data, latest, further);
-  const covered = runs.data.logs.length > latest.data.logs.length ? judgedBy(runs.data) : atFirst;
-  const unsearched = newest.filter((backup) => isLastLogUnread(backup, runs.data)).length;
-  const { creationTimes, definitions, jobs } = facts;
-  const withoutJob = jobs && jobCoverage(jobs, guests).uncovered.length;
-  const keys = rest.part?.keys ?? keysOf(covered, rest.scan);
-  const data = { ...rest, covered, keys, withoutJob, creationTimes, definitions, runs: runs.data, unsearched };
-  const { listing } = rest.everywhere;
-  const [only] = covered;
-  if (only !== undefined && guests.length === 1) return withGaps(data, await gapsAbout(call, only, listing, [gaps, runs]));
-  return withGaps(data, gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, rest.found), runs);
-}
-
-function newestIfRecent({ guest, isRecent, good: [newest] }: GuestCoverage): readonly NewestBackup[] {
-  return isRecent && newest?.time !== undefined ? [{ guest, time: newest.time }] : [];
-}
-
-/** Reads everything but the runs, on which nothing else depends. */
-async function readPageFacts(
-  call: Call,
-  inventory: Inventory,
-  guests: readonly Guest[],
-  page: PageRequest,
-  options: CoverageOptions,
-) {
   const settingsRead = Promise.all([readVisibleJobs(call, inventory), attemptReading(() => readStorageDefinitions(call))]);
   const [[jobs, definitions], listed, storages, leftOut] = await Promise.all([
     settingsRead,
@@ -118,10 +70,17 @@ async function readPageFacts(
     settingsRead.then(([known, defined]) =>
       readLeftOut(call, inventory, unscanned(guests, page.after), known.data, defined.data ?? []),
     ),
+    // The latest logs are read now, because slow lists can use up the time. Their gaps come with the later search.
+    readBackupHistory(call, inventory, { guests: unscanned(guests, page.after) }),
   ]);
-  const scan = await readServers(call, guests, listed.data, page.after, page.limit);
+  const scan = await readServers(call, inventory, guests, listed.data, page.after, page.limit);
   const wanted = guests.filter(({ vmid }) => scan.looksAt(vmid));
-  const logged = await withLogs(call, inventory, listed.data, scan.server, wanted, options.maxAge);
+  const logged = await withLogs(call, inventory, listed.data, scan.server, {
+    guests: wanted,
+    maxAge,
+    also: byDay ? [lastDaysOf(wanted)] : [],
+  });
+  const { history, historyGaps } = logged.data;
   const known = {
     jobs: jobs.data,
     server: scan.server,
@@ -143,11 +102,30 @@ async function readPageFacts(
   const found = [...everywhere.backups, ...scan.server.backups];
   const creationTimes = await readCreationTimes(call, inventory, wanted, found, everywhere.listing);
   const undated = undatedAmong(wanted, creationTimes);
-  return withGaps(
-    { facts: { ...known, everywhere, creationTimes: creationTimes.data, undated }, wanted, part, scan, everywhere, found },
-    ...[jobs, leftOut, creationTimes, listed, logged, unread, definitions, storages, scan.server.gaps],
-    selectionGaps(jobs.data ?? [], wanted),
-  );
+  const covered = wanted.map(backupJudge({ ...known, everywhere, creationTimes: creationTimes.data, undated }, options));
+  const data = {
+    ...{ covered, part, scan, everywhere, found, history },
+    keys: part?.keys ?? keysOf(covered, scan),
+    withoutJob: jobs.data && jobCoverage(jobs.data, guests).uncovered.length,
+    creationTimes: creationTimes.data,
+    definitions: known.definitions,
+  };
+  const undecided = selectionGaps(jobs.data ?? [], wanted);
+  const gaps = [jobs, leftOut, creationTimes, logged, listed, unread, definitions, storages, scan.server.gaps, undecided];
+  const { listing } = everywhere;
+  const [only] = covered;
+  if (only !== undefined && guests.length === 1)
+    return withGaps(data, await gapsAbout(call, only, listing, [...gaps, historyGaps]));
+  return withGaps(data, ...gaps, listing?.gaps ?? NO_GAPS, await hiddenDetails(call, found), historyGaps);
+}
+
+/** Each node's newest run comes before any node's second, so that one with an hourly job doesn't take all the requests. */
+function lastDaysOf(guests: readonly Guest[]): Search {
+  return ({ tasks, now }) => {
+    const runs = tasks.filter((task) => isBackupJob(task) && ranSince(task, now - RUNS_SPAN));
+    const relevant = runs.filter((task) => guests.some((guest) => mayHaveSaved(task, guest, now)));
+    return inTurns([...groupBy(relevant, ({ node }) => node).values()]).slice(0, MAX_LOGS);
+  };
 }
 
 function keysOf(covered: readonly GuestCoverage[], { byNumber }: ServerScan): ReadonlyMap<number, SortKey> {

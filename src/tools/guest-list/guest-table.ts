@@ -19,7 +19,7 @@ import {
 } from '../../answer/spec.ts';
 import { formatTime } from '../../answer/units.ts';
 import { NO_GAPS } from '../../api/reading.ts';
-import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { memoryShare, memoryUsed, showsHostMemory } from '../../models/guests/guest-memory.ts';
 import { SETTING_NAMES } from '../../models/placement/obstacles/known-settings.ts';
 import type { Call } from '../../pve/api/call.ts';

@@ -5,7 +5,7 @@ import type { Row } from '../../answer/sections.ts';
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged } from '../../answer/spec.ts';
 import { type Gaps, NO_GAPS } from '../../api/reading.ts';
-import { BY_LOGS_NOTE } from '../../models/backups/logs/log-evidence.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { hostMemoryNotes } from '../../models/guests/guest-memory.ts';
 import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';

@@ -58,7 +58,7 @@ describe('get_guest', () => {
     // An auditor can't list disk images, so the reason has to come from the log of the last start attempt.
     expect(await first(h, 107)).toMatch(/It can't start: .*Could not open: No such file or directory \(last attempt 2 d ago\)\./);
     expect(await first(h, 108)).toMatchInlineSnapshot(
-      `"büro-srv-ñ (VM 108) on pve1 is stopped. Its disk move failed 1.2 d ago: received interrupt. Couldn't read storage pbs-offsite."`,
+      `"büro-srv-ñ (VM 108) on pve1 is stopped. Its disk move failed 1.2 d ago: received interrupt."`,
     );
     expect(await first(h, 108)).not.toContain("It can't start");
     const full = h.as('full');
@@ -84,7 +84,7 @@ describe('get_guest', () => {
     const { text } = await older.call('get_guest', { name: 'web-01' });
     expect(headlineOf(text)).toContain('web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage');
     expect(headlineOf(text)).toMatchInlineSnapshot(
-      `"web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage: scsi1 is on nas-media, which is not reachable. Couldn't read storage pbs-offsite."`,
+      `"web-01 (VM 100) on pve1 is running. A disk of guest 100 is on an unavailable storage: scsi1 is on nas-media, which is not reachable."`,
     );
     expect(recordOf(text, 'guest')).toMatchObject({
       cpus: String(guest?.cpus),

@@ -7,7 +7,6 @@ import { chronicText } from '../../logs/digest-lines.ts';
 import { describeHostMemory } from '../../models/guests/guest-memory.ts';
 import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.ts';
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
-import { JOBS_NAME_NO_GUEST } from '../../pve/tasks/read-tasks.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
 import { asSentence } from '../common/first-line.ts';
@@ -55,7 +54,6 @@ export function guestNotes(
     ...(lacksDrive ? ['The guest has no cloud-init drive.'] : []),
     ...(network === undefined ? [] : cloudInitNotes(guest, config)),
     ...cpuNotes(guest, config),
-    ...(isNamed('tasks') ? [JOBS_NAME_NO_GUEST] : []),
     ...(examination === undefined ? [] : infoNotes(examination)),
   ];
 }

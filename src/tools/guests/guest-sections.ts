@@ -104,7 +104,7 @@ export function guestSections(call: Call, review: GuestReview, migration: Migrat
   const intervals = thresholdOf(call.session.health.thresholds, 'replication-intervals');
   const replication = replicationRows(details, inventory.readAt, intervals);
   const changes = wants(review, 'pending') ? pending?.changes.map(pendingCells) : undefined;
-  const tasks = (isDefault ? review.open : details.tasks?.slice(0, LATEST_TASKS))?.map((task) =>
+  const tasks = (isDefault ? review.open : review.allTasks?.slice(0, LATEST_TASKS))?.map((task) =>
     taskRow(task, causes, guest.node),
   );
   return {

@@ -1,6 +1,7 @@
 /** What a guest's tasks and their logs say went wrong. */
 
 import { gather, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import { readBackupEvents, reasonsOfEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readStartFacts } from '../../models/placement/read-start-facts.ts';
 import type { StartFacts } from '../../models/placement/start-obstacles.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -8,7 +9,7 @@ import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { openTasks, RECENT, recentTasks, taskToQuote, withoutRefusedRequests } from '../../pve/tasks/read-guest-tasks.ts';
-import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, newestTaskFirst, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { readBeforeTask } from '../tasks/read-before-task.ts';
 import { type FailedTask, metLock } from '../tasks/read-lock-holder.ts';
@@ -23,6 +24,8 @@ export interface GuestTaskProblems extends Logged {
   readonly open: readonly Task[];
   /** Those of them that failed in the last week. */
   readonly failed: readonly Task[];
+  /** Its tasks, newest first. If they were asked for, the job runs that failed for it and its deletions are among them. */
+  readonly allTasks: readonly Task[] | undefined;
   /** What the logs of its tasks add to their status, by UPID. */
   readonly causes: ReadonlyMap<string, string>;
   /** It has no text if the log says no more than the task's status. */
@@ -51,12 +54,14 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
     start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,
     evidence: readEvidence(call, inventory.guests, { explain: open.filter(hasProblem), max: MAX_LOGS, quote }),
     logged: searchesLogs ? readLoggedProblems(call, guest, inventory, details) : withGaps(NOTHING_LOGGED),
+    events: sections?.includes('tasks') ? readBackupEvents(call, inventory, { vmid: guest.vmid, from: now - RECENT }) : NOT_ASKED,
     lockHolder: isBrief ? NOT_ASKED : readLockHolderOf(call, inventory, open),
   });
-  const { start, evidence, logged, lockHolder } = data;
-  const { causes, excerpt: text } = evidence;
-  const excerpt = quote && call.logExcerpts ? { of: quote, text } : undefined;
-  const taskProblems = { ...logged, open, failed, causes, excerpt, start, lockHolder };
+  const { start, evidence, logged, lockHolder, events } = data;
+  const allTasks = details.tasks && [...details.tasks, ...tasksOfEvents(events)].sort(newestTaskFirst);
+  const causes = new Map([...evidence.causes, ...reasonsOfEvents(events)]);
+  const excerpt = quote && call.logExcerpts ? { of: quote, text: evidence.excerpt } : undefined;
+  const taskProblems = { ...logged, allTasks, open, failed, causes, excerpt, start, lockHolder };
   return withGaps(taskProblems, gaps);
 }
 

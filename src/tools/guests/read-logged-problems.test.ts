@@ -29,11 +29,11 @@ beforeAll(async () => {
   serve(/\/pve1\/tasks$/, () => ({
     data:
       listed ??
-      Array.from({ length: earlier + 1 }, (_, hours) => ({
+      Array.from({ length: earlier + 1 }, (_, turn) => ({
         ...task(),
-        upid: upid.replace(':00000001:vzdump', `:0000000${hours + 1}:vzdump`),
-        starttime: starttime - hours * 3_600,
-        endtime: starttime - hours * 3_600 + 60,
+        upid: upid.replace(':00000001:vzdump', `:${String(turn + 1).padStart(8, '0')}:vzdump`),
+        starttime: starttime - turn * 600,
+        endtime: starttime - turn * 600 + 60,
       })),
   }));
   serve(/00ABCDEF.*\/status/, () => ({ data: { ...task(), status: 'stopped', exitstatus: served.status } }));
@@ -103,9 +103,9 @@ test('get_guest shows that a job of several guests failed on this one', async ()
 });
 
 test.each([
-  ['get_guest', { vmid: VM }, /Not checked: .*part of the last backup's log/],
+  ['get_guest', { vmid: VM }, /Not checked: .*end of a long backup log/],
   ['check_health', { check: ['T05'] }, /only part of it was read/],
-  ['check_backup_coverage', { vmid: VM }, /not searched for errors/],
+  ['check_backup_coverage', { vmid: VM }, /Not checked: .*end of a long backup log/],
 ])('%s says when a log was not read whole', async (tool, args, words) => {
   serveTask(part(100));
   expect((await h.call(tool, args)).text).not.toMatch(words);
@@ -114,14 +114,14 @@ test.each([
 });
 
 test.each([
-  ['get_guest', { vmid: VM }, /Not checked: .*older backup logs/],
+  ['get_guest', { vmid: VM }, /Not checked: .*further backup logs/],
   ['check_health', { area: ['backups', 'tasks'] }, /Not checked: .*logs of the latest backups/],
 ])('%s says when the node has more runs than it searched', async (tool, args, words) => {
   serveTask(part(100));
   earlier = 2;
   expect((await h.call(tool, args)).text).not.toMatch(words);
   serveTask(part(100));
-  earlier = 3;
+  earlier = 160;
   expect((await h.call(tool, args)).text).toMatch(words);
 });
 

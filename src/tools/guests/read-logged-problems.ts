@@ -1,11 +1,11 @@
 /** What went wrong for a guest that its own list of tasks doesn't show: in a backup of several guests, or under an OK. */
 
 import { formatDuration } from '../../answer/units.ts';
-import { attempt, attemptReading, type Reading, truncationGaps, withGaps } from '../../api/reading.ts';
+import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { errorsThatStand, recentRunsOf } from '../../models/backups/history/history.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';
-import { errorsThatStand } from '../../pve/backups/read-backup-log.ts';
-import { readLastRunOf } from '../../pve/backups/read-last-runs.ts';
 import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-inventory.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
@@ -15,8 +15,6 @@ import { actionName, does, movesData } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
-/** Maximum number of logs that are read to find the guest's last backup among its node's. */
-const MAX_RUNS = 3;
 const QUOTED_CHARS = 140;
 
 export interface LoggedProblem {
@@ -39,7 +37,7 @@ export async function readLoggedProblems(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  { tasks = [], backups }: Pick<GuestDetails, 'tasks' | 'backups'>,
+  { tasks = [] }: Pick<GuestDetails, 'tasks'>,
 ): Promise<Reading<Logged>> {
   if (guest.template || !isOnline(inventory.nodes, guest.node)) return withGaps(NOTHING_LOGGED);
   const now = call.now() / 1000;
@@ -51,10 +49,10 @@ export async function readLoggedProblems(
     (task) => movesData(task) && !does(task, 'backup') && hasSucceeded(task) && ranSince(task, now - UNKNOWN_SCHEDULE),
   );
   const [runs, log] = await Promise.all([
-    attemptReading(() => readLastRunOf(call, inventory, guest, MAX_RUNS, backups?.best?.time), { node: guest.node }),
+    readBackupHistory(call, inventory, { guests: [guest] }),
     attempt({ node: guest.node }, async () => copy && readTaskLogForSearch(call, copy.node, copy.upid)),
   ]);
-  const [run] = runs.data?.byGuest.get(guest.vmid) ?? [];
+  const [run] = recentRunsOf(runs.data, guest.vmid);
   // A backup of this guest alone is among its own tasks.
   const isMissed = run?.ok === false && run.task.id === undefined;
   const found = [
@@ -62,23 +60,10 @@ export async function readLoggedProblems(
     ...(run === undefined ? [] : survived(run.task, run.errors)),
     ...(copy === undefined ? [] : survived(copy, survivedErrors(log.data?.lines ?? []))),
   ];
-  const isCut = run === undefined && runs.data?.logs.some(({ isWhole }) => !isWhole) === true;
-  const cut = truncationGaps(
-    isCut,
-    `the log of the last backup on ${guest.node} is long, and only part of it was read`,
-    "part of the last backup's log",
-  );
-  const isUnsearched = (runs.data?.unsearched.length ?? 0) > 0;
-  const unsearched = truncationGaps(
-    isUnsearched,
-    `only ${MAX_RUNS} of the latest backup logs on ${guest.node} were searched for it`,
-    'older backup logs',
-  );
-  const ofRun = runs.data?.logs.find(({ task }) => task.upid === run?.task.upid);
-  const own = ofRun?.guests.find(({ vmid, mode, downtime }) => vmid === guest.vmid && (mode ?? downtime) !== undefined);
-  const interruption = ofRun && own && { ...own, upid: ofRun.task.upid };
+  const isInterrupted = (run?.part?.mode ?? run?.part?.downtime) !== undefined;
+  const interruption = run?.part && isInterrupted ? { ...run.part, upid: run.task.upid } : undefined;
   // Its own list of tasks says whether other users' are hidden.
-  return withGaps({ logged: found, interruption }, { ...runs, hidden: [] }, log, cut, unsearched);
+  return withGaps({ logged: found, interruption }, { ...runs, hidden: [] }, log);
 }
 
 /** Whether it belongs in a headline. */

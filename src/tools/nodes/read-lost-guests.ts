@@ -2,7 +2,8 @@ import { attemptReading, capGaps, deniedAsHidden, mergeGaps, type Reading, unrea
 import { flawOf } from '../../models/backups/backup-flaws.ts';
 import { bestCopy } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, NO_CREATION_TIMES } from '../../models/backups/copy.ts';
-import { readClusterBackups, readServerBackups, withLogs, withSnapshots } from '../../models/backups/read-coverage.ts';
+import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from '../../models/backups/read-coverage.ts';
+import { withLogs } from '../../models/backups/read-logged-backups.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type Replication, readReplication } from '../../pve/ha/read-replication.ts';
 import { type Guest, type Inventory, storageCoverage } from '../../pve/inventory/read-inventory.ts';
@@ -40,14 +41,14 @@ export async function readLostGuests(call: Call, inventory: Inventory, node: str
     attemptReading(() => readGuestVolumes(call, inventory)),
   ]);
   const [server, listed] = await Promise.all([
-    readServerBackups(call, guests, everywhere.data.byGuest, MAX_SERVER_READS),
+    readServerBackups(call, inventory, guests, everywhere.data.byGuest, MAX_SERVER_READS),
     withSnapshots(call, everywhere.data, guests),
   ]);
-  const logged = await withLogs(call, inventory, listed.data, server, guests);
+  const logged = await withLogs(call, inventory, listed.data, server, { guests });
   const { backups, byGuest, places } = logged.data;
   const isSkipped = ({ vmid }: Guest): boolean => byGuest.length > 0 && (!server.asked.has(vmid) || server.failed.has(vmid));
   // The logs of a guest's last backups are on the node that is down.
-  const isUnlisted = ({ vmid }: Guest): boolean => places.some(({ state, listed }) => state === 'logs' && !listed?.has(vmid));
+  const isUnlisted = ({ vmid }: Guest): boolean => places.some((place) => usesLogs(place) && !place.listed?.has(vmid));
   // When the guests were created can't be read while their node is down.
   const copiesOf = copiesByGuest([...backups, ...server.backups], NO_CREATION_TIMES);
   const jobs = replication.problems.every(({ where }) => where.node === node) ? replication.data?.jobs : undefined;

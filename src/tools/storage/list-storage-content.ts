@@ -4,9 +4,9 @@ import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts'
 import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { withCompletion } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
-import { withCompletion } from '../../pve/backups/read-completion.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { hiddenDetails, mayRefuseDryRun } from '../../pve/storage/read-backups.ts';

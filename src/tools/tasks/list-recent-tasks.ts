@@ -3,9 +3,23 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { capGaps, errorOf, type Gaps, mergeGaps, NOT_ASKED, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import {
+  capGaps,
+  errorOf,
+  type Gaps,
+  mergeGaps,
+  NOT_ASKED,
+  problemGaps,
+  type Reading,
+  visiblePrefix,
+  withGaps,
+} from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { shortenError } from '../../logs/error-line.ts';
+import { recoveryOf } from '../../models/backups/history/job-results.ts';
+import { repeatsOf } from '../../models/backups/history/logs-to-read.ts';
+import { readBackupEvents, reasonsOfEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
@@ -17,7 +31,6 @@ import { hasProblem, isUnexplained, readCauses, readEvidence } from '../../pve/t
 import { ALL_TASKS } from '../../pve/tasks/read-kept-since.ts';
 import {
   FAILURES,
-  JOBS_NAME_NO_GUEST,
   nameOfTask,
   newestTaskFirst,
   ranSince,
@@ -30,7 +43,7 @@ import {
   taskVmid,
 } from '../../pve/tasks/read-tasks.ts';
 import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
+import { does, isBackupJob } from '../../pve/tasks/task-types.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, phrase, see, textFor, type Words } from '../../util/words/phrase.ts';
@@ -112,17 +125,30 @@ export const listRecentTasks = defineTool({
     // A lower limit wouldn't be faster, because a node scans its whole list anyway.
     const reading = await readTasks(call, inventory, { node: args.node, ...period, perNode: ALL_TASKS });
     if (reading.data.answered === 0) throw noneAnswered(reading, inventory);
-    const { state, ...others } = args;
-    const alike = reading.data.tasks.filter(filterOf(others));
+    const { state, vmid } = args;
+    const wantsBackups = ['vzdump', 'imgdel', 'prunebackups'].some((type) => matchesType(type, args.type));
+    const events =
+      vmid === undefined || !wantsBackups
+        ? NOT_ASKED
+        : await readBackupEvents(call, inventory, { vmid, node: args.node, from, to });
+    const concerning = new Set(tasksOfEvents(events.data).map(({ upid }) => upid));
+    const isOfGuest = (task: Task): boolean => vmid === undefined || taskVmid(task) === vmid || concerning.has(task.upid);
+    const alike = reading.data.tasks.filter(isOfGuest).filter(filterOf({ ...args, state: undefined }));
     const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
     const isSurvey = [state, args.type, args.vmid].every((filter) => filter === undefined);
-    const streaks = isProblem(state) ? taskStreaks(alike, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
+    // A job's success ends its streak of failures for a guest too.
+    const endings = vmid === undefined ? [] : reading.data.tasks.filter((task) => isBackupJob(task) && task.state === 'ok');
+    const runs = [...alike, ...endings].sort(newestTaskFirst);
+    const guessed = isProblem(state) ? taskStreaks(runs, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
+    const { data: streaks, ...ofBackups } = await withBackupRecoveries(call, inventory, guessed);
     // These logs are read for every page, so that all pages join the same rows.
     const ofJobs = joinable(streaks).map(({ last }) => last);
-    const known = await readCauses(call, ofJobs, inventory.guests, MAX_CAUSES);
+    const known = events.data
+      ? withGaps(reasonsOfEvents(events.data), events)
+      : await readCauses(call, ofJobs, inventory.guests, MAX_CAUSES);
     const rows = isProblem(state)
-      ? joinByCause(streaks, known.data, alike)
+      ? joinByCause(streaks, known.data, runs)
       : foldRoutine(tasks, isSurvey && from !== undefined ? (to ?? page.asked) - from : 0);
     const keyed = rows.map((row) => ({ ...row, ...row.last })).sort((a, b) => compareSortKeys(sortKey(a), sortKey(b)));
     const { after, limit } = page;
@@ -153,7 +179,7 @@ export const listRecentTasks = defineTool({
     const byState =
       state === undefined || tasks.some((task) => state === 'problem' && task.state !== 'failed') ? summary(tasks) : '';
     const stuck = hung.length === 0 ? undefined : `${counted(hung.length, 'running task')} may be stuck`;
-    const nearMiss = tasks.length === 0 ? nearMissClause(args, reading.data.tasks.filter(isInSpan), inventory) : '';
+    const nearMiss = tasks.length === 0 ? nearMissClause(args, alike.filter(isInSpan)) : '';
     const conjunction = nearMiss === '' ? 'but' : 'and';
     const reach = hasDropped ? `, ${conjunction} older tasks of this period are no longer listed` : '';
     const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
@@ -169,7 +195,12 @@ export const listRecentTasks = defineTool({
     const everyRun = tasks.map((task) => rowOf({ ...task, ...streakOf([task]), recovery: recoveries.get(task) }));
     const newestFirst = tasks.toSorted(newestTaskFirst);
     const named = newestFirst.find((task) => FAILURES.includes(task.state)) ?? newestFirst[0];
-    const latest = named && latestText(named, inventory, call.now());
+    const missedBy = tasks.filter((task) => vmid !== undefined && isBackupJob(task));
+    const latest =
+      named &&
+      (missedBy.includes(named)
+        ? `${counted(missedBy.length, 'backup run')} failed for ${vmid}, most recently ${formatAge(named.start ?? 0, call.now())}`
+        : latestText(named, inventory, call.now()));
     const reason =
       named && hasProblem(named) && after === undefined
         ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
@@ -200,6 +231,7 @@ export const listRecentTasks = defineTool({
       gaps: mergeGaps(
         reading,
         known,
+        ofBackups,
         evidence,
         examined,
         lockHolder,
@@ -216,7 +248,9 @@ export const listRecentTasks = defineTool({
         ...(isSurvey && rows.length < tasks.length
           ? ['Recurring tasks come last, one row for each result; type= lists every run.']
           : []),
-        ...(args.vmid === undefined || !matchesType('vzdump', args.type) ? [] : [JOBS_NAME_NO_GUEST]),
+        ...(args.vmid === undefined || !matchesType('vzdump', args.type)
+          ? []
+          : ['A backup of several guests is listed only if it failed for this one.']),
         ...(unread === 0
           ? []
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
@@ -235,6 +269,22 @@ export const listRecentTasks = defineTool({
     };
   },
 });
+
+/** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
+async function withBackupRecoveries(
+  call: Call,
+  inventory: Inventory,
+  streaks: readonly Streak[],
+): Promise<Reading<readonly Streak[]>> {
+  const ofBackups = streaks.filter(({ last }) => does(last, 'backup') && last.state === 'failed').slice(0, MAX_CAUSES);
+  if (ofBackups.length === 0) return withGaps(streaks);
+  const nodes = ofBackups.map(({ last }) => last.node);
+  const { data, problems } = await readBackupHistory(call, inventory, { guests: [], also: ofBackups.map(repeatsOf) }, nodes);
+  const judged = streaks.map((streak) =>
+    ofBackups.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
+  );
+  return withGaps(judged, problemGaps(problems));
+}
 
 function latestText(task: Task, { guests }: Inventory, nowMs: number): string {
   const when = task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`;
@@ -257,14 +307,10 @@ function toQuote(rows: readonly (Task & Streak)[], state: Filters['state']): (Ta
 }
 
 /** The failures that the filters leave out, but that "0 failed tasks" would seem to deny. */
-function nearMissClause(filters: Filters, tasks: readonly Task[], { guests }: Inventory): string {
+function nearMissClause(filters: Filters, tasks: readonly Task[]): string {
   if (filters.state !== 'failed' && filters.state !== 'problem') return '';
   const died = tasks.filter(filterOf({ ...filters, state: 'unknown' }));
-  if (died.length > 0) return `, but ${died.length} ended without a result (state=problem)`;
-  const host = guests.find(({ vmid }) => vmid === filters.vmid)?.node;
-  const failed = tasks.filter(filterOf({ ...filters, vmid: undefined }));
-  const jobs = failed.filter((task) => task.node === host && does(task, 'backup') && taskVmid(task) === undefined);
-  return jobs.length === 0 ? '' : ` of its own, but ${counted(jobs.length, 'backup run')} for several guests failed on ${host}`;
+  return died.length === 0 ? '' : `, but ${died.length} ended without a result (state=problem)`;
 }
 
 /** Builds the error for when no node responded, since an empty list would suggest that there were no tasks. */
@@ -292,17 +338,15 @@ interface Filters {
   readonly state?: (typeof STATES)[number] | undefined;
   readonly type?: string | undefined;
   readonly user?: string | undefined;
-  readonly vmid?: number | undefined;
 }
 
 /** Filters locally, because the API's filters don't support token names and drop running tasks. */
-function filterOf({ state, type, user, vmid }: Filters): (task: Task) => boolean {
+function filterOf({ state, type, user }: Filters): (task: Task) => boolean {
   const states = statesOf(state);
   return (task) =>
     (states === undefined || states.includes(task.state)) &&
     matchesType(task.type, type) &&
-    (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true) &&
-    (vmid === undefined || taskVmid(task) === vmid);
+    (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true);
 }
 
 function statesOf(state: Filters['state']): readonly TaskState[] | undefined {

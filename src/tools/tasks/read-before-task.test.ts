@@ -135,9 +135,13 @@ describe("get_task's notes", () => {
   const stop = (status: string) => ({ type: 'qmstop', id: '101', status });
 
   /** The backups begin a minute apart, and the last of them two minutes before the failure. */
+  /** A session keeps what a finished task logged, so each case has tasks of its own. */
+  let cases = 0;
+
   function failAfter(backups: readonly Partial<TaskSpec>[], failure: Partial<TaskSpec>): string | undefined {
     const list = new TaskList('pve1');
-    const starttime = Math.floor(h.demo.now() / 1000) - 1_800;
+    cases += 1;
+    const starttime = Math.floor(h.demo.now() / 1000) - 1_800 + cases;
     for (const [at, backup] of backups.entries())
       list.add({ type: 'vzdump', ...backup, starttime: starttime - 60 * (backups.length + 1 - at) });
     list.add({ type: 'vzdump', ...failure, starttime, seconds: 10 });

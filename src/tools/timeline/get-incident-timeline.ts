@@ -6,6 +6,7 @@ import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { isStanding } from '../../api/standing.ts';
 import type { LineGroup } from '../../logs/digest.ts';
 import { chronicText } from '../../logs/digest-lines.ts';
+import { tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { isEchoOfTask } from '../../models/incidents/echoes.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
@@ -92,7 +93,7 @@ export const getIncidentTimeline = defineTool({
     const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
     const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
     const listed = new Set(all.map(({ upid }) => upid));
-    const tasks = [...(data.tasks ?? []), ...data.jobBackups.flatMap(({ task, result }) => (result === 'ok' ? [] : [task]))];
+    const tasks = [...(data.tasks ?? []), ...tasksOfEvents(data.backups)];
     const toServer = await readServerSideSteps(
       call,
       tasks.filter(({ upid }) => listed.has(upid)),
@@ -159,7 +160,7 @@ function eventsIn(data: TimelineSources, inventory: Inventory, query: TimelineQu
   const logged = digests.flatMap((digest) => journalEvents(digest, query)).filter((event) => !isEchoOfTask(event, tasks));
   const others = [
     ...taskEvents(tasks, query, data.causes, data.origins),
-    ...jobBackupEvents(data.jobBackups, query),
+    ...(query.guest ? jobBackupEvents(data.backups, query.guest.vmid, query) : []),
     ...guestBootEvents(guest === undefined ? inventory.guests : [guest], inventory.readAt, [
       ...tasks,
       ...data.origins.migrations,

@@ -1,5 +1,5 @@
 import { isoTime } from '../../answer/units.ts';
-import { eachOnItsNode, fanOut, readByNode } from '../../api/fan-out.ts';
+import { eachOnItsNode, readByNode } from '../../api/fan-out.ts';
 import {
   attempt,
   attemptReading,
@@ -14,6 +14,7 @@ import {
   withGaps,
 } from '../../api/reading.ts';
 import { startsByItself } from '../../health/guests/guest-intent.ts';
+import { type BackupEvents, NO_BACKUP_EVENTS, readBackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { isGap, observe } from '../../models/metrics/observe.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, readGuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -26,10 +27,8 @@ import { type MetricsTarget, type Point, readHistory } from '../../pve/metrics/r
 import { finestTimeframe } from '../../pve/metrics/timeframes.ts';
 import { hasProblem, readEvidence } from '../../pve/tasks/read-causes.ts';
 import { readCrashes } from '../../pve/tasks/read-crashes.ts';
-import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
-import { FAILURES, readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
+import { readTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { foldRoutine } from '../tasks/routine.ts';
-import { type JobBackup, jobBackupOf } from './backup-events.ts';
 import type { History } from './history-events.ts';
 import { type FocusedDigest, focused } from './journal-events.ts';
 import { type Death, readDeaths, TASKS_PER_NODE } from './read-deaths.ts';
@@ -40,9 +39,8 @@ import type { TaskOrigins } from './task-events.ts';
 
 /** Number of recent cluster log entries to read, which is about as many as the cluster keeps. */
 const LOG_ENTRIES = 1_000;
-/** Maximum number of logs read to explain failed tasks, and to find the backup jobs that included a guest. */
+/** Maximum number of logs read to explain failed tasks. */
 const MAX_CAUSES = 5;
-const MAX_JOB_LOGS = 20;
 /** Maximum number of nodes to read metrics for. */
 const MAX_METRICS = 12;
 
@@ -63,7 +61,7 @@ export interface TimelineSources {
   readonly causes: ReadonlyMap<string, string>;
   /** From the log of the guest's newest task that failed or warned. */
   readonly excerpt: string | undefined;
-  readonly jobBackups: readonly JobBackup[];
+  readonly backups: BackupEvents;
   readonly log: readonly ClusterLogEntry[] | undefined;
   readonly digests: readonly FocusedDigest[];
   /** The nodes that the guest was on. */
@@ -134,7 +132,10 @@ export async function readTimelineSources(
     gather({
       tasks,
       evidence: readEvidence(call, inventory.guests, { explain, max: MAX_CAUSES, quote }),
-      jobBackups: guest === undefined ? withGaps([]) : readJobBackups(call, inventory, guest, query),
+      backups:
+        guest === undefined
+          ? withGaps(NO_BACKUP_EVENTS)
+          : readBackupEvents(call, inventory, { ...query, vmid: guest.vmid, wantsAll: true }),
       log,
       origins: readTaskOrigins(call, inventory, inPeriod, query),
       whereabouts: readWhereabouts(call, inventory, query, { tasks: inPeriod, ha, crashes }),
@@ -146,7 +147,8 @@ export async function readTimelineSources(
   const { digests, hosts, fencings, wasOn } = whereabouts;
   const ofHosts = digests.filter(({ node }) => hosts.includes(node));
   const inFocus = guest === undefined ? NOT_ASKED : await readGuestInFocus(call, inventory, guest, config.data, ofHosts);
-  const scope = { ...query, guests, tasks: [...inPeriod, ...parts.jobBackups.map(({ task }) => task)] };
+  const backupRuns = [parts.backups.running, ...parts.backups.runs.map(({ task }) => task)];
+  const scope = { ...query, guests, tasks: [...inPeriod, ...backupRuns.filter((task) => task !== undefined)] };
   const deaths = await readDeaths(call, inventory, scope, guest === undefined ? digests : ofHosts);
   const picked = digests.map((digest) => {
     if (guest === undefined) return digest;
@@ -177,37 +179,6 @@ export async function readTimelineSources(
     },
     ...mergeGaps(gaps, configGaps, inFocus, deaths, others),
   };
-}
-
-/** The tasks of backup jobs name no guest. Only the logs of those on the guest's node tell whether they backed it up or missed it. */
-async function readJobBackups(
-  call: Call,
-  inventory: Inventory,
-  { node, vmid }: Guest,
-  { from, to }: TimelineQuery,
-): Promise<Reading<readonly JobBackup[]>> {
-  const listed = await readTasks(call, inventory, { node, type: 'vzdump', since: from, until: to, perNode: TASKS_PER_NODE });
-  const jobs = listed.data.tasks.filter(({ id }) => id === undefined);
-  const failed = jobs.filter(({ state }) => FAILURES.includes(state));
-  const others = jobs.filter(({ state }) => !FAILURES.includes(state));
-  const out = await fanOut(
-    call,
-    [...failed.toReversed(), ...others].slice(0, MAX_JOB_LOGS),
-    () => ({ node }),
-    ({ upid }) => readTaskLogForSearch(call, node, upid),
-  );
-  const backups = out.results.flatMap(({ item: task, data: { lines } }) => jobBackupOf(task, lines, vmid) ?? []);
-  const more = capGaps(
-    jobs.length > MAX_JOB_LOGS,
-    'the other backup runs',
-    `only ${MAX_JOB_LOGS} of ${jobs.length} runs of backup jobs were read, failed ones first`,
-  );
-  const older = capGaps(
-    listed.data.more,
-    'older backup tasks',
-    `only the newest ${TASKS_PER_NODE} backup tasks of ${node} were read`,
-  );
-  return withGaps(backups, listed, out.gaps, more, older);
 }
 
 async function readLog(call: Call, from: number): Promise<Reading<readonly ClusterLogEntry[] | undefined>> {

@@ -25,6 +25,7 @@ import {
   storage,
   task,
 } from '../../support/health-facts.ts';
+import { withRuns } from '../../support/last-runs.ts';
 import { type GivenListing, listingOf, snapshotAt } from '../../support/server-listing.ts';
 
 function findings(id: string, given: GivenFacts) {
@@ -82,7 +83,9 @@ test.each<[string, BackupCopy[], BackupJob[], string]>([
 test('an excluded guest whose backups are gone stays a warning if a run shows that it had some', () => {
   const jobs = [job('nightly', { selection: { kind: 'all', exclude: [100] } })];
   const run = { task: task('vzdump'), time: NOW - 30 * DAY, ok: true, why: undefined, storage: 'store', isOutside: false };
-  expect(severities('PVE-B01', { ...cluster(), jobs, unscheduledRuns: new Map([[100, [run]]]) })).toEqual(['warning']);
+  expect(
+    severities('PVE-B01', { ...cluster(), jobs, backups: { ...cluster().backups, history: withRuns(new Map([[100, [run]]])) } }),
+  ).toEqual(['warning']);
 });
 
 test("an excluded guest raises no alarm while its backups can't be listed, and isn't said to have none", () => {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { rowsOf } from '../../../src/api/lenient.ts';
-import { BY_LOGS_NOTE } from '../../../src/models/backups/logs/log-evidence.ts';
+import { BY_LOGS_NOTE } from '../../../src/models/backups/history/log-evidence.ts';
 import { runTool } from '../../../src/toolkit/run-tool.ts';
 import { BACKUPS_BY_LOGS } from '../../../src/tools/access/token-text.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';

@@ -5,6 +5,7 @@ import { coverageNews, guestLines } from '../../../src/tools/backups/coverage-he
 import { toText } from '../../../src/view/tree.ts';
 import { backup, D, type Given, guest, H, job, judge, NOW, place } from '../../support/backup-facts.ts';
 import { columns, drawnAt } from '../../support/drawn.ts';
+import { listedSince } from '../../support/last-runs.ts';
 
 const beside = (...others: ReturnType<typeof place>[]) => ({ everywhere: { backups: [], places: [place('nas'), ...others] } });
 
@@ -22,16 +23,17 @@ describe.each<[string, Given]>([
   ])("a guest stays %s, and isn't said to have no backup on any day", (state, given) => {
     const coverage = judge({ ...unread, ...given });
     expect(coverage).toMatchObject({ state, restorable: 'unseen', isRecent: false });
-    const runs = { byGuest: new Map(), knownSince: new Map([['pve1', 0]]) };
-    expect(daysOf(coverage, coverage.restorable, runs, NOW)).toBe('?'.repeat(14));
+    expect(daysOf(coverage, coverage.restorable, listedSince(0), NOW)).toBe('?'.repeat(14));
   });
 
   test('the first lines say what is known', () => {
     const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
     expect(guestLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
-    expect(coverageNews([jobless], 'guest', undefined)).toContain('1 guest is in no backup job');
+    expect(coverageNews([jobless], 'guest', undefined)[0]).toBe('1 guest is in no backup job. No fresh backup was found.');
     expect(guestLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
-    expect(coverageNews([judge(unread)], 'guest', undefined)).toContain('100 has a job, but no usable backup was found');
+    expect(coverageNews([judge(unread)], 'guest', undefined)[0]).toBe(
+      'No usable backup was found for 100. No fresh backup was found.',
+    );
   });
 });
 
@@ -66,5 +68,5 @@ test.each([
 
 test("logs that show only failed runs don't pass for a search of the storages", () => {
   const coverage = { ...judge(beside(place('far', 'unreachable'))), isByLogs: true };
-  expect(guestLines(coverage, NOW).headline).toMatch(/^Can't tell whether/);
+  expect(guestLines(coverage, NOW).headline).toMatch(/was found in what could be read/);
 });

@@ -214,7 +214,9 @@ test('a migration that an ISO image blocked says to eject it', async () => {
 test('a guest that has stayed where it is costs no journal but its own, and no log of a task', async () => {
   const story = await openStory({ tasks: [startOf(116, 'pve1', MONTH)] });
   await story.ask('get_guest', { vmid: 116 });
-  expect(story.h.demo.requests.filter(({ path }) => /pve2\/(journal|tasks)|qmstart.*\/log/.test(path))).toEqual([]);
+  expect(story.h.demo.requests.filter(({ path }) => /pve2\/journal|qmstart.*\/log/.test(path))).toEqual([]);
+  // Any node can have deleted its backups.
+  expect(story.h.demo.requests.filter(({ path }) => path.includes('pve2/tasks'))).toHaveLength(1);
 });
 
 test("list_guests reads the guests' storages only if fields= asks for them", async () => {

@@ -90,8 +90,9 @@ test('warnings about what a guest depends on share a row that names each, unless
   expect(await rowsOf(552)).toHaveLength(2);
 });
 
-test('an all-clear beside an unread storage covers only what was read', async () => {
-  expect((await linesOf('get_guest', { vmid: 116 }, garage))[1]).toContain('problems found in what could be');
+test("an unplugged disk is in a guest's first line only if its job writes there", async () => {
+  expect((await linesOf('get_guest', { vmid: 116 }, garage))[0]).not.toContain('usb');
+  expect((await linesOf('get_guest', { vmid: 201 }, garage))[0]).toContain('usb');
 });
 
 test("a finding of Ceph's that stops writes is never background", async () => {

@@ -19,6 +19,8 @@ import { type Harness, openHarness } from '../../support/harness.ts';
 const SLACK = 6;
 /** Maximum number of requests per call on the small cluster. */
 const MOST = 60;
+/** Besides those, per node. The large clusters have nine runs a night, and guests whose last backups are weeks old. */
+const MOST_BACKUP_LOGS = 90;
 /** Maximum number of requests of a full health check: its budget for guests, plus what it reads about nodes, storages and backups. */
 const MOST_FOR_HEALTH = FULLY_CHECKED * requestsPerGuest(healthChecks) + 280;
 /** The timeline also reads the status of running VMs, because a frozen one looks healthy in the cluster's list. */
@@ -82,7 +84,12 @@ interface Cost {
 async function costOf(harness: Harness, name: string, args: Readonly<Record<string, unknown>>): Promise<Cost> {
   harness.session.clearCache();
   const from = harness.demo.requests.length;
-  const { requests } = (await harness.call(name, args)).stats;
+  const { stats } = await harness.call(name, args);
+  // These grow with the runs, and a session reads each only once.
+  const logs = harness.demo.requests.slice(from).filter(({ path }) => /vzdump.*\/log$/.test(path));
+  for (const node of new Set(logs.map(({ path }) => path.split('/')[2])))
+    expect(logs.filter(({ path }) => path.split('/')[2] === node).length).toBeLessThanOrEqual(MOST_BACKUP_LOGS);
+  const requests = stats.requests - logs.length;
   if (!GRADE_BY_GUESTS.has(name)) return { requests, configs: 0 };
   return { requests, configs: harness.demo.requests.slice(from).filter(({ path }) => /\/\d+\/config$/.test(path)).length };
 }

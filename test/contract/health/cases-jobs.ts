@@ -1,5 +1,5 @@
+import type { FailedRuns } from '../../../src/models/backups/history/job-results.ts';
 import { NO_SERVER } from '../../../src/models/backups/read-coverage.ts';
-import type { FailedRuns } from '../../../src/pve/backups/read-failed-runs.ts';
 import { backup } from '../../support/backup-facts.ts';
 import { DAY, definition, type GivenFacts, guest, job, NOW, node, task } from '../../support/health-facts.ts';
 import type { Cases } from './case.ts';

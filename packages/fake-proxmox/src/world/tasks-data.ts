@@ -371,7 +371,7 @@ function pve2Tasks(list: TaskList, site: TaskSite, now: number): void {
     seconds: 8,
     status: "unable to open backup directory '/mnt/backup/dump'",
     log: () => [
-      'INFO: starting new backup job: vzdump 121 --storage backup-dir',
+      'INFO: starting new backup job: vzdump 121 --storage backup-dir --quiet 1',
       `INFO: mount -o username=svc,password=${cifs} //filer/Backups`,
       "TASK ERROR: unable to open backup directory '/mnt/backup/dump'",
     ],

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import { askLive, now } from '../../../test/support/live-cluster.ts';
 import { stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
+import { readDryRun } from '../../pve/storage/read-backups.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
-import { readDryRun } from '../storage/read-backups.ts';
-import { withCompletion } from './read-completion.ts';
+import { withCompletion } from './mark-unfinished.ts';
 
 const LAST = now() - HOUR;
 const iso = (time: number) => new Date(time * 1000).toISOString().replace('.000', '');
@@ -99,9 +99,9 @@ test('a snapshot is doubtful if the tasks end amid failures', async () => {
 test.each([
   ['succeed', 'OK', FINISHED, 0, 'counts'],
   ['fail on other guests', 'job errors', FINISHED, 1, 'counts'],
-  ['fail', 'job errors', failed(), 64, 'doubtful'],
-])('the logs that are read of 100 runs that %s', async (_, status, ending, count, oldest) => {
-  const times = Array.from({ length: 100 }, (_, hours) => LAST - hours * HOUR);
+  ['fail', 'job errors', failed(), 150, 'doubtful'],
+])('the logs that are read of 200 runs that %s', async (_, status, ending, count, oldest) => {
+  const times = Array.from({ length: 200 }, (_, hours) => LAST - hours * HOUR);
   const runs = times.map((time) => ({ time, status, log: [...begun(time), ending] }));
   const { logs, states } = await judge(runs, times);
   expect([logs, states.at(-1)]).toEqual([count, oldest]);

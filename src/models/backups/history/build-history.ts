@@ -1,0 +1,140 @@
+/** Joins the tasks and their records into runs, and into each guest's results. */
+
+import { posix } from 'node:path';
+import type { GuestPart } from '../../../pve/backups/backup-log.ts';
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
+import { hasSucceeded, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { deletedFrom, withFates } from './fates.ts';
+import type { BackupHistory, BackupRun, GuestRun, HistorySources } from './history.ts';
+import { withJobs } from './job-of-run.ts';
+
+export function buildHistory(sources: HistorySources): BackupHistory {
+  const { tasks, records } = sources;
+  const logged = tasks.filter((task) => does(task, 'backup')).map((task) => ({ task, log: records.get(task.upid) }));
+  const renamed = new Map(logged.flatMap((run) => renamingIn(run, sources)));
+  const targeted = logged.map(({ task, log }) => {
+    const named = namedTarget({ task, log });
+    return { task, log, target: renamed.get(named) ?? named };
+  });
+  const guestsOn = groupBy(sources.guests, ({ node }) => node);
+  const byNode = new Map<string, readonly BackupRun[]>();
+  for (const [node, own] of groupBy(targeted, ({ task }) => task.node)) {
+    const jobs = sources.jobs.filter((job) => (job.node ?? node) === node);
+    byNode.set(node, withJobs(own, jobs, guestsOn.get(node) ?? []));
+  }
+  const runs = [...byNode.values()].flat().sort((a, b) => (b.task.start ?? 0) - (a.task.start ?? 0));
+  const tasksByGuest = groupBy(tasks, (task) => taskVmid(task) ?? deletedFrom(task)?.vmid);
+  const prunes = tasks.filter((task) => does(task, 'prune'));
+  const byGuest = new Map<number, readonly GuestRun[]>();
+  const results = runs.flatMap((run) => resultsOf(run, sources));
+  for (const [vmid, own] of groupBy(results, (result) => result.vmid)) {
+    // Jobs that start together take their turns in any order.
+    own.sort((a, b) => b.time - a.time);
+    const removals = [...(tasksByGuest.get(vmid) ?? []).filter((task) => does(task, 'delete-volume')), ...prunes];
+    byGuest.set(vmid, withFates(own, removals, sources));
+  }
+  return { ...sources, runs, byNode, byGuest, tasksByGuest };
+}
+
+type LoggedRun = Pick<BackupRun, 'task' | 'log'>;
+
+function namedTarget({ task, log }: LoggedRun): string | undefined {
+  const options = log?.command?.options;
+  return options === undefined ? refusedPlace(task) : options.get(log?.isOutside ? 'dumpdir' : 'storage');
+}
+
+/** The storage or directory that a backup couldn't write to, if its status names it. */
+export function refusedPlace({ status = '' }: Task): string | undefined {
+  return /\b(?:storage|dumpdir|storage information for) '([\w./-]+)'/.exec(status)?.[1];
+}
+
+/** The old and the new name of the run's storage, if it is gone and another has its folder. */
+function renamingIn({ task, log }: LoggedRun, { definitions }: HistorySources): [string | undefined, string][] {
+  const named = log?.command?.options.get('storage');
+  if (named === undefined || definitions.some(({ storage }) => storage === named)) return [];
+  const folder = log?.guests.find((part) => part.folder !== undefined)?.folder;
+  const heir = folder && storageWith(folder, task.node, definitions);
+  return heir ? [[named, heir]] : [];
+}
+
+function resultsOf(run: BackupRun, sources: HistorySources): readonly GuestRun[] {
+  const { task, log, target } = run;
+  if (log !== undefined && log.guests.length > 0) {
+    const ended = log.guests.filter(({ result }) => result !== 'unfinished' || task.state !== 'running');
+    return ended.map((part) => loggedResult(run, part, sources));
+  }
+  if (task.state === 'running') return [];
+  const ok = hasSucceeded(task);
+  const result = {
+    task,
+    time: task.start ?? 0,
+    ok,
+    why: ok ? undefined : task.status,
+    storage: target,
+    isOutside: log?.isOutside,
+  };
+  return unloggedGuests(run, sources.guests).map((vmid) => ({ vmid, ...result }));
+}
+
+/** A job's run that failed before it came to any guest has failed for all that the job has on its node. */
+function unloggedGuests({ task, log, jobs }: BackupRun, guests: readonly Guest[]): readonly number[] {
+  const own = taskVmid(task);
+  if (own !== undefined) return [own];
+  if (task.state !== 'failed' || !log?.length || jobs.length === 0) return [];
+  return guests
+    .filter((guest) => guest.node === task.node && jobs.every((job) => jobSelects(job, guest)))
+    .map(({ vmid }) => vmid);
+}
+
+function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources): GuestRun {
+  const { task, log, target } = run;
+  const ok = part.result === 'ok';
+  const holder = holderOf(run, part, sources);
+  const isOnNone = holder === undefined && part.folder !== undefined;
+  const isOutside = holder === undefined && (log?.isOutside === true || (isOnNone && target === undefined));
+  const fate = isOnNone && !isOutside ? 'astray' : 'kept';
+  return {
+    vmid: part.vmid,
+    task,
+    part,
+    ok,
+    isOutside,
+    time: part.time,
+    why: ok || task.id === undefined ? part.why : (part.why ?? task.status),
+    storage: holder ?? target,
+    errors: log?.errors.filter(({ vmid }) => vmid === part.vmid),
+    fate: ok || part.isSaved ? fate : undefined,
+  };
+}
+
+/** The storage that a backup lies on. The logged command lacks what the node's vzdump.conf sets, which can be any directory. */
+function holderOf({ task, log, target }: BackupRun, part: GuestPart, { definitions, jobs }: HistorySources): string | undefined {
+  const { folder } = part;
+  if (folder === undefined) {
+    if (log?.isOutside) return undefined;
+    if (target !== undefined) return target;
+    const byDefault = definitions.find(({ storage }) => jobs.some(({ defaults }) => defaults.get(task.node) === storage));
+    return byDefault?.plugin === 'pbs' ? byDefault.storage : undefined;
+  }
+  const named = definitions.find(({ storage }) => storage === target);
+  // Without a path to compare, the name is all that is known.
+  if (definitions.length === 0 && !log?.isOutside) return target;
+  if (named !== undefined && named.plugin !== 'pbs' && (backupFolderOf(named) ?? folder) === folder) return target;
+  return storageWith(folder, task.node, definitions);
+}
+
+function storageWith(folder: string, node: string, definitions: readonly StorageDefinition[]): string | undefined {
+  const here = definitions.filter(
+    ({ nodes, content }) => content.includes('backup') && (nodes.length === 0 || nodes.includes(node)),
+  );
+  return here.find((definition) => backupFolderOf(definition) === folder)?.storage;
+}
+
+function backupFolderOf({ path, options = [] }: StorageDefinition): string | undefined {
+  const [folder = 'dump'] = options.flatMap((option) => /^content-dirs=(?:.*,)?backup=([^,]+)/.exec(option)?.[1] ?? []);
+  return path && posix.join(path, folder, '.');
+}

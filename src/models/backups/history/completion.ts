@@ -1,0 +1,84 @@
+/**
+ * Whether a snapshot on a backup server was written whole. A prune dry run lists every snapshot's directory, and with keep-all it
+ * marks the unfinished ones like the rest, so only the run that made a snapshot can tell. A file gets its name once it is complete.
+ */
+
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { Backup } from '../../../pve/storage/read-backups.ts';
+import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import type { BackupHistory, BackupRun } from './history.ts';
+
+/** `untraced`: no visible run made it. It may have been synced, or be older than the task list. */
+export type Completion = 'whole' | 'running' | 'failed' | 'unconfirmed' | 'untraced';
+
+export interface TracedSnapshot {
+  readonly snapshot: Backup;
+  readonly completion: Completion;
+  /** The runs that may have made it. */
+  readonly runs: readonly BackupRun[];
+}
+
+/** @param snapshots one guest's on one storage, newest first */
+export function traceSnapshots(
+  history: BackupHistory,
+  guest: Guest | undefined,
+  snapshots: readonly Backup[],
+): readonly TracedSnapshot[] {
+  const traced: TracedSnapshot[] = [];
+  const isBackedUpUnseen = guest?.lock === 'backup' && !Number.isFinite(history.listedSince.get(guest.node));
+  let hasUsable = false;
+  let hasFailed = false;
+  for (const snapshot of snapshots) {
+    const runs = runsDuring(history, snapshot, guest);
+    let completion = completionOf(snapshot, runs, guest);
+    const isInDoubt = hasFailed || (traced.length === 0 && isBackedUpUnseen);
+    if (completion === 'untraced' && !hasUsable && isInDoubt) completion = 'unconfirmed';
+    if (completion === 'failed' || completion === 'unconfirmed') hasFailed ||= runs.some(({ task }) => task.state !== 'running');
+    traced.push({ snapshot, completion, runs });
+    hasUsable ||= completion === 'whole' || completion === 'untraced';
+    // A job that always fails on another guest would cost a log for each older snapshot.
+    if (hasUsable && completion !== 'failed' && !runs.every(({ task }) => hasSucceeded(task))) break;
+  }
+  return traced;
+}
+
+/** Those on the guest's node come first. The guest may have moved since. */
+function runsDuring({ runs }: BackupHistory, { vmid, time = 0 }: Backup, guest: Guest | undefined): readonly BackupRun[] {
+  const during = runs.filter(({ task }) => {
+    const { from, to } = timeOfTask(task);
+    return from <= time && (task.state === 'running' || time <= to) && (taskVmid(task) ?? vmid) === vmid;
+  });
+  return unique([...during.filter(({ task }) => task.node === guest?.node), ...during]);
+}
+
+/** Several runs can span a snapshot's time: one on each node, and those that wait for their turn. */
+function completionOf(snapshot: Backup, runs: readonly BackupRun[], guest: Guest | undefined): Completion {
+  if (runs.length > 0 && runs.every(({ task }) => hasSucceeded(task))) return 'whole';
+  let likeliest: Completion = 'untraced';
+  for (const run of runs) {
+    const outcome = run.log?.guests.find(({ vmid }) => vmid === snapshot.vmid);
+    const isNamed = outcome?.snapshotTime !== undefined && outcome.snapshotTime === snapshot.time;
+    if (!isNamed && (run.target ?? snapshot.storage) !== snapshot.storage) continue;
+    if (outcome === undefined) {
+      if (likeliest === 'untraced') likeliest = withoutOutcome(run, guest);
+      continue;
+    }
+    if (!isNamed && outcome.snapshotTime !== undefined && runs.length > 1) continue;
+    if (outcome.result === 'ok' || outcome.isSaved) return 'whole';
+    likeliest = outcome.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
+    if (isNamed) break;
+  }
+  return likeliest;
+}
+
+/** For a run whose log doesn't name the guest, or wasn't read. */
+function withoutOutcome({ task, log }: BackupRun, guest: Guest | undefined): Completion {
+  const isOwn = task.id !== undefined || task.node === guest?.node;
+  // A node that crashes loses the end of the log.
+  const isLogComplete = log?.isWhole === true && log.length > 0 && task.state !== 'unknown';
+  if (isLogComplete && task.id === undefined) return 'untraced';
+  if (hasSucceeded(task)) return isOwn ? 'whole' : 'untraced';
+  const isWriting = task.id !== undefined || (isOwn && guest?.lock === 'backup');
+  return task.state === 'running' && isWriting ? 'running' : 'unconfirmed';
+}

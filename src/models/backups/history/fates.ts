@@ -1,0 +1,91 @@
+/** Whether a backup that was made can still exist. */
+
+import { vmidOf } from '../../../api/lenient.ts';
+import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
+import type { GuestRun, HistorySources } from './history.ts';
+
+/** The id of a deletion or a prune is `101@nas`, or just the storage. */
+export function deletedFrom(task: Task): { readonly vmid: number | undefined; readonly storage: string } | undefined {
+  if (!does(task, 'delete-volume', 'prune')) return undefined;
+  const [, vmid, storage = ''] = /^(?:(\d+)@)?(.*)/.exec(task.id ?? '') ?? [];
+  return { vmid: vmidOf(vmid), storage };
+}
+
+/**
+ * Pruning spares the newest backup, so it only matters once that has been deleted. Otherwise the older ones stay `kept`: they
+ * decide no verdict, and show the guest's schedule.
+ *
+ * @param runs one guest's, newest first
+ * @param removals deletions and prunes
+ */
+export function withFates(runs: readonly GuestRun[], removals: readonly Task[], sources: HistorySources): readonly GuestRun[] {
+  if (removals.length === 0) return runs;
+  const judged: GuestRun[] = [];
+  for (const run of runs) {
+    const later = judged.filter(({ fate, storage, task }) => fate !== undefined && isAt(run, storage, task.node, sources));
+    const since = removals.filter((task) => mayHaveRemoved(task, run, sources));
+    judged.push(
+      run.fate === 'kept' && sources.unlisted?.has(run.storage) ? { ...run, ...fateOf(run, later, since, sources) } : run,
+    );
+  }
+  return judged;
+}
+
+export function mayHaveRemoved(task: Task, run: GuestRun, sources: HistorySources): boolean {
+  const { storage, vmid = run.vmid } = deletedFrom(task) ?? {};
+  if (storage === undefined || vmid !== run.vmid || !ranSince(task, run.time)) return false;
+  // The storage may have had another name then.
+  const isGone = sources.definitions.every((definition) => definition.storage !== storage);
+  return isAt(run, isGone ? run.storage : storage, task.node, sources);
+}
+
+/** Whether a backup lies on what a node knows as this storage. */
+function isAt(run: GuestRun, storage: string | undefined, node: string, { definitions }: HistorySources): boolean {
+  const isLocal = definitions.some((definition) => definition.storage === storage && !definition.shared);
+  return run.storage === storage && (!isLocal || run.task.node === node);
+}
+
+/** @param later the guest's later backups in the same place */
+function fateOf(
+  run: GuestRun,
+  later: readonly GuestRun[],
+  removals: readonly Task[],
+  { records }: HistorySources,
+): Pick<GuestRun, 'fate' | 'deletion'> {
+  const volumeOf = ({ upid }: Task): string | undefined => records.get(upid)?.volume;
+  const deletions = removals.filter((task) => does(task, 'delete-volume'));
+  const deletion = deletions.find((task) => isVolumeOf(run, volumeOf(task)));
+  if (deletion !== undefined) return { fate: 'deleted', deletion };
+  const prunes = later.map(({ part }) => part?.pruned ?? []);
+  if (later.some(({ fate }) => fate === 'kept')) return { fate: 'kept' };
+  if (prunes.includes('all') || prunes.flat().some((volume) => isVolumeOf(run, volume))) return { fate: 'pruned' };
+  const isPrunedByHand = later.some(({ time }) => removals.some((task) => does(task, 'prune') && ranSince(task, time)));
+  if (prunes.includes('unnamed') || isPrunedByHand) return { fate: 'unsure' };
+  const others = deletions.filter(({ state }) => state !== 'failed').map(volumeOf);
+  const unexplained = others.filter((volume) => !later.some((one) => isVolumeOf(one, volume)));
+  return { fate: unexplained.some((volume) => castsDoubt(volume, run)) ? 'unsure' : 'kept' };
+}
+
+function isVolumeOf({ part }: GuestRun, volume: string | undefined): boolean {
+  return volume?.endsWith(`/${part?.archive}`) === true;
+}
+
+/** A deleted volume may be this backup if its name is unknown. If it is a later one, an unread run may have pruned this. */
+function castsDoubt(volume: string | undefined, { part }: GuestRun): boolean {
+  if (volume === undefined) return true;
+  if (!volume.includes(':backup/')) return false;
+  const [deleted, own] = [volume, part?.archive].map((name) => archiveNamed(name, 0)?.time);
+  return part?.archive === undefined || (deleted ?? 0) > (own ?? 0);
+}
+
+/** The guest and the time in an archive's name. A file's name has its node's local time. */
+export function archiveNamed(
+  name: string | undefined,
+  utcOffset: number,
+): { readonly vmid: number; readonly time: number } | undefined {
+  const [, vmid, day, clock, zone] = /(\d+)[-/](\d{4}.\d\d.\d\d)[-T](\d\d.\d\d.\d\d)(Z)?/.exec(name ?? '') ?? [];
+  if (day === undefined || clock === undefined) return undefined;
+  const time = Date.parse(`${day.replaceAll('_', '-')}T${clock.replaceAll('_', ':')}Z`) / 1000;
+  return { vmid: Number(vmid), time: zone === undefined ? time - utcOffset : time };
+}

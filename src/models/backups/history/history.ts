@@ -1,0 +1,112 @@
+/** The history of backups, as the tasks and their logs tell it. Everything that is said about backup runs is a function of it. */
+
+import type { BackupLog, GuestPart } from '../../../pve/backups/backup-log.ts';
+import type { TaskRecord } from '../../../pve/backups/read-backup-log.ts';
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
+import { ranSince, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import type { SurvivedError } from '../../../pve/tasks/survived-errors.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+
+/** Times are in seconds since the epoch, and lists have the newest first. */
+export interface HistorySources {
+  readonly now: number;
+  readonly guests: readonly Guest[];
+  readonly jobs: readonly BackupJob[];
+  readonly definitions: readonly StorageDefinition[];
+  /** The storages whose backups no list shows. Elsewhere the list says what exists, so deletions aren't followed. */
+  readonly unlisted?: ReadonlySet<string | undefined> | undefined;
+  readonly tasks: readonly Task[];
+  /** By UPID, for the tasks whose logs were read. */
+  readonly records: ReadonlyMap<string, TaskRecord>;
+  /** For every node, from when its tasks are all listed; infinite if they weren't read. */
+  readonly listedSince: ReadonlyMap<string, number>;
+}
+
+export interface BackupHistory extends HistorySources {
+  readonly runs: readonly BackupRun[];
+  readonly byNode: ReadonlyMap<string, readonly BackupRun[]>;
+  readonly byGuest: ReadonlyMap<number, readonly GuestRun[]>;
+  /** By vmid, the tasks that name a guest, and the deletions of its volumes. */
+  readonly tasksByGuest: ReadonlyMap<number | undefined, readonly Task[]>;
+}
+
+export interface BackupRun {
+  readonly task: Task;
+  readonly log: BackupLog | undefined;
+  /** The storage or directory that it names, by today's name. */
+  readonly target: string | undefined;
+  /** The jobs that it may be a run of. */
+  readonly jobs: readonly BackupJob[];
+}
+
+/** The result of a backup run for one guest. */
+export interface GuestRun {
+  readonly vmid: number;
+  readonly task: Task;
+  readonly time: number;
+  readonly ok: boolean;
+  readonly why: string | undefined;
+  /** Undefined if the log wasn't read, or the run never came to the guest. */
+  readonly part?: GuestPart | undefined;
+  /** The storage that holds its backup or, failing that, the run's target. */
+  readonly storage: string | undefined;
+  /** True if it was meant for no storage. */
+  readonly isOutside?: boolean | undefined;
+  /** Those in the guest's part of the log, most severe first; undefined if the log wasn't read. */
+  readonly errors?: readonly SurvivedError[] | undefined;
+  /** Only set if the log shows that its backup was written whole. */
+  readonly fate?: Fate | undefined;
+  readonly deletion?: Task | undefined;
+}
+
+/** `astray`: its folder is no longer a storage's. `unsure`: it may have been deleted or pruned. */
+type Fate = 'kept' | 'deleted' | 'pruned' | 'astray' | 'unsure';
+
+/** The errors of a task that still bear on a guest. One that has been stopped or started since is no longer frozen. */
+export function errorsThatStand(
+  { task, errors = [] }: Pick<GuestRun, 'task' | 'errors'>,
+  { status, uptime }: Guest,
+  now: number,
+): readonly SurvivedError[] {
+  const hasRestarted = status === 'stopped' || (status === 'running' && uptime !== undefined && now - uptime > (task.end ?? now));
+  return errors.filter(({ bearsOn }) => bearsOn !== 'guest' || !hasRestarted);
+}
+
+/** A migration starts a guest anew, so another node can only have saved it before its last start. */
+export function mayHaveSaved(task: Task, { vmid, node, uptime = 0 }: Guest, now: number): boolean {
+  if (task.id !== undefined) return taskVmid(task) === vmid;
+  return task.node === node || (task.start ?? 0) < now - uptime;
+}
+
+/** Each node's last run, if that ended in the past eight days. */
+export function latestRuns({ byNode, now }: BackupHistory): readonly BackupRun[] {
+  const isRecent = ({ task }: BackupRun): boolean => task.state !== 'running' && ranSince(task, now - UNKNOWN_SCHEDULE);
+  return [...byNode.values()].flatMap((runs) => runs.find(isRecent) ?? []);
+}
+
+export function runsOn({ byNode }: BackupHistory, node: string): readonly BackupRun[] {
+  return byNode.get(node) ?? [];
+}
+
+/** Whether a run's log is unread, cut short or gone. */
+export function isUnknown({ log }: BackupRun): boolean {
+  return log === undefined || !log.isWhole || log.length === 0;
+}
+
+export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): readonly GuestRun[] {
+  return byGuest.get(vmid)?.filter(({ task }) => ranSince(task, now - UNKNOWN_SCHEDULE)) ?? [];
+}
+
+/** Leaves out the runs of the earlier guests with its VMID. */
+export function ownRunsOf(history: BackupHistory | undefined, { vmid, type }: Guest, created = 0): readonly GuestRun[] {
+  return history?.byGuest.get(vmid)?.filter(({ time, part }) => time >= created && (part?.type ?? type) === type) ?? [];
+}
+
+/** The nodes on which a guest is, or has had a task. */
+export function homesOf({ tasksByGuest }: BackupHistory, vmid: number, today: string | undefined): readonly string[] {
+  const former = tasksByGuest.get(vmid)?.map(({ node }) => node) ?? [];
+  return unique(today === undefined ? former : [today, ...former]);
+}

@@ -1,0 +1,120 @@
+/** The one judge of whose run a backup task was. Proxmox VE logs the command, but never the job's id. */
+
+import { commaList } from '../../../api/lenient.ts';
+import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { retentionText } from '../../../pve/storage/read-storage.ts';
+import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
+import { DAY } from '../../../util/time/durations.ts';
+import { longestPause } from '../../../util/time/schedule.ts';
+import type { BackupRun } from './history.ts';
+
+type Run = Omit<BackupRun, 'jobs'>;
+
+/** The scheduler runs jobs as this user, and never with a token. */
+const SCHEDULER = 'root@pam';
+
+/** Takes one node's runs, newest first, and the jobs and guests of that node. */
+export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
+  const logged = runs.map((run) => ({ jobs: run.log?.command ? jobsByCommand(run, run.log.command, jobs) : [], ...run }));
+  const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, logged, guests));
+  return logged.map((run) => (run.log?.command ? run : { ...run, jobs: jobsByTask(run, candidates) }));
+}
+
+/** The closest selection decides, and then the options. Jobs that differ only in their schedules can't be told apart. */
+function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: readonly BackupJob[]): readonly BackupJob[] {
+  const fitting = jobs.filter((job) => (job.storage ?? job.directory) === target && isStartOf(job, task, command));
+  const bySelection = highest(fitting, (job) => likeness(job, command));
+  const byOptions = highest(bySelection, (job) => -differences(job, command).length);
+  return highest(byOptions, ({ enabled }) => Number(enabled));
+}
+
+function highest(jobs: readonly BackupJob[], scoreOf: (job: BackupJob) => number): readonly BackupJob[] {
+  if (jobs.length < 2) return jobs;
+  const best = Math.max(...jobs.map(scoreOf));
+  return jobs.filter((job) => scoreOf(job) === best);
+}
+
+/** The scheduler and "Run now" have marks, by which their runs are still the job's after it has been edited. */
+function isStartOf(job: BackupJob, { user = '' }: Task, command: BackupCommand): boolean {
+  const { options, vmids } = command;
+  const share = likeness(job, command);
+  if (share === 0) return false;
+  if (user === SCHEDULER && options.get('quiet') === '1') return true;
+  if (user.includes('!')) return false;
+  if (options.has('all') && options.has('node')) return true;
+  if (user !== SCHEDULER || share < 1) return false;
+  // Backups of one guest are made by hand every day. A command for all of a job's guests needn't repeat its other options.
+  return differences(job, command).every((key) => vmids.length !== 1 && !options.has(key));
+}
+
+/** From 0 if they select different guests, to 1 if they select the same. */
+function likeness({ selection }: BackupJob, { vmids, options }: BackupCommand): number {
+  if (selection.kind === 'pool') return Number(selection.pool === options.get('pool'));
+  if (selection.kind === 'guests') return overlap(selection.vmids, vmids);
+  if (options.get('all') !== '1') return 0;
+  const excluded = commaList(options.get('exclude')).map(Number);
+  return overlap(['the rest', ...selection.exclude], ['the rest', ...excluded]);
+}
+
+function overlap(some: readonly unknown[], others: readonly unknown[]): number {
+  const { size } = new Set([...some, ...others]);
+  return (some.length + others.length - size) / Math.max(1, size);
+}
+
+function differences(job: BackupJob, { options }: BackupCommand): readonly string[] {
+  const compared = [
+    ['mode', job.mode, options.get('mode') ?? 'snapshot'],
+    ['compress', job.compress, options.get('compress')],
+    ['prune-backups', job.retention, retentionText(options.get('prune-backups'))],
+    ['notes-template', job.notesTemplate, options.get('notes-template')],
+    ['script', job.hasHook === true, options.has('script')],
+    ['remove', job.options?.some((option) => option.startsWith('remove=')) === true, options.has('remove')],
+  ] as const;
+  return compared.filter(([, own, logged]) => own !== logged).map(([key]) => key);
+}
+
+interface Candidate {
+  readonly job: BackupJob;
+  /** Its runs on the node, going by their commands. */
+  readonly known: readonly Task[];
+  /** The ids of its guests on the node. */
+  readonly ids: readonly string[];
+}
+
+function candidateOf(job: BackupJob, logged: readonly BackupRun[], guests: readonly Guest[]): Candidate {
+  const known = logged.filter(({ jobs }) => jobs.includes(job)).map(({ task }) => task);
+  return { job, known, ids: guests.filter((guest) => jobSelects(job, guest) !== false).map(({ vmid }) => String(vmid)) };
+}
+
+/** For a run whose command isn't known. A job that logged another run at the same time can't be meant. */
+function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
+  if (task.user !== SCHEDULER) return [];
+  const possible = candidates.filter(({ job, known }) => {
+    if (target !== undefined && target !== (job.directory ?? targetOf(job, task.node))) return false;
+    return known.every((other) => !startedTogether(task, other));
+  });
+  const fitting = possible.filter((candidate) => hasIdOf(candidate, task));
+  if (fitting.length > 0 || task.id !== undefined) return fitting.map(({ job }) => job);
+  return possible.filter(({ ids }) => ids.length > 0).map(({ job }) => job);
+}
+
+/** A task names its guest if the run had just one on the node. The job may have gained or lost guests since. */
+function hasIdOf({ job, known, ids }: Candidate, task: Task): boolean {
+  const previous = known.find((other) => newestTaskFirst(task, other) < 0);
+  if (previous !== undefined && previous.id === task.id) return true;
+  if (task.id !== undefined) return ids.length === 1 && ids[0] === task.id;
+  return job.selection.kind === 'all' || ids.length > 1;
+}
+
+/** Whether a task began a whole number of the job's intervals before its next run. That is a hint, and no proof. */
+export function isOnSchedule({ start = 0 }: Task, { schedule = '', nextRun }: BackupJob): boolean {
+  if (nextRun === undefined) return false;
+  const pause = longestPause(schedule);
+  const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
+  const apart = Math.abs(start - nextRun) % period;
+  return Math.min(apart, period - apart) <= MAX_START_DELAY_S;
+}

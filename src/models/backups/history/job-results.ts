@@ -1,0 +1,97 @@
+/** Which jobs fail, which work, and which failures are over. */
+
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import { vmidsOfTask } from '../../../pve/tasks/involved.ts';
+import { hasSucceeded, newestTaskFirst, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import type { Streak } from '../../../pve/tasks/streaks.ts';
+import { failedAsOne, type GuestOutcome } from '../../../pve/tasks/task-failure.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { allowedAge } from '../../../util/time/schedule.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, runsOn } from './history.ts';
+
+/** A backup job whose last run on a node failed. */
+export interface FailedRuns {
+  readonly job: BackupJob;
+  readonly last: Task;
+  /** Number of consecutive failed runs, including the latest. */
+  readonly count: number;
+  /** True if the run before them may have failed too. */
+  readonly mayBeMore?: boolean;
+  /** When the first of these failed runs began, in seconds since the epoch. */
+  readonly since: number;
+  /** Guests that the last run did not back up. */
+  readonly guests: readonly GuestOutcome[];
+  /** True if it failed on all its guests in the same way. */
+  readonly isOneFault?: boolean;
+  /** False if the log was too long to read completely, in which case `guests` may be incomplete. */
+  readonly isWhole: boolean;
+}
+
+/** By node, the finished runs that may be the job's, newest first. */
+function runsOfJob({ runs }: BackupHistory, job: BackupJob): ReadonlyMap<string, readonly BackupRun[]> {
+  const own = runs.filter(({ task, jobs }) => task.state !== 'running' && jobs.includes(job));
+  return groupBy(own, ({ task }) => task.node);
+}
+
+export function failedRunsIn(history: BackupHistory): readonly FailedRuns[] {
+  const enabled = history.jobs.filter((job) => job.enabled);
+  return enabled.flatMap((job) => [...runsOfJob(history, job).values()].flatMap((runs) => failureOf(history, job, runs) ?? []));
+}
+
+function failureOf(history: BackupHistory, job: BackupJob, runs: readonly BackupRun[]): FailedRuns | undefined {
+  const good = runs.findIndex(({ task }) => task.state !== 'failed');
+  const failed = good < 0 ? runs : runs.slice(0, good);
+  const own = failed.filter(({ jobs }) => jobs.length === 1);
+  const [{ task: last, log } = {}] = own;
+  if (last === undefined || log === undefined) return undefined;
+  const isRecent = ranSince(last, history.now - allowedAge(job));
+  const hasExisted = runs.some((run) => run.log?.command !== undefined);
+  // A job starts no task on a node that its guests have left.
+  const hasGuestsHere = history.guests.some((guest) => guest.node === last.node && jobSelects(job, guest) !== false);
+  if (!isRecent && !(hasExisted && hasGuestsHere)) return undefined;
+  const since = own.at(-1)?.task.start ?? 0;
+  const before = runs[good];
+  const isCutOff =
+    before === undefined ? since - allowedAge(job) < (history.listedSince.get(last.node) ?? 0) : before.jobs.length > 1;
+  return {
+    job,
+    last,
+    since,
+    count: own.length,
+    mayBeMore: isCutOff || own.length < failed.length,
+    guests: log.guests.filter(({ result }) => result !== 'ok'),
+    isOneFault: failedAsOne(log.guests),
+    isWhole: log.isWhole,
+  };
+}
+
+/** The ids of the jobs whose last runs were on time and succeeded. */
+export function workingJobsIn(history: BackupHistory): ReadonlySet<string> {
+  const working = history.jobs.filter((job) => {
+    const last = [...runsOfJob(history, job).values()].flatMap((runs) => runs.find(({ log }) => log?.length)?.task ?? []);
+    const onTime = last.filter((task) => ranSince(task, history.now - allowedAge(job)));
+    return onTime.length > 0 && onTime.every(hasSucceeded);
+  });
+  return new Set(working.map(({ id }) => id));
+}
+
+/**
+ * The run that made up for a failed one. A script can save a guest to two places, and its success at one doesn't make up for its
+ * failure at the other. If neither the job nor the guests are known, the streak's own guess stands.
+ */
+export function recoveryOf(history: BackupHistory, { last, recovery }: Streak): Task | undefined {
+  const failed = history.runs.find(({ task }) => task.upid === last.upid);
+  if (failed?.log === undefined) return recovery;
+  const { task, jobs, log, target } = failed;
+  const isLater = (run: { readonly task: Task }): boolean => newestTaskFirst(run.task, task) < 0;
+  const successes = runsOn(history, task.node).filter((run) => isLater(run) && hasSucceeded(run.task));
+  const isRepeat = (run: GuestRun): boolean =>
+    run.ok && isLater(run) && (target === undefined || (run.storage ?? target) === target);
+  const repeats =
+    jobs.length > 0
+      ? jobs.map((job) => successes.findLast((run) => run.log?.command && run.jobs.includes(job)))
+      : vmidsOfTask(task, log.guests).map((vmid) => history.byGuest.get(vmid)?.findLast(isRepeat));
+  if (repeats.length === 0) return recovery;
+  return repeats.includes(undefined) ? undefined : repeats[0]?.task;
+}

@@ -1,0 +1,89 @@
+/** What the logs of backup tasks prove about a guest, and what a missing log doesn't. */
+
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { MINUTE } from '../../../util/time/durations.ts';
+import type { BackupCopy } from '../copy.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, isUnknown, mayHaveSaved, ownRunsOf, runsOn } from './history.ts';
+
+export const BY_LOGS_NOTE =
+  "Backups that this token can't list are judged by the backup tasks' logs, which show that a backup was made, not that it still exists or passed verification.";
+
+/**
+ * - `logged`: the logs show the job's last backup of the guest, or that the job has failed to make one
+ * - `not-logged`: they show none, but the job or the guest may be too new for one
+ * - `logs-unread`: a recent backup may be in a log that wasn't read, or may have been spared by a prune
+ */
+export const LOG_STATES = ['logged', 'not-logged', 'logs-unread'] as const;
+export type LogState = (typeof LOG_STATES)[number];
+
+/** Times are in seconds since the epoch. */
+interface Question {
+  readonly guest: Guest;
+  readonly job: BackupJob;
+  /** The guest's runs to the job's storage, newest first. */
+  readonly runs: readonly GuestRun[];
+  readonly created: number | undefined;
+  /** The guest's newest backup on the job's storage. */
+  readonly newest: number | undefined;
+  /** A backup from before this is too old. */
+  readonly dueSince: number;
+  readonly now: number;
+}
+
+export function logStateOf(history: BackupHistory, question: Question): LogState {
+  const { newest, dueSince, runs } = question;
+  if (newest !== undefined && newest >= dueSince) return 'logged';
+  if (mayHaveUnreadRun(history, question)) return 'logs-unread';
+  if (runs.some(({ fate, time }) => fate === 'unsure' && time >= dueSince)) return 'logs-unread';
+  if (newest !== undefined || runs.some(({ fate }) => fate !== undefined)) return 'logged';
+  return hasJobExisted(history, question) && hasGuestExisted(history, question) ? 'logged' : 'not-logged';
+}
+
+function mayHaveUnreadRun(history: BackupHistory, { guest, job, created = 0, dueSince, now }: Question): boolean {
+  const mayHaveMade = ({ task }: Pick<BackupRun, 'task'>): boolean =>
+    ranSince(task, Math.max(dueSince, created)) && mayHaveSaved(task, guest, now);
+  const isUnreadMaker = (run: BackupRun): boolean => isUnknown(run) && mayHaveMade(run);
+  // Its own node comes first only because that is quicker among thousands of runs.
+  if (runsOn(history, guest.node).some(isUnreadMaker) || history.runs.some(isUnreadMaker)) return true;
+  const unplaced = ownRunsOf(history, guest).filter((run) => run.ok && run.storage === undefined && !run.isOutside);
+  if (unplaced.some(mayHaveMade)) return true;
+  const unlisted = [...history.listedSince].filter(([, since]) => since > dueSince).map(([node]) => node);
+  if (unlisted.includes(guest.node)) return true;
+  if (job.node === guest.node) return false;
+  const hasRunHere = now - (guest.uptime ?? 0) <= dueSince;
+  const hasFailedHere = runsNaming(history, guest).some((task) => task.node === guest.node && ranSince(task, dueSince));
+  return unlisted.length > 0 && !hasRunHere && !hasFailedHere;
+}
+
+/** A run that logged no command may have been an earlier job's. */
+function hasJobExisted({ runs }: BackupHistory, { job, dueSince, now }: Question): boolean {
+  return runs.some(
+    ({ task, log, jobs }) => log?.command && (task.start ?? now) <= dueSince && jobs.some(({ id }) => id === job.id),
+  );
+}
+
+function hasGuestExisted(history: BackupHistory, { guest, created, dueSince, now }: Question): boolean {
+  if (now - (guest.uptime ?? 0) <= dueSince) return true;
+  if (created !== undefined && created > dueSince) return false;
+  // An early creation time proves nothing, because a clone has its source's.
+  return runsNaming(history, guest).some((task) => !ranSince(task, dueSince));
+}
+
+function runsNaming({ byGuest }: BackupHistory, { vmid }: Guest): readonly Task[] {
+  return byGuest.get(vmid)?.flatMap(({ part, task }) => (part === undefined ? [] : task)) ?? [];
+}
+
+const NO_DETAILS = { size: undefined, protected: undefined, encrypted: undefined, verification: undefined, notes: undefined };
+
+export function copyOfRun({ part, time }: GuestRun, storage: string): BackupCopy {
+  return { source: 'log', storage, time, vmid: part?.vmid, type: part?.type, ...NO_DETAILS };
+}
+
+/** The run that made a backup. A listed file's time can be a little off that in the log. */
+export function runThatMade(copy: BackupCopy | undefined, runs: readonly GuestRun[]): GuestRun | undefined {
+  const time = copy?.time ?? 0;
+  const made = runs.filter(({ fate, storage }) => fate !== undefined && storage === copy?.storage);
+  return made.find((run) => run.time === time) ?? made.find((run) => run.time - MINUTE <= time && ranSince(run.task, time));
+}

@@ -1,0 +1,85 @@
+/** What a guest's own list of tasks lacks: the runs for several guests, and the deletions of its backups. */
+
+import { counted } from '../../../answer/units.ts';
+import { capGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { FAILURES, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { deletedFrom } from './fates.ts';
+import { type BackupHistory, type GuestRun, homesOf } from './history.ts';
+import type { Search } from './logs-to-read.ts';
+import { readBackupHistory } from './read-history.ts';
+
+/** Maximum number of runs whose logs are searched for the guest. */
+const MAX_RUNS = 20;
+
+export interface BackupEvents {
+  /** Newest first. */
+  readonly runs: readonly GuestRun[];
+  /** The job that is backing it up now. */
+  readonly running: Task | undefined;
+  /** Each with the id of the volume, if its log was read. */
+  readonly deletions: readonly (Task & { readonly volume: string | undefined })[];
+}
+
+export interface EventQuery {
+  readonly vmid: number;
+  readonly node?: string | undefined;
+  /** In seconds since the epoch. */
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+  /** Whether the runs that succeeded are wanted too. */
+  readonly wantsAll?: boolean | undefined;
+}
+
+export async function readBackupEvents(call: Call, inventory: Inventory, query: EventQuery): Promise<Reading<BackupEvents>> {
+  const { vmid, from = 0, to = Number.POSITIVE_INFINITY, wantsAll } = query;
+  const nodes = onlineNodes(inventory).filter((node) => node === (query.node ?? node));
+  const home = inventory.guests.find((guest) => guest.vmid === vmid)?.node;
+  const isInScope = (task: Task): boolean => nodes.includes(task.node) && ranSince(task, from) && (task.start ?? 0) <= to;
+  const jobsIn = (known: BackupHistory): readonly Task[] => {
+    const homes = homesOf(known, vmid, home);
+    const jobs = known.tasks.filter((task) => isBackupJob(task) && homes.includes(task.node) && isInScope(task));
+    return unique([...jobs.filter(({ state }) => FAILURES.includes(state)), ...(wantsAll ? jobs : [])]);
+  };
+  const deletionsIn = ({ tasksByGuest }: BackupHistory): readonly Task[] =>
+    tasksByGuest.get(vmid)?.filter((task) => deletedFrom(task) !== undefined && isInScope(task)) ?? [];
+  const also = [jobsIn, deletionsIn].map(
+    (search): Search =>
+      (known) =>
+        search(known).slice(0, MAX_RUNS),
+  );
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], also }, nodes);
+  const jobs = jobsIn(history);
+  const isAtGuest = ({ state, upid }: Task): boolean =>
+    state === 'running' && history.records.get(upid)?.guests.find(({ result }) => result === 'unfinished')?.vmid === vmid;
+  const events = {
+    runs: history.byGuest.get(vmid)?.filter(({ task, ok }) => jobs.includes(task) && (wantsAll || !ok)) ?? [],
+    running: jobs.find(isAtGuest),
+    deletions: deletionsIn(history).map((task) => ({ ...task, volume: history.records.get(task.upid)?.volume })),
+  };
+  const why = `only ${MAX_RUNS} of ${jobs.length} runs of backup jobs were read, failed ones first`;
+  const lost = jobs.slice(0, MAX_RUNS).filter(({ state, upid }) => state === 'failed' && !history.records.get(upid)?.length);
+  const unknown = unreadGaps(
+    lost.length > 0,
+    `${counted(lost.length, 'failed backup run')} without a readable log may include ${vmid}`,
+  );
+  return withGaps(events, gaps, unknown, capGaps(jobs.length > MAX_RUNS, 'the other backup runs', why));
+}
+
+export const NO_BACKUP_EVENTS: BackupEvents = { runs: [], running: undefined, deletions: [] };
+
+/** The runs that failed for the guest, and the deletions. */
+export function tasksOfEvents({ runs, deletions } = NO_BACKUP_EVENTS): readonly Task[] {
+  return [...runs.filter(({ ok }) => !ok).map(({ task }) => task), ...deletions];
+}
+
+/** By UPID, why each run failed for this very guest, and what each deletion removed. */
+export function reasonsOfEvents({ runs, deletions } = NO_BACKUP_EVENTS): ReadonlyMap<string, string> {
+  const reasons = new Map<string, string>();
+  for (const { task, why } of runs) if (why !== undefined) reasons.set(task.upid, why);
+  for (const { upid, volume } of deletions) if (volume !== undefined) reasons.set(upid, `deleted ${volume}`);
+  return reasons;
+}

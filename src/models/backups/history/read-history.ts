@@ -1,0 +1,187 @@
+/** Reads the history of backups. Requests grow with the runs, not with the guests. */
+
+import { shortList } from '../../../answer/units.ts';
+import { oncePerCall } from '../../../api/ask-once.ts';
+import { withinUnlessReport } from '../../../api/call.ts';
+import { lateGaps } from '../../../api/fan-out.ts';
+import {
+  attempt,
+  attemptPart,
+  attemptReading,
+  complete,
+  type Gaps,
+  mergeGaps,
+  NOT_ASKED,
+  type Reading,
+  truncationGaps,
+  withGaps,
+} from '../../../api/reading.ts';
+import type { Call } from '../../../pve/api/call.ts';
+import { MAX_BACKUP_LINES, readBackupLog, type TaskRecord } from '../../../pve/backups/read-backup-log.ts';
+import { readVisibleJobs } from '../../../pve/backups/read-jobs.ts';
+import { type Inventory, isOnline, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { readStorageDefinitions } from '../../../pve/storage/read-storage.ts';
+import { ALL_TASKS } from '../../../pve/tasks/read-kept-since.ts';
+import { newestTaskFirst, readClusterTasks, readTasks, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { LIMIT_MS } from '../../../util/time/limits.ts';
+import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { buildHistory } from './build-history.ts';
+import type { BackupHistory, HistorySources } from './history.ts';
+import { type HistoryQuery, type Search, searchesFor } from './logs-to-read.ts';
+
+/** Maximum number of logs per node. A script makes a run for each guest. */
+const MAX_LOGS = 150;
+/** How many times as many logs and lines a report reads. */
+const REPORT_FACTOR = 4;
+/** A search that drags on reads one more log at a time after every so many rounds. */
+const ROUNDS_PER_STEP = 4;
+
+/**
+ * While all is well, this takes one list for each node, and one log for each job and node. Each question searches anew, but a
+ * call lists a node's tasks once, and a session reads a log once.
+ *
+ * Source: GET /nodes/{node}/tasks and /nodes/{node}/tasks/{upid}/log; GET /cluster/tasks for the nodes that aren't listed.
+ *
+ * @param further nodes to list besides those that the query is about
+ */
+export async function readBackupHistory(
+  call: Call,
+  inventory: Inventory,
+  query: HistoryQuery,
+  further: readonly string[] = [],
+): Promise<Reading<BackupHistory>> {
+  const own = unique([...(query.nodes ?? []), ...query.guests.map(({ node }) => node), ...further]);
+  const sources = await readSources(call, inventory, own, query);
+  const searched = await search(call, inventory, buildHistory({ ...sources.data, unlisted: query.unlisted }), query);
+  return withGaps(searched.data, sources, searched);
+}
+
+/** Unfiltered, because the API filters by one type at a time, and a node reads its whole list anyway. */
+const listTasks = oncePerCall(
+  (call: Call, node: string, inventory: Inventory, ms: number) => {
+    const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
+    return attemptPart(withinUnlessReport(call, ms), 'the list of backup tasks', read, { node });
+  },
+  (node) => node,
+);
+
+async function readSources(
+  call: Call,
+  inventory: Inventory,
+  own: readonly string[],
+  query: HistoryQuery,
+): Promise<Reading<HistorySources>> {
+  const all = inventory.nodes.map(({ node }) => node);
+  // Any node can delete a backup.
+  const nodes = query.unlisted?.size ? all : own;
+  const limitOf = (node: string): number => (own.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
+  const lacksNodes = all.some((node) => !nodes.includes(node) || !isOnline(inventory.nodes, node));
+  // The answers that rest on the jobs or the storages report those gaps themselves.
+  const [jobs, definitions, latest, lists] = await Promise.all([
+    attemptReading(() => readVisibleJobs(call, inventory)),
+    attemptReading(() => readStorageDefinitions(call)),
+    lacksNodes && query.followsMoves ? attempt({}, () => readClusterTasks(call)) : NOT_ASKED,
+    Promise.all(nodes.map(async (node) => ({ node, ...(await listTasks(call, node, inventory, limitOf(node))) }))),
+  ]);
+  const answered = lists.filter(({ data }) => data?.answered === 1);
+  const listedSince = new Map(all.map((node) => [node, Number.POSITIVE_INFINITY]));
+  for (const { node, data } of answered) {
+    // Without this privilege, the list has only the token's own tasks.
+    const seesAll = await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
+    if (seesAll.data) listedSince.set(node, data?.keptSince.get(node) ?? 0);
+  }
+  const ofOthers = latest.data?.filter((task) => answered.every(({ node }) => node !== task.node)) ?? [];
+  const tasks = [...answered.flatMap(({ data }) => data?.tasks ?? []), ...ofOthers].sort(newestTaskFirst);
+  const silent = lists.filter((list) => !own.includes(list.node) && !answered.includes(list)).map(({ node }) => node);
+  const unlisted = `backups made or deleted on ${shortList(silent)}`;
+  const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
+  return withGaps(
+    { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
+    ...lists.filter(({ node }) => own.includes(node)),
+    latest,
+    truncationGaps(silent.length > 0, `${unlisted} were not read`, unlisted),
+  );
+}
+
+/** Each round reads the likeliest log of every search, which is mostly the same one. */
+async function search(
+  call: Call,
+  inventory: Inventory,
+  start: BackupHistory,
+  query: HistoryQuery,
+): Promise<Reading<BackupHistory>> {
+  const reader = createLogReader(call, inventory);
+  const stages = searchesFor(start, query);
+  let history = start;
+  let open: readonly Search[] = [];
+  for (let round = 0; ; round += 1) {
+    const nextOf = (one: Search): readonly Task[] => unique(one(history).filter(reader.isOpen));
+    let steps: { readonly one: Search; readonly tasks: readonly Task[] }[] = [];
+    // A log can reopen a search that had ended, so all are asked again once the open ones have ended too.
+    for (const stage of [open, ...stages])
+      if (steps.length === 0) steps = stage.map((one) => ({ one, tasks: nextOf(one) })).filter(({ tasks }) => tasks.length > 0);
+    if (steps.length === 0) return withGaps(history, reader.gaps());
+    open = steps.map(({ one }) => one);
+    const width = 1 + Math.floor(round / ROUNDS_PER_STEP);
+    await Promise.all(unique(steps.flatMap(({ tasks }) => tasks.slice(0, width))).map(reader.read));
+    history = buildHistory({ ...start, records: reader.records });
+  }
+}
+
+interface LogReader {
+  readonly records: ReadonlyMap<string, TaskRecord>;
+  isOpen(task: Task): boolean;
+  read(task: Task): Promise<void>;
+  gaps(): Gaps;
+}
+
+/** Keeps to each node's budget, and asks no further where a request has failed for a lasting reason. */
+function createLogReader(call: Call, inventory: Inventory): LogReader {
+  const factor = call.readsAll ? REPORT_FACTOR : 1;
+  const budgets = new Map(
+    onlineNodes(inventory).map((node) => [node, { logs: factor * MAX_LOGS, lines: factor * MAX_BACKUP_LINES }]),
+  );
+  const records = new Map<string, TaskRecord>();
+  const tried = new Set<string>();
+  const spent = new Set<string>();
+  const gaps: Gaps[] = [];
+
+  async function read(task: Task): Promise<void> {
+    const { node, upid } = task;
+    const budget = budgets.get(node);
+    if (budget === undefined || Math.min(budget.logs, budget.lines) <= 0) {
+      spent.add(node);
+      budgets.delete(node);
+      return;
+    }
+    tried.add(upid);
+    budget.logs -= 1;
+    // Without any time, only the records that the session has kept are found.
+    const ms = Math.min(LIMIT_MS.backupLog, call.remaining() - LIMIT_MS.afterBackupLogs);
+    const timed = withinUnlessReport(call, ms);
+    const { data: record, ...failure } = await attemptPart(
+      timed,
+      'the log of a backup task',
+      readBackupLog(timed, task).then(complete),
+      { node },
+    );
+    gaps.push(record === undefined && ms <= 0 ? lateGaps('time ran out while reading the logs of backups') : failure);
+    if (failure.problems.some(({ kind, broken }) => kind === 'timeout' || kind === 'forbidden' || broken)) budgets.delete(node);
+    if (record === undefined) return;
+    records.set(upid, record);
+    budget.lines -= record.length;
+    const why = `a backup's log on ${node} is long, and only part of it was read`;
+    gaps.push(truncationGaps(!record.isWhole, why, `the end of a long backup log on ${node}`));
+  }
+
+  return {
+    records,
+    read,
+    isOpen: (task) => budgets.has(task.node) && !tried.has(task.upid),
+    gaps() {
+      const unread = `further backup logs on ${shortList([...spent].sort())}`;
+      return mergeGaps(...gaps, truncationGaps(spent.size > 0, `${unread} were not read`, unread));
+    },
+  };
+}

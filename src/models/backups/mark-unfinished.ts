@@ -1,0 +1,48 @@
+/** Marks the snapshots from a prune dry run that aren't complete, or may not be. */
+
+import type { Call } from '../../pve/api/call.ts';
+import type { GuestPart } from '../../pve/backups/backup-log.ts';
+import { type Guest, type Inventory, onlineNodes, readInventory } from '../../pve/inventory/read-inventory.ts';
+import type { Backup } from '../../pve/storage/read-backups.ts';
+import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { type Completion, type TracedSnapshot, traceSnapshots } from './history/completion.ts';
+import type { BackupHistory } from './history/history.ts';
+import type { Search } from './history/logs-to-read.ts';
+import { readBackupHistory } from './history/read-history.ts';
+
+const SNAPSHOT = /:backup\/(?:vm|ct)\//;
+
+const MARKS: Readonly<Record<Completion, Partial<Backup>>> = {
+  whole: {},
+  untraced: {},
+  running: { unfinished: true, isBeingWritten: true },
+  failed: { unfinished: true },
+  unconfirmed: { isDoubtful: true, mayBeUnfinished: true },
+};
+
+/** Keeps the order. No log is read while all runs succeed, and one that can't be read leaves its snapshots unconfirmed. */
+export async function withCompletion(call: Call, backups: readonly Backup[], known?: Inventory): Promise<readonly Backup[]> {
+  const snapshots = backups.filter(({ source, volid }) => source === 'dry-run' && SNAPSHOT.test(volid));
+  if (snapshots.length === 0) return backups;
+  const inventory = known ?? (await readInventory(call));
+  const guests = new Map<number | undefined, Guest>(inventory.guests.map((guest) => [guest.vmid, guest]));
+  snapshots.sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+  const groups = [...groupBy(snapshots, ({ storage, vmid }) => `${storage} ${vmid}`).values()];
+  const tracers = groups.map((group) => (history: BackupHistory) => traceSnapshots(history, guests.get(group[0].vmid), group));
+  const also = tracers.map(
+    (trace): Search =>
+      (history) =>
+        trace(history).flatMap(decidingTasks),
+  );
+  const nodes = groups.flatMap(([{ vmid }]) => guests.get(vmid)?.node ?? onlineNodes(inventory));
+  const { data: history } = await readBackupHistory(call, inventory, { guests: [], also, followsMoves: true }, nodes);
+  const found = new Map(tracers.flatMap((trace) => trace(history)).map(({ snapshot, completion }) => [snapshot, completion]));
+  return backups.map((backup) => ({ ...backup, ...MARKS[found.get(backup) ?? 'untraced'] }));
+}
+
+function decidingTasks({ snapshot, runs }: TracedSnapshot): readonly Task[] {
+  const tasks = runs.map(({ task }) => task);
+  const isNamed = ({ vmid, snapshotTime }: GuestPart): boolean => vmid === snapshot.vmid && snapshotTime === snapshot.time;
+  return tasks.every(hasSucceeded) || runs.some(({ log }) => log?.guests.some(isNamed)) ? [] : tasks;
+}

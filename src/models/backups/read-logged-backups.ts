@@ -1,0 +1,127 @@
+/** Lets the history of backups stand in for the lists that are refused, blocked, or on a storage that is off as usual. */
+
+import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { readVisibleJobs, targetsOf } from '../../pve/backups/read-jobs.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
+import { listedGuests } from '../../pve/storage/read-backups.ts';
+import { mergeStorages, readStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';
+import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
+import type { BackupCopy } from './copy.ts';
+import type { BackupHistory, BackupRun, GuestRun } from './history/history.ts';
+import { isOnSchedule } from './history/job-of-run.ts';
+import { copyOfRun } from './history/log-evidence.ts';
+import type { HistoryQuery } from './history/logs-to-read.ts';
+import { readBackupHistory } from './history/read-history.ts';
+import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace, usesLogs } from './read-coverage.ts';
+
+export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also'> {
+  /** Keeps the storages that none of the guests' jobs uses out of the first line. */
+  readonly isBrief?: boolean | undefined;
+}
+
+export interface FoundWithLogs extends ClusterBackups {
+  readonly history: BackupHistory;
+  /** They are among the reading's own gaps only if logs stand in for a list. */
+  readonly historyGaps: Gaps;
+}
+
+/** Its gaps include those of the storages that couldn't be listed. */
+export async function withLogs(
+  call: Call,
+  inventory: Inventory,
+  found: ClusterBackups,
+  server: ServerBackups,
+  query: LogQuery,
+): Promise<Reading<FoundWithLogs>> {
+  const { guests } = query;
+  const [listed, { data: jobs }, { data: definitions = [] }] = await Promise.all([
+    Promise.all(found.places.map((place) => withRefusal(call, place, server, guests))),
+    attemptReading(() => readVisibleJobs(call, inventory)),
+    attemptReading(() => readStorageDefinitions(call)),
+  ]);
+  const off = mergeStorages(inventory, definitions).filter((storage) => isAway(storage, listed));
+  const refused = new Set(listed.filter(usesLogs).map(({ storage }) => storage));
+  const failed = [...listed.filter(({ state }) => state === 'unreachable'), ...off].map(({ storage }) => storage);
+  const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
+  const away = new Set([...failed, ...directories].filter((name) => !refused.has(name)));
+  const search = { ...query, away, unlisted: new Set([...refused, ...away]), followsMoves: true };
+  const { data: history, ...historyGaps } = await readBackupHistory(call, inventory, search);
+  const runs = guests.flatMap(({ vmid }) => history.byGuest.get(vmid) ?? []);
+  const inUse = off.filter(({ storage }) => runs.some((run) => run.storage === storage) && !hasRefusedJob(history, storage));
+  const absences = await readAbsences(call, inUse, inventory);
+  const asleep = inUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
+  const places = withSleeping(listed, asleep).map((place) =>
+    hasRefusedJob(history, place.storage) ? { ...place, standIn: undefined } : place,
+  );
+  const own = jobs?.filter((job) => job.enabled && guests.some((guest) => jobSelects(job, guest) !== false));
+  const isUnused = (storage: string): boolean => query.isBrief === true && own?.flatMap(targetsOf).includes(storage) === false;
+  const backups = [...found.backups, ...runs.flatMap((run) => loggedCopy(run, places) ?? [])];
+  const byGuest = found.byGuest.filter(({ storage }) => !server.refused.has(storage));
+  return withGaps(
+    { ...found, places, byGuest, backups, history, historyGaps },
+    ...places.map((place) => gapsOf(place, place.standIn === 'asleep' || isUnused(place.storage))),
+    places.some(usesLogs) ? historyGaps : NO_GAPS,
+    absences,
+  );
+}
+
+async function withRefusal(
+  call: Call,
+  place: LocationReading,
+  server: ServerBackups,
+  guests: readonly Guest[],
+): Promise<LocationReading> {
+  const { storage, state } = place;
+  if (state === 'logs' || server.refused.has(storage))
+    return { ...place, state: 'logs', listed: place.listed ?? (await listedGuests(call, storage, guests)) };
+  const problems = place.problems ?? server.gaps.problems.filter(({ where }) => where.storage === storage);
+  const isBlocked = problems.length > 0 && problems.every(({ isNodeBlocked }) => isNodeBlocked);
+  // A storage that a request still waits for may be what blocks the node.
+  if (!isBlocked || nodesWaitingFor(call, storage).length > 0) return place;
+  const answered = [...server.asked].filter((vmid) => state === 'guests' && !server.failed.get(vmid)?.includes(storage));
+  return { ...place, standIn: 'blocked', listed: new Set(answered) };
+}
+
+function isAway(storage: Storage, places: readonly LocationReading[]): boolean {
+  const place = places.find((one) => isPlaceOf(storage, one));
+  if (storage.state === 'disabled') return storage.content.includes('backup') && place === undefined;
+  return storage.state === 'inactive' && place?.state === 'unreachable';
+}
+
+function isPlaceOf({ storage, nodes }: Storage, place: LocationReading): boolean {
+  return place.storage === storage && (place.node === undefined || nodes.includes(place.node));
+}
+
+/** A storage that didn't wake up for its last scheduled run may have died in its sleep. */
+function hasRefusedJob({ runs }: BackupHistory, storage: string): boolean {
+  const isScheduled = ({ task, jobs }: BackupRun): boolean => jobs.some((job) => isOnSchedule(task, job));
+  const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
+  return last !== undefined && last.log?.command === undefined;
+}
+
+/** The inventory doesn't list a disabled storage, so that has no place yet. */
+function withSleeping(places: readonly LocationReading[], asleep: readonly Storage[]): readonly LocationReading[] {
+  const disabled = asleep.filter(({ state }) => state === 'disabled');
+  const added = disabled.map(
+    ({ storage }): LocationReading => ({ storage, node: undefined, state: 'unreachable', needs: undefined }),
+  );
+  return [...places, ...added].map((place) =>
+    asleep.some((one) => isPlaceOf(one, place)) ? { ...place, standIn: 'asleep' } : place,
+  );
+}
+
+function gapsOf({ problems = [] }: LocationReading, isMadeUpFor: boolean): Gaps {
+  return problemGaps(problems.map((problem) => (isMadeUpFor ? { ...problem, isMadeUpFor } : problem)));
+}
+
+function loggedCopy(run: GuestRun, places: readonly LocationReading[]): BackupCopy | undefined {
+  const { node } = run.task;
+  if (run.fate !== 'kept' || run.isOutside) return undefined;
+  const place = unlistedPlace(places, run.storage, { node, vmid: run.vmid });
+  if (place === undefined) return undefined;
+  const strandedOn = place.isUnmounted ? node : undefined;
+  return { node: place.node, strandedOn, isOff: place.standIn === 'asleep', ...copyOfRun(run, place.storage) };
+}

@@ -1,0 +1,147 @@
+/** What the log of a backup task says. The task list names neither a run's guests nor its storage. */
+
+import { posix } from 'node:path';
+import { MINUTE } from '../../util/time/durations.ts';
+import type { GuestType } from '../inventory/read-inventory.ts';
+import type { TaskLog } from '../tasks/read-task-log.ts';
+import type { Task } from '../tasks/read-tasks.ts';
+import { type SurvivedError, survivedErrors } from '../tasks/survived-errors.ts';
+import { backupOutcomes, backupStepOf, type GuestOutcome } from '../tasks/task-failure.ts';
+import { durationIn } from './backup-figures.ts';
+
+export interface BackupLog {
+  /** Undefined if the run failed before it logged one, as it does if its storage is unavailable. */
+  readonly command: BackupCommand | undefined;
+  readonly guests: readonly GuestPart[];
+  readonly errors: readonly SurvivedError[];
+  /** True if it wrote to a directory or to another program, and not to a storage. */
+  readonly isOutside: boolean;
+  /** Of the node's time zone, in seconds. */
+  readonly utcOffset: number;
+  readonly isWhole: boolean;
+  /** The number of lines that were read: none if the log is gone. */
+  readonly length: number;
+}
+
+export interface BackupCommand {
+  readonly vmids: readonly number[];
+  readonly options: ReadonlyMap<string, string>;
+}
+
+/** One guest's part of a log. */
+export interface GuestPart extends GuestOutcome {
+  readonly type: GuestType | undefined;
+  readonly name: string | undefined;
+  /** When its backup began, in seconds since the epoch. */
+  readonly time: number;
+  /** In seconds. */
+  readonly took: number | undefined;
+  /** The name of its file or snapshot, with which its volume id ends. */
+  readonly archive: string | undefined;
+  /** Only set for a file. */
+  readonly folder: string | undefined;
+  /** The keys of the volumes that it holds; undefined if the log mentions no volume. */
+  readonly volumes: readonly string[] | undefined;
+  /** The volume ids of the older backups that the run removed. A backup server names none. */
+  readonly pruned: readonly string[] | 'all' | 'unnamed';
+}
+
+const CLOCK = /^INFO: (?:Backup started|Backup finished|Failed) at (\d{4}-\d\d-\d\d \d\d:\d\d:\d\d)/;
+const ARCHIVE = /^INFO: creating (?:.* )?archive '([^']+)'/;
+const INCLUDED = /^INFO: (?:include disk '|including mount point )(\w+)/;
+const EXCLUDED = /^INFO: (?:exclude disk '|excluding \w+ mount point )(\w+)/;
+const TYPES: readonly GuestType[] = ['qemu', 'lxc'];
+/** Every time zone is a multiple of this away from UTC. */
+const ZONE_STEP = 15 * MINUTE;
+
+export function parseBackupLog({ lines, total }: TaskLog, task: Task): BackupLog {
+  const texts = lines.map(({ text }) => text);
+  const isWhole = lines.length >= total;
+  const command = commandIn(texts);
+  const parts = partsByGuest(texts);
+  const utcOffset = utcOffsetOf(task, texts);
+  // Where the reading stopped, a guest only seems unfinished.
+  const outcomes = backupOutcomes(lines).filter(({ result }) => isWhole || result !== 'unfinished');
+  return {
+    command,
+    guests: outcomes.map((outcome) => guestPart(outcome, parts.get(outcome.vmid) ?? [], task, utcOffset)),
+    errors: survivedErrors(lines),
+    isOutside: command?.options.has('dumpdir') === true || texts.includes('INFO: sending archive to stdout'),
+    utcOffset,
+    isWhole,
+    length: lines.length,
+  };
+}
+
+function commandIn(texts: readonly string[]): BackupCommand | undefined {
+  const line = texts.find((text) => text.includes('starting new backup job'));
+  if (line === undefined) return undefined;
+  const vmids = /vzdump ([\d ]*)/.exec(line)?.[1]?.match(/\d+/g) ?? [];
+  const options = [...line.matchAll(/ --([\w-]+) (?:'([^']*)'|(\S+))/g)];
+  return {
+    vmids: vmids.map(Number),
+    options: new Map(options.map(([, key = '', quoted, plain = '']) => [key, quoted ?? plain])),
+  };
+}
+
+function guestPart(outcome: GuestOutcome, texts: readonly string[], task: Task, utcOffset: number): GuestPart {
+  const { start = 0, end = Number.POSITIVE_INFINITY } = task;
+  const [clock] = clocksIn(texts);
+  const began = clock === undefined ? start : clock - utcOffset;
+  const [target] = captured(texts, ARCHIVE);
+  const file = target?.startsWith('/') ? posix.parse(posix.normalize(target)) : undefined;
+  const included = captured(texts, INCLUDED);
+  return {
+    type: TYPES.find((type) => texts[0]?.endsWith(`(${type})`)),
+    name: captured(texts, /^INFO: (?:VM|CT) Name: (.+)/)[0],
+    time: outcome.snapshotTime || Math.min(end, Math.max(start, began)),
+    took: durationIn(captured(texts, /^INFO: Finished Backup of (.+)/)[0] ?? ''),
+    archive: file?.base ?? target,
+    folder: file?.dir,
+    volumes: included.length > 0 || texts.some((text) => EXCLUDED.test(text)) ? included : undefined,
+    pruned: prunedIn(texts),
+    ...outcome,
+  };
+}
+
+function prunedIn(texts: readonly string[]): GuestPart['pruned'] {
+  const [retention] = captured(texts, /^INFO: prune older backups with retention: (.+)/);
+  if (retention === undefined) return [];
+  const named = captured(texts, /^INFO: removing backup '([^']+)'/);
+  const [count] = captured(texts, /^INFO: pruned (\d+) backup/);
+  if (Number(count) === named.length) return named;
+  return /^keep-\w+=1$/.test(retention) ? 'all' : 'unnamed';
+}
+
+function partsByGuest(texts: readonly string[]): ReadonlyMap<number, readonly string[]> {
+  const parts = new Map<number, string[]>();
+  let part: string[] = [];
+  for (const text of texts) {
+    const mark = backupStepOf(text);
+    if (mark?.step === 'started') {
+      part = [];
+      parts.set(mark.vmid, part);
+    }
+    part.push(text);
+  }
+  return parts;
+}
+
+function captured(texts: readonly string[], pattern: RegExp): readonly string[] {
+  return texts.map((text) => pattern.exec(text)?.[1]).filter((match) => match !== undefined);
+}
+
+/** The node's local times, read as if they were UTC. */
+function clocksIn(texts: readonly string[]): readonly number[] {
+  return captured(texts, CLOCK)
+    .map((clock) => Date.parse(`${clock}Z`) / 1000)
+    .filter(Number.isFinite);
+}
+
+/** A log names no time zone. Its first time is about the task's start, unless the run had to wait for another. */
+function utcOffsetOf({ start = 0, end }: Task, texts: readonly string[]): number {
+  const clocks = clocksIn(texts);
+  const hasWaited = texts.includes('INFO: got global lock');
+  const apart = hasWaited && end !== undefined ? (clocks.at(-1) ?? end) - end : (clocks[0] ?? start) - start;
+  return Math.round(apart / ZONE_STEP) * ZONE_STEP;
+}
