@@ -21,7 +21,7 @@ export const KINDS = [
   { kind: 'p', words: 'fresh, with volumes left out' },
   { kind: 'db', words: 'fresh, but in doubt' },
   { kind: 'u', words: "can't be seen" },
-  { kind: 'nj', words: 'in no job, no backup seen' },
+  { kind: 'nj', words: 'in no job, no fresh backup seen' },
   { kind: 's', words: 'too old' },
   { kind: 'x', words: 'none found' },
 ] as const;

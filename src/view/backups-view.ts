@@ -88,6 +88,9 @@ const SERVER_KEY = [
 /** Maps the characters in the `days_verified` column that are drawn to their CSS classes. */
 const VERIFIED: Readonly<Record<string, string>> = { v: '.vok', x: '.vno' };
 
+/** The marks that take the colour of a guest's alarm, each with its column and character. */
+const ALARMING: Readonly<Record<string, readonly string[]>> = { s: ['days', 'o'], x: ['days', 'n'], vno: ['days_verified', 'x'] };
+
 function dates(now: number, days: number): readonly number[] {
   return Array.from({ length: days }, (_, index) => new Date((now - (days - 1 - index) * DAY) * 1000).getUTCDate());
 }
@@ -95,16 +98,16 @@ function dates(now: number, days: number): readonly number[] {
 function byGuest(place: ViewContext, guests: readonly Row[], alarms: Alarms, now: number): readonly Child[] {
   const length = text(guests[0] ?? {}, 'days')?.length ?? 0;
   if (guests.length === 0) return [];
-  const levelOf = (kind: string): Level => {
-    const marked = guests.filter((row) => [...(text(row, 'days') ?? '')].some((day) => DAYS[day] === kind));
-    return kind === 'b' || kind === 'k' ? undefined : worstOf(marked.map((row) => backupLevel(alarms, row)));
+  const keyOf = ([kind, words]: readonly [string, string]): Element => {
+    const [column = '', letter = ''] = ALARMING[kind] ?? [];
+    const levels = guests.filter((row) => text(row, column)?.includes(letter)).map((row) => backupLevel(alarms, row));
+    return h('span', h(withLevel(`i.c.${kind}`, worstOf(levels))), words);
   };
   return [
     h(
       'p.key',
-      KEY.map(([kind, words]) => h('span', h(withLevel(`i.c.${kind}`, levelOf(kind))), words)),
-      guests.some((row) => text(row, 'days_verified') !== undefined) &&
-        SERVER_KEY.map(([kind, words]) => h('span', h(`i.c.${kind}`), words)),
+      KEY.map(keyOf),
+      guests.some((row) => text(row, 'days_verified') !== undefined) && SERVER_KEY.map(keyOf),
       h('span.m', 'days in UTC'),
     ),
     h(

@@ -78,7 +78,7 @@ function unrecorded(): string[] {
       'pve2:00001EB0:00032134:6B2380DC:vzstart:404',
       'pve2:000043CA:0001B814:6B237D40:vzstart:404',
       'pve2:00007AC1:00021906:6B237E38:vzstart:404',
-    ].map((task) => `${task.split(':')[0]}/tasks/UPID:${task}:root@pam:/log?limit=1&start=0`),
+    ].map((task) => `${task.split(':')[0]}/tasks/UPID:${task}:root@pam:/log?limit=5000&start=0`),
     // The defaults of vzdump.conf, which can exclude paths from a container's backup.
     'pve1/vzdump/defaults',
     'pve1/vzdump/defaults?storage=vault',

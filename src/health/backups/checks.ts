@@ -233,7 +233,11 @@ function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number):
     return { ...finding, evidence, severity: isSound(best) ? 'warning' : 'critical' };
   }
   if (newFor === undefined && targets.some(goesByLogs))
-    return { ...finding, evidence: vanished ? vanishedText(vanished) : unloggedText(coverage), severity: 'warning' };
+    return {
+      ...finding,
+      evidence: vanished ? vanishedText(vanished, coverage.runs) : unloggedText(coverage),
+      severity: 'warning',
+    };
   if (newFor === undefined) return finding;
   const evidence = `created ${formatDuration(newFor)} ago, and its job hasn't backed it up yet`;
   return { ...finding, evidence, severity: usage !== 'off' && newFor > MAX_WAIT_FOR_FIRST ? 'warning' : 'info' };

@@ -34,7 +34,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     unseenRunText(c),
     loggedErrorsText(c),
     dumpText(c),
-    vanished && vanishedText(vanished),
+    vanished && vanishedText(vanished, c.runs),
     ...c.flaws,
     ...doubtsOn(c.good[0]),
     c.newFor !== undefined && c.runs.length === 0 && `created ${formatDuration(c.newFor)} ago, so its first backup isn't overdue`,
@@ -61,10 +61,11 @@ export function overdueText({ state, judged, good, age = 0 }: GuestCoverage): st
   return state === 'stale' && judged !== good[0] && `the last scheduled backup is ${formatDuration(age)} old`;
 }
 
-export function vanishedText({ time, fate, storage, deletion }: GuestRun): string {
+export function vanishedText({ time, fate, storage, deletion }: GuestRun, runs: readonly GuestRun[]): string {
   const backup = `the successful backup from ${isoTime(time)?.slice(0, 16)}Z`;
-  if (fate === 'astray') return `${backup} is in a directory that ${storage} no longer uses`;
-  return deletion?.user === undefined ? `${backup} has been deleted` : `${backup} was deleted by ${deletion.user}`;
+  if (fate === 'astray') return `${backup} is in a directory or datastore that ${storage} no longer uses`;
+  const deleted = deletion?.user === undefined ? 'has been deleted' : `was deleted by ${deletion.user}`;
+  return `${backup} ${deleted}${runs.some((run) => run.fate === 'unsure') ? '; an older one may exist' : ''}`;
 }
 
 export function unloggedText({ allowed = 0 }: GuestCoverage): string {

@@ -8,12 +8,12 @@ import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from './copy.ts';
 import type { BackupHistory } from './history/history.ts';
 import { changesOfGuest, loggedCreationOf } from './history/lineage.ts';
-import type { Search } from './history/logs-to-read.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { groupsOf, type ServerListing } from './servers/listing.ts';
 
@@ -78,7 +78,6 @@ export async function readCreationTimes(
   const why = `the check for a reused VMID was skipped for ${counted(left, 'guest')}; vmid= runs it`;
   const readRecorded = async (_: Call, guest: Guest): Promise<number | undefined> =>
     creationTimeOf(configs.get(guest.vmid) ?? (await readRunningConfig(call, guest)));
-  const isByLogs = copies.some(({ source }) => source === 'log');
   const [recorded, { data: history, problems }] = await Promise.all([
     eachGuest(
       call,
@@ -91,7 +90,6 @@ export async function readCreationTimes(
           call,
           inventory,
           doubts.map(({ guest }) => guest),
-          isByLogs,
         ),
   ]);
   const creationTimes = doubts.map(({ guest, times }): [number, number] => {
@@ -125,20 +123,13 @@ export async function readRunningConfig(call: Call, guest: Guest): Promise<Guest
   return parseGuestConfig((await readPending(call, guest)).running, guest.type);
 }
 
-async function readChanges(
-  call: Call,
-  inventory: Inventory,
-  guests: readonly Guest[],
-  asksAll: boolean,
-): Promise<Reading<BackupHistory>> {
-  const also = guests.map(
-    ({ vmid }): Search =>
-      (history) =>
-        changesOfGuest(history, vmid).filter((task) => does(task, 'restore')),
-  );
-  const nodes = asksAll ? onlineNodes(inventory) : guests.map(({ node }) => node);
-  const history = await readBackupHistory(call, inventory, { guests: [], also }, nodes);
-  // A guest that was removed here may have been restored on another node.
-  const isSettled = asksAll || guests.every(({ vmid }) => changesOfGuest(history.data, vmid).length === 0);
-  return isSettled ? history : readChanges(call, inventory, guests, true);
+/** A guest may have been created or restored on any node. The logs of its backups give the name that it had before a restore. */
+async function readChanges(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<BackupHistory>> {
+  const nodes = onlineNodes(inventory);
+  const listed = await readBackupHistory(call, inventory, { guests: [] }, nodes);
+  const restoresOf = ({ vmid }: Guest): readonly Task[] =>
+    changesOfGuest(listed.data, vmid).filter((task) => does(task, 'restore'));
+  const restored = guests.filter((guest) => restoresOf(guest).length > 0);
+  if (restored.length === 0) return listed;
+  return readBackupHistory(call, inventory, { guests: restored, also: [() => restored.flatMap(restoresOf)] }, nodes);
 }

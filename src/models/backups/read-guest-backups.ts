@@ -65,8 +65,8 @@ export interface GuestBackups {
   /** The one to restore from, which may be a synced copy. */
   readonly best: BackupCopy | undefined;
   readonly leftOut: LeftOut;
-  /** Its last run that made a backup, if the storages that were read show none. */
-  readonly unseenRun?: GuestRun | undefined;
+  /** The runs that made its backups, newest first, if the storages that were read show none. */
+  readonly unseenRuns?: readonly GuestRun[] | undefined;
   /** Only set if a backup server is configured. */
   readonly safety: Safety | undefined;
 }
@@ -154,7 +154,7 @@ export async function readGuestBackups(
       others,
       otherName: good[0] && otherNameOn(good[0], guest),
       leftOut: leftOutOfBackup(leftOut.data, runThatMade(good[0], runs)),
-      unseenRun: copies.length === 0 ? runs.find(({ fate }) => fate !== undefined) : undefined,
+      unseenRuns: copies.length === 0 ? runs.filter(({ fate }) => fate !== undefined) : undefined,
       best: bestCopy(safety?.everywhere ?? good),
       safety,
     },

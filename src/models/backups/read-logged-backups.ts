@@ -8,6 +8,7 @@ import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
 import { listedGuests } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';
+import { ranSince } from '../../pve/tasks/read-tasks.ts';
 import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
 import type { BackupCopy } from './copy.ts';
 import type { BackupHistory, BackupRun, GuestRun } from './history/history.ts';
@@ -43,11 +44,10 @@ export async function withLogs(
     attemptReading(() => readStorageDefinitions(call)),
   ]);
   const off = mergeStorages(inventory, definitions).filter((storage) => isAway(storage, listed));
-  const refused = new Set(listed.filter(usesLogs).map(({ storage }) => storage));
-  const failed = [...listed.filter(({ state }) => state === 'unreachable'), ...off].map(({ storage }) => storage);
+  const closed = [...listed.filter((place) => usesLogs(place) || place.state === 'unreachable'), ...off];
   const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
-  const away = new Set([...failed, ...directories].filter((name) => !refused.has(name)));
-  const search = { ...query, away, unlisted: new Set([...refused, ...away]), followsMoves: true };
+  const unlisted = new Set([...closed.map(({ storage }) => storage), ...directories]);
+  const search = { ...query, unlisted, lacksList: listed.some(usesLogs), followsMoves: true };
   const { data: history, ...historyGaps } = await readBackupHistory(call, inventory, search);
   const runs = guests.flatMap(({ vmid }) => history.byGuest.get(vmid) ?? []);
   const inUse = off.filter(({ storage }) => runs.some((run) => run.storage === storage) && !hasRefusedJob(history, storage));
@@ -99,7 +99,9 @@ function isPlaceOf({ storage, nodes }: Storage, place: LocationReading): boolean
 function hasRefusedJob({ runs }: BackupHistory, storage: string): boolean {
   const isScheduled = ({ task, jobs }: BackupRun): boolean => jobs.some((job) => isOnSchedule(task, job));
   const last = runs.find((run) => run.target === storage && (run.log?.command !== undefined || isScheduled(run)));
-  return last !== undefined && last.log?.command === undefined;
+  if (last === undefined) return false;
+  // Another node may have reached it in the same night.
+  return !runs.some(({ task, target, log }) => target === storage && log?.command && ranSince(task, last.task.start ?? 0));
 }
 
 /** The inventory doesn't list a disabled storage, so that has no place yet. */

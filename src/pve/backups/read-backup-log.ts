@@ -1,6 +1,7 @@
 /** Reads the logs of backups, deletions and restores. A finished task never changes, so a session keeps its record. */
 
 import { LRUCache } from 'lru-cache';
+import { oncePerCall } from '../../api/ask-once.ts';
 import { createCallerMemory } from '../../api/caller-memory.ts';
 import { attempt, NOT_ASKED, type Reading } from '../../api/reading.ts';
 import { quoted } from '../../logs/log-excerpt.ts';
@@ -35,7 +36,9 @@ const records = createCallerMemory<LRUCache<string, Promise<TaskRecord | undefin
  *
  * @param task one that the node has just shown to this token
  */
-export async function readBackupLog(call: Call, task: Task): Promise<TaskRecord> {
+export const readBackupLog = oncePerCall(readUnlessKept, ({ upid }) => upid);
+
+async function readUnlessKept(call: Call, task: Task): Promise<TaskRecord> {
   if (task.end === undefined) return readRecord(call, task);
   const kept = records.get(call) ?? new LRUCache({ maxSize: MAX_KEPT_LINES });
   records.set(call, kept);

@@ -67,7 +67,7 @@ function concernsOf(c: GuestCoverage): readonly string[] {
     failedNewest(c.copies) === undefined ? flaw : 'the newest backup failed verification',
     ...doubtsOn(c.judged),
     error && `its last backup logged an error: ${error.means}`,
-    c.vanished && vanishedText(c.vanished),
+    !c.isRecent && c.vanished && vanishedText(c.vanished, c.runs),
     c.good.length === 0 && othersText(c.others),
     comingLossText(c.leftOut),
     overdueText(c),

@@ -78,8 +78,9 @@ function describeTrust({ storages, safety, best }: GuestBackups, now: number): s
 }
 
 function describeNewest(backups: GuestBackups, nowMs: number): string {
-  const { unseenRun: run } = backups;
-  if (run?.fate === 'deleted' || run?.fate === 'astray') return `no backup found: ${vanishedText(run)}`;
+  const { unseenRuns = [] } = backups;
+  const [run] = unseenRuns;
+  if (run?.fate === 'deleted' || run?.fate === 'astray') return `no backup is confirmed: ${vanishedText(run, unseenRuns)}`;
   if (run !== undefined && backups.storages.every(({ storage, isByLogs }) => storage !== run.storage || isByLogs))
     return `its last logged backup, made ${formatAge(run.time, nowMs)}, can't be confirmed on ${run.storage ?? 'any storage'}`;
   if (backups.storages.length === 0) return 'its backups are unknown';

@@ -4,6 +4,7 @@ import { attemptReading, gather, hiddenAs, mergeGaps, type Reading, withGaps } f
 import { TARGET_FAULTS, targetFaultOf } from '../../health/backups/backup-targets.ts';
 import { failureRecipients, routeOf } from '../../health/notifications/failure-recipients.ts';
 import { readWriteStops } from '../../health/subject/examine-storages.ts';
+import { isOftenAway, readAbsences } from '../../models/metrics/read-absences.ts';
 import { NEARLY_FULL } from '../../models/metrics/read-space-outlooks.ts';
 import { readFreeSpace } from '../../models/storage/read-free-space.ts';
 import { stopOf, stopText } from '../../models/storage/write-stop.ts';
@@ -168,15 +169,21 @@ async function readTargets(
   const full = targets.filter((s) => (shareOf(s.used, s.total) ?? 0) >= NEARLY_FULL);
   const space = await readFreeSpace(call, full, inventory);
   const stops = await readWriteStops(call, inventory, { storages: targets, ...space.data });
+  const absences = await readAbsences(
+    call,
+    targets.filter(({ state }) => state === 'inactive'),
+    inventory,
+  );
   const messages = targets.flatMap((s) => {
     const titles = writers(s).map(backupJobTitle);
     const failing = `${titles.length === 1 ? 'Job' : 'Jobs'} ${inSentence(titles)}`;
     const where = s.shared ? s.storage : `${s.storage} on ${s.nodes[0]}`;
+    if (isOftenAway(absences.data, s.storage, s.nodes)) return [`Storage ${where} is off now, as it often is`];
     if (s.state === 'inactive') return [`${failing} will fail: ${where} can't be reached`];
     const stop = stopOf(s, stops.data);
     return stop === undefined ? [] : [`${failing} ${stop.extent === 'all' ? 'will' : 'may'} fail: ${where} ${stopText(stop)}`];
   });
-  return withGaps(messages, space, stops);
+  return withGaps(messages, space, stops, absences);
 }
 
 function guestList(guests: readonly Guest[]): string {

@@ -3,23 +3,10 @@ import { compareSortKeys } from '../../answer/sort-key.ts';
 import { duration, int, prose, type SortKey, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge, formatDuration, inSentence, isoTime } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import {
-  capGaps,
-  errorOf,
-  type Gaps,
-  mergeGaps,
-  NOT_ASKED,
-  problemGaps,
-  type Reading,
-  visiblePrefix,
-  withGaps,
-} from '../../api/reading.ts';
+import { capGaps, errorOf, type Gaps, mergeGaps, NOT_ASKED, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
 import { shortenError } from '../../logs/error-line.ts';
-import { recoveryOf } from '../../models/backups/history/job-results.ts';
-import { repeatsOf } from '../../models/backups/history/logs-to-read.ts';
 import { readBackupEvents, reasonsOfEvents, tasksOfEvents } from '../../models/backups/history/read-guest-events.ts';
-import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { stepToAbsentNode } from '../../pve/inventory/outage.ts';
@@ -43,7 +30,7 @@ import {
   taskVmid,
 } from '../../pve/tasks/read-tasks.ts';
 import { joinable, joinByCause, type Streak, streakOf, taskStreaks } from '../../pve/tasks/streaks.ts';
-import { does, isBackupJob } from '../../pve/tasks/task-types.ts';
+import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, phrase, see, textFor, type Words } from '../../util/words/phrase.ts';
@@ -52,6 +39,7 @@ import { defineTool } from '../common/define-tool.ts';
 import { asSentences, firstLine, only } from '../common/first-line.ts';
 import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
+import { successesFor, withBackupRecoveries } from './backup-streaks.ts';
 import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
 import { foldRoutine } from './routine.ts';
@@ -137,9 +125,7 @@ export const listRecentTasks = defineTool({
     const isInSpan = (task: Task): boolean => from === undefined || ranSince(task, from);
     const tasks = alike.filter(filterOf(args)).filter(isInSpan);
     const isSurvey = [state, args.type, args.vmid].every((filter) => filter === undefined);
-    // A job's success ends its streak of failures for a guest too.
-    const endings = vmid === undefined ? [] : reading.data.tasks.filter((task) => isBackupJob(task) && task.state === 'ok');
-    const runs = [...alike, ...endings].sort(newestTaskFirst);
+    const runs = [...alike, ...successesFor(events.data, reading.data.tasks)].sort(newestTaskFirst);
     const guessed = isProblem(state) ? taskStreaks(runs, statesOf(state) ?? []).filter(({ last }) => isInSpan(last)) : [];
     const { data: streaks, ...ofBackups } = await withBackupRecoveries(call, inventory, guessed);
     // These logs are read for every page, so that all pages join the same rows.
@@ -269,22 +255,6 @@ export const listRecentTasks = defineTool({
     };
   },
 });
-
-/** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
-async function withBackupRecoveries(
-  call: Call,
-  inventory: Inventory,
-  streaks: readonly Streak[],
-): Promise<Reading<readonly Streak[]>> {
-  const ofBackups = streaks.filter(({ last }) => does(last, 'backup') && last.state === 'failed').slice(0, MAX_CAUSES);
-  if (ofBackups.length === 0) return withGaps(streaks);
-  const nodes = ofBackups.map(({ last }) => last.node);
-  const { data, problems } = await readBackupHistory(call, inventory, { guests: [], also: ofBackups.map(repeatsOf) }, nodes);
-  const judged = streaks.map((streak) =>
-    ofBackups.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
-  );
-  return withGaps(judged, problemGaps(problems));
-}
 
 function latestText(task: Task, { guests }: Inventory, nowMs: number): string {
   const when = task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`;

@@ -61,6 +61,14 @@ describe('a deletion', () => {
     expect(await state()).toBe('hidden');
   });
 
+  test("on a node whose tasks the token can't see is named as unread", async () => {
+    world.nights();
+    const ask = () => world.ask('check_backup_coverage', { vmid: 101 });
+    expect(await ask()).not.toHaveProperty('coverage_why');
+    world.override = (_, __, { path }) => (path === '/nodes/n2' ? { [path]: {} } : undefined);
+    expect(await ask()).toMatchObject({ coverage_why: expect.stringContaining('n2') });
+  });
+
   test('of a copy with the same name elsewhere changes nothing', async () => {
     job.storage = world.local;
     world.nights();
@@ -114,6 +122,7 @@ describe('a storage', () => {
     [{ name: 'renamed' }, 'covered'],
     [{ path: '/mnt/nas/' }, 'covered'],
     [{ path: '/mnt' }, NONE],
+    [{ type: 'pbs', path: undefined }, NONE],
     [{ path: '/mnt', 'content-dirs': 'iso=x,backup=nas/dump' }, 'covered'],
     [{ state: 'asleep' }, 'covered'],
     [{ state: 'disabled' }, 'covered'],
@@ -203,6 +212,12 @@ describe('a job', () => {
     ['nothing has run for nine days', () => Object.assign(world, { now: world.now + 9 * DAY }), 1],
     ['its storage has been renamed', () => Object.assign(world.nas, { name: 'renamed' }), 1],
     ['a token has run its command', () => world.runNow(job, 'root@pam!script'), 1],
+    [
+      'a script has saved one of its guests',
+      () => world.run('n1', [world.guest(100)], job, '--all 1 --exclude 101,102 --quiet 1', {}),
+      1,
+    ],
+    ['its next run has died', () => world.addTask('n1', 'vzdump', '', [], { status: 'unexpected status' }), 1],
     ['another job differs in its retention', () => world.addJob('other', world.nas, { keep: 9 }), 1],
     ['another job is just like it', () => world.addJob('other', world.nas), 0],
     ['it writes elsewhere now', () => Object.assign(job, { storage: world.pbs }), 0],
@@ -278,4 +293,68 @@ test('a session reads one log for each job and node, and counts it only while it
   expect(logsRead()).toHaveLength(2);
   world.tasks = [];
   expect(await states()).toEqual(new Set(['hidden']));
+});
+
+test.each([
+  ['a renamed file', 'copy.tar'],
+  ["another cluster's backup of its VMID", 'vzdump-lxc-101-2026_05_01-12_00_00.tar'],
+])('after a restore from %s, the name tells whether it is the same guest', async (_, name) => {
+  world.nights();
+  world.restore(guest, { ...newest(), name });
+  world.migrate(guest);
+  expect(await state()).toBe('covered');
+  guest.name = 'other';
+  expect(await state()).toBe('hidden');
+});
+
+test("a directory that takes a backup server's name doesn't get its snapshots", async () => {
+  job.storage = world.pbs;
+  world.nights();
+  Object.assign(world.pbs, { type: 'nfs', path: '/mnt/new' });
+  expect(await state()).toBe(NONE);
+});
+
+test('"Backup now" to a sleeping storage is no run of a job for that one guest', async () => {
+  job.vmids = [101];
+  world.nas.state = 'asleep';
+  world.nights(2);
+  world.backUpNow(guest, world.nas);
+  expect(await alarms('B04', 'B14')).toEqual([]);
+});
+
+test('a second job that has stopped raises an alarm although its storage is disabled by day', async () => {
+  const second = world.addJob('second', world.pbs);
+  world.pbs.state = 'disabled';
+  world.nights();
+  second.enabled = false;
+  world.nights(5);
+  second.enabled = true;
+  expect(await alarms('B15')).toEqual(['PVE-B15']);
+});
+
+describe("a guest's failed tasks", () => {
+  const failed = () => world.ask('list_recent_tasks', { vmid: 101, state: 'failed' });
+
+  test('are incomplete if a refused run may be that of its job', async () => {
+    world.addJob('other', world.nas, { vmids: [100, 102] });
+    expect(await failed()).toMatchObject({ coverage: 'complete' });
+    world.nas.state = 'dead';
+    world.nights();
+    expect(await failed()).toMatchObject({ coverage: 'partial' });
+  });
+
+  test('leave out the runs that were refused before it was created', async () => {
+    world.nas.state = 'dead';
+    world.nights();
+    expect((await failed()).tasks).toHaveLength(1);
+    world.recreate(guest);
+    expect((await failed()).tasks).toEqual([]);
+  });
+
+  test('are over once it is saved, although the job still fails on another', async () => {
+    world.guest(100).fails = true;
+    failing(() => world.nights());
+    world.nights();
+    expect((await failed()).tasks).toMatchObject([{ succeeded_later: expect.any(String) }]);
+  });
 });

@@ -3,9 +3,8 @@
 import { posix } from 'node:path';
 import type { GuestPart } from '../../../pve/backups/backup-log.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
-import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { StorageDefinition } from '../../../pve/storage/read-storage.ts';
-import { hasSucceeded, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, ranSince, type Task, taskVmid } from '../../../pve/tasks/read-tasks.ts';
 import { does } from '../../../pve/tasks/task-types.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { deletedFrom, withFates } from './fates.ts';
@@ -77,24 +76,24 @@ function resultsOf(run: BackupRun, sources: HistorySources): readonly GuestRun[]
     storage: target,
     isOutside: log?.isOutside,
   };
-  return unloggedGuests(run, sources.guests).map((vmid) => ({ vmid, ...result }));
+  return unloggedGuests(run, sources).map((vmid) => ({ vmid, ...result }));
 }
 
 /** A job's run that failed before it came to any guest has failed for all that the job has on its node. */
-function unloggedGuests({ task, log, jobs }: BackupRun, guests: readonly Guest[]): readonly number[] {
+function unloggedGuests({ task, log, jobs }: BackupRun, { guests, tasks }: HistorySources): readonly number[] {
   const own = taskVmid(task);
   if (own !== undefined) return [own];
   if (task.state !== 'failed' || !log?.length || jobs.length === 0) return [];
-  return guests
-    .filter((guest) => guest.node === task.node && jobs.every((job) => jobSelects(job, guest)))
-    .map(({ vmid }) => vmid);
+  const arrivals = tasks.filter((later) => ranSince(later, task.start ?? 0) && does(later, 'create', 'migrate')).map(taskVmid);
+  const present = guests.filter(({ vmid, node }) => node === task.node && !arrivals.includes(vmid));
+  return present.filter((guest) => jobs.every((job) => jobSelects(job, guest))).map(({ vmid }) => vmid);
 }
 
 function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources): GuestRun {
   const { task, log, target } = run;
   const ok = part.result === 'ok';
   const holder = holderOf(run, part, sources);
-  const isOnNone = holder === undefined && part.folder !== undefined;
+  const isOnNone = holder === undefined && (part.folder ?? target) !== undefined;
   const isOutside = holder === undefined && (log?.isOutside === true || (isOnNone && target === undefined));
   const fate = isOnNone && !isOutside ? 'astray' : 'kept';
   return {
@@ -114,13 +113,15 @@ function loggedResult(run: BackupRun, part: GuestPart, sources: HistorySources):
 /** The storage that a backup lies on. The logged command lacks what the node's vzdump.conf sets, which can be any directory. */
 function holderOf({ task, log, target }: BackupRun, part: GuestPart, { definitions, jobs }: HistorySources): string | undefined {
   const { folder } = part;
+  const named = definitions.find(({ storage }) => storage === target);
   if (folder === undefined) {
     if (log?.isOutside) return undefined;
+    // Another kind of storage has taken the name of the backup server's.
+    if (part.snapshotTime !== undefined && named?.path !== undefined) return undefined;
     if (target !== undefined) return target;
     const byDefault = definitions.find(({ storage }) => jobs.some(({ defaults }) => defaults.get(task.node) === storage));
     return byDefault?.plugin === 'pbs' ? byDefault.storage : undefined;
   }
-  const named = definitions.find(({ storage }) => storage === target);
   // Without a path to compare, the name is all that is known.
   if (definitions.length === 0 && !log?.isOutside) return target;
   if (named !== undefined && named.plugin !== 'pbs' && (backupFolderOf(named) ?? folder) === folder) return target;

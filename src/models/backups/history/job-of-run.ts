@@ -19,7 +19,8 @@ const SCHEDULER = 'root@pam';
 
 /** Takes one node's runs, newest first, and the jobs and guests of that node. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
-  const logged = runs.map((run) => ({ jobs: run.log?.command ? jobsByCommand(run, run.log.command, jobs) : [], ...run }));
+  const matched = runs.map((run) => ({ jobs: run.log?.command ? jobsByCommand(run, run.log.command, jobs) : [], ...run }));
+  const logged = matched.map((run) => ({ ...run, jobs: run.jobs.filter((job) => !isLookalike(run, job, matched)) }));
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, logged, guests));
   return logged.map((run) => (run.log?.command ? run : { ...run, jobs: jobsByTask(run, candidates) }));
 }
@@ -30,6 +31,19 @@ function jobsByCommand({ task, target }: Run, command: BackupCommand, jobs: read
   const bySelection = highest(fitting, (job) => likeness(job, command));
   const byOptions = highest(bySelection, (job) => -differences(job, command).length);
   return highest(byOptions, ({ enabled }) => Number(enabled));
+}
+
+/** A script, or a job that has been deleted, can share guests with a job. The job's own run shortly before gives it away. */
+function isLookalike(run: BackupRun, job: BackupJob, runs: readonly BackupRun[]): boolean {
+  const shareOfJob = ({ log }: BackupRun): number => (log?.command?.options.has('quiet') ? likeness(job, log.command) : 0);
+  if (shareOfJob(run) === 0 || shareOfJob(run) === 1) return false;
+  const pause = longestPause(job.schedule ?? '') ?? 0;
+  return runs.some((own) => own.jobs.includes(job) && followsWithin(pause, run.task, own.task) && shareOfJob(own) === 1);
+}
+
+function followsWithin(seconds: number, { start = 0 }: Task, { start: earlier = 0 }: Task): boolean {
+  const apart = start - earlier + MAX_START_DELAY_S;
+  return apart >= 0 && apart < seconds;
 }
 
 function highest(jobs: readonly BackupJob[], scoreOf: (job: BackupJob) => number): readonly BackupJob[] {
@@ -105,6 +119,10 @@ function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): re
 /** A task names its guest if the run had just one on the node. The job may have gained or lost guests since. */
 function hasIdOf({ job, known, ids }: Candidate, task: Task): boolean {
   const previous = known.find((other) => newestTaskFirst(task, other) < 0);
+  const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
+  const wasDue = previous === undefined || !followsWithin(pause, task, previous) || isOnSchedule(task, job);
+  // "Backup now" could be meant just as well.
+  if (task.id !== undefined && !wasDue) return false;
   if (previous !== undefined && previous.id === task.id) return true;
   if (task.id !== undefined) return ids.length === 1 && ids[0] === task.id;
   return job.selection.kind === 'all' || ids.length > 1;

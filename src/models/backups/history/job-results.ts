@@ -40,9 +40,9 @@ export function failedRunsIn(history: BackupHistory): readonly FailedRuns[] {
 }
 
 function failureOf(history: BackupHistory, job: BackupJob, runs: readonly BackupRun[]): FailedRuns | undefined {
-  const good = runs.findIndex(({ task }) => task.state !== 'failed');
+  const good = runs.findIndex(({ task }) => hasSucceeded(task));
   const failed = good < 0 ? runs : runs.slice(0, good);
-  const own = failed.filter(({ jobs }) => jobs.length === 1);
+  const own = failed.filter(({ task, jobs }) => task.state === 'failed' && jobs.length === 1);
   const [{ task: last, log } = {}] = own;
   if (last === undefined || log === undefined) return undefined;
   const isRecent = ranSince(last, history.now - allowedAge(job));
@@ -59,7 +59,7 @@ function failureOf(history: BackupHistory, job: BackupJob, runs: readonly Backup
     last,
     since,
     count: own.length,
-    mayBeMore: isCutOff || own.length < failed.length,
+    mayBeMore: isCutOff || failed.some(({ jobs }) => jobs.length > 1),
     guests: log.guests.filter(({ result }) => result !== 'ok'),
     isOneFault: failedAsOne(log.guests),
     isWhole: log.isWhole,

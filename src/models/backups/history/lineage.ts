@@ -1,7 +1,7 @@
 /** Tells apart the guests that have had one VMID. A restore from that VMID's own backup continues the guest in that backup. */
 
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, ranSince, type Task, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { does } from '../../../pve/tasks/task-types.ts';
 import { archiveNamed } from './fates.ts';
 import type { BackupHistory } from './history.ts';
@@ -40,9 +40,13 @@ function restoredTime(
 ): number | undefined {
   const utcOffset = history.runs.find(({ log }) => log?.guests.length)?.log?.utcOffset ?? 0;
   const source = archiveNamed(history.records.get(upid)?.volume, utcOffset);
-  if (source !== undefined) return source.vmid === guest.vmid ? source.time : undefined;
-  // Without a source, the last backup is the best guess, unless that was of a guest with another name.
+  if (source !== undefined && source.vmid !== guest.vmid) return undefined;
+  const wasMadeHere = history.runs.some(
+    ({ task }) => source && timeOfTask(task).from <= source.time && ranSince(task, source.time),
+  );
+  if (wasMadeHere) return source?.time;
+  // The archive is unknown, or may be another cluster's, so the name in the VMID's last backup decides.
   const name = history.byGuest.get(guest.vmid)?.find(({ time, fate }) => fate !== undefined && time < start)?.part?.name;
   const isOthers = name !== undefined && name !== (guest.name ?? name);
-  return isOthers ? undefined : (times.find((time) => time < start) ?? 0);
+  return isOthers ? undefined : (source?.time ?? times.find((time) => time < start) ?? 0);
 }

@@ -30,11 +30,11 @@ export interface HistoryQuery {
   readonly nodes?: readonly string[] | undefined;
   /** The storages whose backups no list shows, so that older runs, other nodes and deletions matter too. */
   readonly unlisted?: ReadonlySet<string | undefined> | undefined;
-  /** Those of them that are off. They are searched only for guests that have no other recent backup. */
-  readonly away?: ReadonlySet<string | undefined> | undefined;
+  /** True if one of them is on, and so may hold the backups of any guest. */
+  readonly lacksList?: boolean | undefined;
   /** If set, a job that failed only on other guests isn't pursued. */
   readonly vmid?: number | undefined;
-  /** Whether the latest tasks of the nodes that aren't listed matter too, because a guest may have come from there. */
+  /** Whether the other nodes' tasks matter too, because a guest may have come from there. */
   readonly followsMoves?: boolean | undefined;
   /** In seconds. Overrides the limit derived from the schedules. */
   readonly maxAge?: number | undefined;
@@ -94,8 +94,9 @@ function lastRunAndFailures(runs: readonly Task[], now: number): readonly Task[]
 /** Until a run of the job is seen to fail, only failed runs can show that it does. */
 function lastSuccessOf(job: BackupJob, node: string, { vmid }: HistoryQuery, history: BackupHistory): readonly Task[] {
   const here = runsOn(history, node).filter(({ task }) => task.state !== 'running');
-  const success = here.findIndex((run) => isReadRunOf(job, run) && (hasSucceeded(run.task) || hasSpared(run, vmid)));
-  const since = success < 0 ? here : here.slice(0, success);
+  const own = here.filter((run) => isReadRunOf(job, run));
+  const success = own.find((run, at) => hasSucceeded(run.task) || (at === 0 && hasSpared(run, vmid)));
+  const since = success === undefined ? here : here.slice(0, here.indexOf(success));
   const failures = tasksOf(since.filter((run) => isReadRunOf(job, run)));
   if (failures.length === 0) {
     const failed = tasksOf(since).filter(({ state }) => state === 'failed');
@@ -138,8 +139,6 @@ export function repeatsOf(streak: Streak): Search {
 interface GuestScope {
   readonly guest: Guest;
   readonly query: HistoryQuery;
-  /** Whether the token can't list some storage that is on. */
-  readonly lacksList: boolean;
   /** The runs that may have saved it on the nodes where it is known to have been, and those of them that name it. */
   readonly runs: readonly Task[];
   readonly own: readonly Task[];
@@ -149,8 +148,7 @@ function scopeOf(guest: Guest, query: HistoryQuery, history: BackupHistory): Gue
   const homes = homesOf(history, guest.vmid, guest.node);
   const runs = homes.flatMap((node) => tasksOf(runsOn(history, node))).filter((task) => mayHaveSaved(task, guest, history.now));
   if (homes.length > 1) runs.sort(newestTaskFirst);
-  const lacksList = (query.unlisted?.size ?? 0) > (query.away?.size ?? 0);
-  return { guest, query, lacksList, runs, own: runs.filter(({ id }) => id !== undefined) };
+  return { guest, query, runs, own: runs.filter(({ id }) => id !== undefined) };
 }
 
 function lastKept(results: readonly GuestRun[]): number {
@@ -160,11 +158,10 @@ function lastKept(results: readonly GuestRun[]): number {
 /** What is known so far of a job's backups of a guest; undefined once a recent one has been found. */
 function lackOf(job: BackupJob, guest: Guest, query: HistoryQuery, history: BackupHistory) {
   const target = job.directory ?? targetOf(job, guest.node);
-  const all = ownRunsOf(history, guest);
-  const results = all.filter(({ storage }) => storage === (target ?? storage));
+  const results = ownRunsOf(history, guest).filter(({ storage }) => storage === (target ?? storage));
   const dueSince = history.now - (query.maxAge ?? allowedAge(job));
   if (lastKept(results) >= dueSince) return undefined;
-  const restsOnLogs = query.away?.has(target) ? lastKept(all) < dueSince : query.unlisted?.has(target);
+  const restsOnLogs = query.unlisted?.has(target);
   return { last: lastKept(results), dueSince, restsOnLogs, isFailing: results.some(({ ok }) => !ok) };
 }
 
@@ -200,21 +197,21 @@ function likeliestFirst(runs: readonly Task[], job: BackupJob): readonly Task[] 
 }
 
 /** Backups by hand or by a script, which can be newer than the jobs', or a second copy. */
-function besideJobs({ guest, lacksList, runs, own }: GuestScope, history: BackupHistory): readonly Task[] {
+function besideJobs({ guest, query, runs, own }: GuestScope, history: BackupHistory): readonly Task[] {
   const bounds = [lastKept(ownRunsOf(history, guest)), history.now - UNKNOWN_SCHEDULE];
-  const made = endedSince(lacksList ? Math.min(...bounds) : Math.max(...bounds), own).filter(hasSucceeded);
+  const made = endedSince(query.lacksList ? Math.min(...bounds) : Math.max(...bounds), own).filter(hasSucceeded);
   return [...endedSince(Math.max(...bounds), runs.slice(0, FEW)), ...latestPerTimeOfDay(made).slice(0, FEW)];
 }
 
 /** Without a list, only the logs show whether a guest had a schedule until lately. */
 function withoutJob(scope: GuestScope, history: BackupHistory): readonly Task[] {
-  const { guest, lacksList, runs, own } = scope;
+  const { guest, query, runs, own } = scope;
   const latest = besideJobs(scope, history);
   if (guest.template || history.now - lastKept(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB) return latest;
   const weekAgo = history.now - UNKNOWN_SCHEDULE;
   const ofSeveral = runs.filter(isBackupJob);
   const ofScripts = latestPerTimeOfDay(endedSince(weekAgo, ofSeveral)).slice(0, 2 * SEVERAL);
-  if (!lacksList) return [...latest, ...ofScripts];
+  if (!query.lacksList) return [...latest, ...ofScripts];
   const ofFormerJobs = [...ofSeveral.slice(0, SEVERAL), ...endedBefore(weekAgo, ofSeveral).slice(0, 1), ...ofSeveral.slice(-1)];
   return [...latest, ...endedSince(weekAgo, own).slice(0, SEVERAL), ...ofScripts, ...ofFormerJobs];
 }

@@ -3,12 +3,13 @@
 import { counted } from '../../../answer/units.ts';
 import { capGaps, type Reading, unreadGaps, withGaps } from '../../../api/reading.ts';
 import type { Call } from '../../../pve/api/call.ts';
-import { type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
 import { FAILURES, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isBackupJob } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { deletedFrom } from './fates.ts';
-import { type BackupHistory, type GuestRun, homesOf } from './history.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, homesOf, isUnknown } from './history.ts';
 import type { Search } from './logs-to-read.ts';
 import { readBackupHistory } from './read-history.ts';
 
@@ -30,17 +31,17 @@ export interface EventQuery {
   /** In seconds since the epoch. */
   readonly from?: number | undefined;
   readonly to?: number | undefined;
-  /** Whether the runs that succeeded are wanted too. */
+  /** Whether the runs that succeeded are searched too. */
   readonly wantsAll?: boolean | undefined;
 }
 
 export async function readBackupEvents(call: Call, inventory: Inventory, query: EventQuery): Promise<Reading<BackupEvents>> {
   const { vmid, from = 0, to = Number.POSITIVE_INFINITY, wantsAll } = query;
   const nodes = onlineNodes(inventory).filter((node) => node === (query.node ?? node));
-  const home = inventory.guests.find((guest) => guest.vmid === vmid)?.node;
+  const guest = inventory.guests.find((one) => one.vmid === vmid);
   const isInScope = (task: Task): boolean => nodes.includes(task.node) && ranSince(task, from) && (task.start ?? 0) <= to;
   const jobsIn = (known: BackupHistory): readonly Task[] => {
-    const homes = homesOf(known, vmid, home);
+    const homes = homesOf(known, vmid, guest?.node);
     const jobs = known.tasks.filter((task) => isBackupJob(task) && homes.includes(task.node) && isInScope(task));
     return unique([...jobs.filter(({ state }) => FAILURES.includes(state)), ...(wantsAll ? jobs : [])]);
   };
@@ -56,17 +57,21 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
   const isAtGuest = ({ state, upid }: Task): boolean =>
     state === 'running' && history.records.get(upid)?.guests.find(({ result }) => result === 'unfinished')?.vmid === vmid;
   const events = {
-    runs: history.byGuest.get(vmid)?.filter(({ task, ok }) => jobs.includes(task) && (wantsAll || !ok)) ?? [],
+    runs: history.byGuest.get(vmid)?.filter(({ task }) => jobs.includes(task)) ?? [],
     running: jobs.find(isAtGuest),
     deletions: deletionsIn(history).map((task) => ({ ...task, volume: history.records.get(task.upid)?.volume })),
   };
   const why = `only ${MAX_RUNS} of ${jobs.length} runs of backup jobs were read, failed ones first`;
-  const lost = jobs.slice(0, MAX_RUNS).filter(({ state, upid }) => state === 'failed' && !history.records.get(upid)?.length);
-  const unknown = unreadGaps(
-    lost.length > 0,
-    `${counted(lost.length, 'failed backup run')} without a readable log may include ${vmid}`,
-  );
+  const silent = jobs.slice(0, MAX_RUNS).filter((task) => events.runs.every((run) => run.task !== task));
+  const { length } = history.runs.filter((run) => silent.includes(run.task) && mayHaveMissed(run, guest));
+  const unknown = unreadGaps(length > 0, `${counted(length, 'failed backup run')} for several guests may include ${vmid}`);
   return withGaps(events, gaps, unknown, capGaps(jobs.length > MAX_RUNS, 'the other backup runs', why));
+}
+
+/** For a run whose log doesn't name the guest. One that came to all of its guests ends with `job errors`. */
+function mayHaveMissed(run: BackupRun, guest: Guest | undefined): boolean {
+  if (!FAILURES.includes(run.task.state)) return false;
+  return isUnknown(run) || (run.task.status !== 'job errors' && run.jobs.some((job) => guest && jobSelects(job, guest)));
 }
 
 export const NO_BACKUP_EVENTS: BackupEvents = { runs: [], running: undefined, deletions: [] };

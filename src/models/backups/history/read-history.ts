@@ -73,8 +73,9 @@ async function readSources(
   query: HistoryQuery,
 ): Promise<Reading<HistorySources>> {
   const all = inventory.nodes.map(({ node }) => node);
+  const mayHaveMoved = query.followsMoves && query.guests.some(({ uptime = 0 }) => uptime < UNKNOWN_SCHEDULE);
   // Any node can delete a backup.
-  const nodes = query.unlisted?.size ? all : own;
+  const nodes = query.unlisted?.size || mayHaveMoved ? all : own;
   const limitOf = (node: string): number => (own.includes(node) ? LIMIT_MS.backupLog : LIMIT_MS.backupRun);
   const lacksNodes = all.some((node) => !nodes.includes(node) || !isOnline(inventory.nodes, node));
   // The answers that rest on the jobs or the storages report those gaps themselves.
@@ -93,7 +94,7 @@ async function readSources(
   }
   const ofOthers = latest.data?.filter((task) => answered.every(({ node }) => node !== task.node)) ?? [];
   const tasks = [...answered.flatMap(({ data }) => data?.tasks ?? []), ...ofOthers].sort(newestTaskFirst);
-  const silent = lists.filter((list) => !own.includes(list.node) && !answered.includes(list)).map(({ node }) => node);
+  const silent = nodes.filter((node) => !own.includes(node) && !Number.isFinite(listedSince.get(node)));
   const unlisted = `backups made or deleted on ${shortList(silent)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(

@@ -1,0 +1,40 @@
+/** What ends a streak of failed backups. */
+
+import { problemGaps, type Reading, withGaps } from '../../api/reading.ts';
+import { recoveryOf } from '../../models/backups/history/job-results.ts';
+import { repeatsOf } from '../../models/backups/history/logs-to-read.ts';
+import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
+import type { Streak } from '../../pve/tasks/streaks.ts';
+import { does, isBackupJob } from '../../pve/tasks/task-types.ts';
+
+/** Maximum number of streaks that are looked up in the history. */
+const MAX_STREAKS = 10;
+
+/** The runs for several guests that end a guest's streak of failures, also if they failed on others. */
+export function successesFor(events: BackupEvents | undefined, tasks: readonly Task[]): readonly Task[] {
+  if (events === undefined) return [];
+  const partly = events.runs.filter(({ ok }) => ok).map(({ task }): Task => ({ ...task, state: 'ok' }));
+  return [...partly, ...tasks.filter((task) => isBackupJob(task) && task.state === 'ok')];
+}
+
+/** A backup task doesn't name its job, so only the history of backups knows which run made up for it. */
+export async function withBackupRecoveries(
+  call: Call,
+  inventory: Inventory,
+  streaks: readonly Streak[],
+): Promise<Reading<readonly Streak[]>> {
+  const failed = streaks.filter(({ last }) => does(last, 'backup') && last.state === 'failed');
+  // A run with errors can only be a recovery because its log shows that it saved the guest in question.
+  const ofBackups = failed.filter(({ recovery }) => recovery?.status !== 'job errors').slice(0, MAX_STREAKS);
+  if (ofBackups.length === 0) return withGaps(streaks);
+  const nodes = ofBackups.map(({ last }) => last.node);
+  const { data, problems } = await readBackupHistory(call, inventory, { guests: [], also: ofBackups.map(repeatsOf) }, nodes);
+  const judged = streaks.map((streak) =>
+    ofBackups.includes(streak) ? { ...streak, recovery: recoveryOf(data, streak) } : streak,
+  );
+  return withGaps(judged, problemGaps(problems));
+}
