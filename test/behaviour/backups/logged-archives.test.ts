@@ -1,0 +1,134 @@
+/** Whether a logged backup can still exist, whose it is, and when it was made. The lists are refused. */
+
+import { beforeEach, describe, expect, test } from 'vitest';
+import { WouldHang } from '../../../src/pve/api/hang-gate.ts';
+import { HOUR } from '../../../src/util/time/durations.ts';
+import { BackupWorld } from '../../support/backup-world.ts';
+
+const NONE = 'no-usable-backup-found';
+let world: BackupWorld;
+let job = {};
+let guest = {};
+
+beforeEach(() => {
+  world = new BackupWorld();
+  job = world.addJob('nightly', world.nas);
+  guest = world.guest(101);
+});
+
+const row = async (session?) => (await world.ask('check_backup_coverage', { vmid: 101 }, session)).guests[0];
+const state = async (session?) => (await row(session)).state;
+const newest = () => world.archivesOf(101)[0];
+
+describe('a deletion', () => {
+  test('without a log casts no doubt on later backups', async () => {
+    world.nights();
+    world.delete(newest()).log = [];
+    expect(await state()).toBe('hidden');
+    world.nights();
+    expect(await state()).toBe('covered');
+  });
+
+  test('that failed has removed nothing', async () => {
+    world.nights();
+    world.addTask('n1', 'imgdel', '101@nas', [], { status: 'cannot remove protected volume' });
+    expect(await state()).toBe('covered');
+  });
+
+  test('still counts once its storage is renamed', async () => {
+    world.nights();
+    world.delete(newest());
+    world.nas.name = 'renamed';
+    expect(await state()).toBe(NONE);
+  });
+
+  test("of a backup whose run isn't listed leaves open what that run pruned", async () => {
+    job.keep = 1;
+    world.nights();
+    const listed = [...world.tasks];
+    world.runNow(job);
+    world.tasks = listed;
+    world.delete(newest());
+    expect(await state()).toBe('hidden');
+  });
+});
+
+test.each([
+  ['n1', 'old'],
+  ['n2', undefined],
+])('a backup on n1, whose directory is now that of a storage for %s', async (nodes, expected) => {
+  job.storage = world.local;
+  world.nights();
+  world.storages.push({ ...world.local, name: 'old', nodes });
+  world.local.path = '/mnt/new';
+  expect((await row()).backup_storage).toBe(expected);
+});
+
+test('a guest is saved although its task fails afterwards', async () => {
+  world.backUpNow(guest, world.nas).row.status = 'hook failed';
+  const saved = await row();
+  expect([saved.state, saved.issues]).toEqual(['covered', undefined]);
+});
+
+describe('a run that waited for the lock', () => {
+  test('made its backup after the wait', async () => {
+    const start = world.now;
+    world.now += 2 * HOUR;
+    world.runJob(job, () => '--quiet 1', { start });
+    expect(Date.parse((await row()).last_backup) / 1000).toBe(newest().time);
+  });
+
+  test('prunes the backup of a run that began later and came first', async () => {
+    const start = world.now;
+    world.now += 1;
+    world.backUpNow(guest, world.nas);
+    job.keep = 1;
+    world.runJob(job, () => '--quiet 1', { start });
+    world.delete(newest());
+    expect(await state()).toBe(NONE);
+  });
+});
+
+describe('a restore', () => {
+  test("continues a guest that was created just before that backup, whatever the node's time zone", async () => {
+    world.recreate(guest);
+    world.now += HOUR;
+    world.runNow(job);
+    world.restore(guest, newest());
+    expect(await state()).toBe('covered');
+  });
+
+  test.each([
+    ['g101', 'covered'],
+    ['another', 'hidden'],
+  ])('from an unknown source, of a guest that is now named %s', async (name, expected) => {
+    world.nights();
+    world.guestTask(guest, 'restore');
+    guest.name = name;
+    expect(await state()).toBe(expected);
+  });
+});
+
+describe("while a node's listings are blocked, logs don't stand in for a storage", () => {
+  beforeEach(() => {
+    world.nights();
+    world.override = (path) => (path.endsWith('/prunebackups') ? new WouldHang('lost request', 'a request hangs') : undefined);
+  });
+
+  test('that a request still waits for', async () => {
+    const session = world.connect();
+    expect(await state(session)).toBe('covered');
+    session.ledger.add('n1', { path: '/nodes/{node}/storage/{storage}/content', params: { node: 'n1', storage: 'nas' } });
+    session.clock.skip(60_000);
+    expect(await state(session)).toBe('unreachable');
+  });
+
+  test('that refused its last scheduled run', async () => {
+    world.now += 12 * HOUR;
+    world.runNow(job);
+    world.nas.state = 'dead';
+    world.nights();
+    world.nas.state = 'on';
+    expect(await state()).toBe('unreachable');
+  });
+});
