@@ -1,8 +1,9 @@
 /** Matches each finding with the same finding in the earlier run. */
 
+import type { CarriedFinding } from '../report/runs.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { codeOf } from './finding.ts';
-import type { CarriedFinding, CurrentFinding, SavedFinding } from './health-run.ts';
+import type { CurrentFinding, SavedFinding } from './health-run.ts';
 import { rankOf } from './severity.ts';
 
 export interface Pairing {
