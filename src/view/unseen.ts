@@ -1,8 +1,11 @@
 /** Gathers what the answers of a view lack, with one entry for each cause. */
+
 import { shortList } from '../answer/units.ts';
+import { dataOn, placeName } from '../answer/unread-words.ts';
 import { isFailure } from '../api/errors.ts';
+import type { Where } from '../api/reading.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Answer, answerOf, answersIn, items, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { type Answer, answerOf, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { byName } from './format.ts';
 
 const MAX_NAMED = 3;
@@ -50,16 +53,16 @@ function problemCauses(answers: readonly Answer[]): readonly Cause[] {
     .flatMap(problemsOf)
     .sort((a, b) => isOnHost(b) - isOnHost(a) || placesOf(b).length - placesOf(a).length);
   const unreachable = problems.filter(({ kind }) => kind === 'node-unreachable').flatMap(placesOf);
-  const down = new Set<unknown>(unreachable.filter(isHost).flatMap((place) => text(place, 'node') ?? []));
+  const down = new Set<unknown>(unreachable.filter(isHost).flatMap((place) => place.node ?? []));
   const explained = new Set<string>();
   const causes: Cause[] = [];
   for (const problem of problems) {
     const why = [text(problem, 'message'), text(problem, 'needs')].filter(Boolean).join(' Needs ');
     const places = placesOf(problem);
     // One failed read doesn't hide a whole node.
-    const isPartOf = (place: Row): boolean => isHost(place) && !down.has(place['node']);
-    const nameOf = (place: Row): string => `${isPartOf(place) ? 'data on ' : ''}${placeName(place)}`;
-    const names = places.filter((place) => isHost(place) || !down.has(place['node'])).map(nameOf);
+    const isPartOf = (place: Where): boolean => isHost(place) && !down.has(place.node);
+    const nameOf = (place: Where) => namesOf([place]).map((name) => (isPartOf(place) ? dataOn('data', name) : name));
+    const names = places.filter((place) => isHost(place) || !down.has(place.node)).flatMap(nameOf);
     const keyOf = (name: string): string => `${problem['kind']} ${name}`;
     const unexplained = [...new Set(places.length === 0 ? [why] : names)].filter((name) => !explained.has(keyOf(name)));
     for (const name of unexplained) explained.add(keyOf(name));
@@ -81,14 +84,15 @@ function problemsOf(answer: Answer): readonly Row[] {
   return [...problems.filter((problem) => placesOf(problem).length > 0), ...placed];
 }
 
-function placesOf(problem: Row): readonly Row[] {
+function placesOf(problem: Row): readonly Where[] {
   return items(problem['where'])
     .map(record)
-    .filter((place) => placeName(place).length > 0);
+    .map(whereIn)
+    .filter((place) => placeName(place) !== undefined);
 }
 
 /** Whether the place is a whole node or backup server. */
-function isHost({ vmid, storage, datastore }: Row): boolean {
+function isHost({ vmid, storage, datastore }: Where): boolean {
   return (vmid ?? storage ?? datastore) === undefined;
 }
 
@@ -128,11 +132,11 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
 export function unseenNames(replies: Replies): readonly string[] {
   // A removable datastore that is unplugged is not missed.
   const closed = answersIn(replies).flatMap((answer) => rows(answer, 'datastores').filter(({ state }) => CLOSED.has(state)));
-  const places = [...listedIn(replies, 'problems').flatMap(placesOf), ...closed];
+  const places = [...listedIn(replies, 'problems').flatMap(placesOf), ...closed.map(whereIn)];
   // A list that is cut short should name the nodes and servers, not what is on them.
   const hosts = places.filter(isHost);
-  const others = [...places.flatMap(placeName), ...failedIn(replies).map(({ name }) => name)];
-  return [...new Set([...hosts.flatMap(placeName).sort(byName), ...others.sort(byName)])];
+  const others = [...namesOf(places), ...failedIn(replies).map(({ name }) => name)];
+  return [...new Set([...namesOf(hosts).toSorted(byName), ...others.sort(byName)])];
 }
 
 export function deniedPrivileges(replies: Replies): readonly string[] {
@@ -171,10 +175,11 @@ function isFailedRead({ kind, where }: Row): boolean {
   return isFailure(kind);
 }
 
-function placeName({ node, storage, vmid, server, datastore }: Row): readonly string[] {
-  if (vmid !== undefined) return [`guest ${vmid}`];
-  if (storage !== undefined) return [`storage ${storage}${node === undefined ? '' : ` on ${node}`}`];
-  if (datastore !== undefined) return [`datastore ${datastore} on ${server}`];
-  if (server !== undefined) return [`backup server ${server}`];
-  return node === undefined ? [] : [`node ${node}`];
+function whereIn(row: Row): Where {
+  const [node, storage, server, datastore] = ['node', 'storage', 'server', 'datastore'].map((key) => text(row, key));
+  return { node, storage, server, datastore, vmid: number(row, 'vmid') };
+}
+
+function namesOf(places: readonly Where[]): readonly string[] {
+  return places.flatMap((place) => placeName(place) ?? []);
 }

@@ -1,7 +1,7 @@
-/** Words what a health check couldn't see, for its first line. */
+/** Chooses which of a health check's gaps its first line names. */
 
-import { few, hiddenSentences } from '../../answer/news-first.ts';
 import { counted, inSentence } from '../../answer/units.ts';
+import { dataOn, few, hiddenSentences, placeName, unreadSentence } from '../../answer/unread-words.ts';
 import { nodesLostTo, type Outage } from '../../api/outage.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bySeverity } from '../../findings/priority.ts';
@@ -53,16 +53,17 @@ export function newsOf({ verdict, outages, gaps }: Outcome, isAsked = false): Ne
   const isExpected = ({ places }: Unchecked): boolean => places?.every(({ storage }) => absent.has(storage)) === true;
   const isFailure = unread.some((gap) => gap.isDown || gap.isLate || (hasFailed(gap) && !isExpected(gap)));
   const limited = denied.length > 0 ? ", and this token's view is limited" : '';
-  return { sentence: unreadText(unread, isFailure ? 'read' : 'check', verdict) + limited, isFailure };
+  return { sentence: sentenceAbout(unread, isFailure, verdict) + limited, isFailure };
 }
 
-function unreadText(unread: readonly Unchecked[], verb: string, { findings }: HealthVerdict): string {
+function sentenceAbout(unread: readonly Unchecked[], isFailure: boolean, { findings }: HealthVerdict): string {
   const [state, another] = unique(unread.map(({ why }) => String(why)));
   const isOneNode = another === undefined && unread.every(({ isDown }) => isDown);
   if (isOneNode && findings.every(({ check }) => check.id !== NODE_OFFLINE)) return `${state}, so it couldn't be checked`;
   const late = unread.filter(({ isLate }) => isLate).map((gap) => ({ ...gap, isUnread: true }));
-  if (late.length === unread.length) return `Time ran out while reading ${dataOf(late)}`;
-  return late.length > 0 ? `Time ran out, and ${dataOf(unread)} couldn't be read` : `Couldn't ${verb} ${dataOf(unread)}`;
+  if (late.length === unread.length) return unreadSentence(dataOf(late), 'late');
+  if (late.length > 0) return unreadSentence(dataOf(unread), 'failed and late');
+  return unreadSentence(dataOf(unread), isFailure ? 'failed' : 'skipped');
 }
 
 /** Storages that are known to be away at times, or that the administrator knows about. They don't normally answer. */
@@ -78,11 +79,11 @@ function dataOf(gaps: readonly Unchecked[]): string {
   const places = [
     ...(down.length === 0 ? [] : [nodesOf(down)]),
     ...namesOf(gaps.filter(({ guests }) => guests !== undefined)),
-    ...gaps.flatMap(({ problem }) => (problem === undefined ? [] : `storage ${problem.where.storage}`)),
+    ...gaps.flatMap(({ problem }) => placeName({ storage: problem?.where.storage }) ?? []),
   ];
   const rest = gaps.filter(({ isDown, problem }) => !isDown && problem === undefined);
   if (places.length > 0 || rest.some(({ nodes }) => nodes === undefined)) return listed([...places, ...namesOf(rest)]);
-  return `${listed(rest.flatMap(({ what }) => what ?? []))} from ${nodesOf(rest)}`;
+  return dataOn(listed(rest.flatMap(({ what }) => what ?? [])), nodesOf(rest));
 }
 
 function nodesOf(gaps: readonly Unchecked[]): string {

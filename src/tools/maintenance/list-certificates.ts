@@ -1,6 +1,6 @@
-import { few } from '../../answer/news-first.ts';
 import { int, list, table, text, time } from '../../answer/spec.ts';
 import { counted, formatAge } from '../../answer/units.ts';
+import { few } from '../../answer/unread-words.ts';
 import { eachNode } from '../../api/fan-out.ts';
 import { mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { thresholdOf } from '../../config/health-thresholds.ts';
