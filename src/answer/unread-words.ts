@@ -10,7 +10,7 @@ const MAX_KINDS = 4;
 
 export const OUT_OF_TIME = 'Time ran out before everything was read';
 
-export interface FailedRead {
+interface FailedRead {
   readonly where: Where;
   readonly kind: string | undefined;
   /** The kinds of data, if they are known. */
@@ -23,11 +23,17 @@ const SENTENCES = {
   'timed out': (what: string) => `Couldn't read ${what} in time`,
   late: (what: string) => `Time ran out while reading ${what}`,
   'failed and late': (what: string) => `Time ran out, and ${what} couldn't be read`,
+  lost: (what: string) => `Can no longer read ${what}`,
   lasting: (what: string) => `Still can't read ${what}`,
 };
 
 export function unreadSentence(what: string, how: keyof typeof SENTENCES): string {
   return SENTENCES[how](what);
+}
+
+/** Apart from the others, because the page's script needs only this one. */
+export function partlyUnread(subjects: readonly string[]): string {
+  return `Couldn't read all data about ${inSentence(subjects)}`;
 }
 
 export function dataOn(data: string, place: string): string {

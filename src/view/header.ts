@@ -28,7 +28,7 @@ export function answerHeader(place: ViewContext, answer: Answer, before: Child):
 
 /** For the header of a view that takes only its colours from the health check, and so doesn't list what each check lacked. */
 export function besideFindings({ Health: health, ...others }: Replies): Replies {
-  return answerOf(health) === undefined ? { ...others, Findings: health } : others;
+  return answerOf(health) === undefined ? { ...others, Health: health } : others;
 }
 
 /** "Could not be read" appears only if it is news. Each line opens to show the causes, and the commands that grant missing privileges. */

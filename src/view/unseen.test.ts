@@ -88,3 +88,10 @@ test('a view that takes its colours from the health check says so if that failed
   expect(unseenSummary(besideFindings({ Health: { error: 'it broke' } }))).toBe('findings');
   expect(unseenSummary(besideFindings({ Health: { answer: { hidden: [guests] } } }))).toBeUndefined();
 });
+
+test("the probe of the token's permissions is no part of the verdict", () => {
+  const Health = { answer: { verdict: { all_clear: true, says: 'Fine.' } } };
+  const slow = { answer: { problems: [{ kind: 'timeout', where: [{ node: 'pve1' }] }] } };
+  for (const Rights of [slow, { error: 'late', kind: 'timeout' }])
+    expect([verdict({ Health, Rights }), unseenNames({ Health, Rights })]).toEqual(['Fine.', []]);
+});

@@ -5,11 +5,27 @@ import { dataOn, placeName } from '../answer/unread-words.ts';
 import { isFailure } from '../api/errors.ts';
 import type { Where } from '../api/reading.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Answer, answerOf, answersIn, items, number, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import { type Answer, answerOf, answersIn, items, type Replies, type Row, record, rows, text, texts } from './answers.ts';
 import { byName } from './format.ts';
 
 const MAX_NAMED = 3;
 const CLOSED: ReadonlySet<unknown> = new Set(['error', 'offline', 'unknown']);
+
+/** What each question of a view reads. Saved reports have the first five names. */
+const SUBJECTS: Readonly<Record<string, string>> = {
+  Backups: 'backups',
+  Capacity: 'capacity',
+  'Failed tasks': 'failed tasks',
+  Guests: 'guests',
+  Jobs: 'jobs',
+  Addresses: 'IP addresses',
+  Found: 'search results',
+  Guest: 'the guest',
+  Health: 'findings',
+  Incidents: 'incidents',
+  Metrics: 'metrics',
+  Tasks: 'tasks',
+};
 
 export interface Cause {
   /** The places or the data that it hides. Empty if only `why` says that. */
@@ -87,7 +103,7 @@ function problemsOf(answer: Answer): readonly Row[] {
 function placesOf(problem: Row): readonly Where[] {
   return items(problem['where'])
     .map(record)
-    .map(whereIn)
+
     .filter((place) => placeName(place) !== undefined);
 }
 
@@ -128,11 +144,15 @@ function otherCauses(answers: readonly Answer[]): readonly Cause[] {
   return [...groupBy([...ofChecks, ...ofOthers], ({ why }) => why).values()].map(([first]) => first);
 }
 
-/** Names each place and answer that is missing, in words that stay the same for as long as it is. */
-export function unseenNames(replies: Replies): readonly string[] {
+export function unseenPlaces({ Rights: _, ...replies }: Replies): readonly Where[] {
   // A removable datastore that is unplugged is not missed.
   const closed = answersIn(replies).flatMap((answer) => rows(answer, 'datastores').filter(({ state }) => CLOSED.has(state)));
-  const places = [...listedIn(replies, 'problems').flatMap(placesOf), ...closed.map(whereIn)];
+  return [...listedIn(replies, 'problems').flatMap(placesOf), ...closed];
+}
+
+/** Names each place and answer that is missing, in words that stay the same for as long as it is. */
+export function unseenNames(replies: Replies): readonly string[] {
+  const places = unseenPlaces(replies);
   // A list that is cut short should name the nodes and servers, not what is on them.
   const hosts = places.filter(isHost);
   const others = [...namesOf(places), ...failedIn(replies).map(({ name }) => name)];
@@ -150,21 +170,25 @@ function listedIn(replies: Replies, key: string): readonly Row[] {
   return answersIn(replies).flatMap((answer) => items(answer[key]).map(record));
 }
 
-function failedIn(replies: Replies): readonly { readonly name: string; readonly why: string }[] {
-  return Object.entries(replies).flatMap(([name, reply]) =>
-    reply !== undefined && 'error' in reply ? [{ name: name.toLowerCase(), why: reply.error }] : [],
+function failedIn({ Rights: _, ...replies }: Replies): readonly { readonly name: string; readonly why: string }[] {
+  return Object.entries(replies).flatMap(([key, reply]) =>
+    reply !== undefined && 'error' in reply ? [{ name: subjectOf(key), why: reply.error }] : [],
   );
 }
 
+function subjectOf(key: string): string {
+  return SUBJECTS[key] ?? 'some data';
+}
+
 /** Names the replies for which something that normally answers didn't, unless the health check has weighed the same problem. */
-export function unansweredIn({ Health: health, ...others }: Replies): readonly string[] {
+export function unansweredIn({ Health: health, Rights: _, ...others }: Replies): readonly string[] {
   const keysOf = (problem: Row) => placesOf(problem).map((place) => `${problem['kind']} ${placeName(place)}`);
   const weighed = new Set(items(answerOf(health)?.['problems']).map(record).flatMap(keysOf));
   const isWeighed = (problem: Row): boolean => keysOf(problem).length > 0 && keysOf(problem).every((key) => weighed.has(key));
-  return Object.entries(others).flatMap(([name, reply]) => {
+  return Object.entries(others).flatMap(([key, reply]) => {
     if (reply === undefined) return [];
     const failures = 'error' in reply ? [{ kind: reply.kind }] : items(reply.answer['problems']).map(record);
-    return failures.some((failure) => isFailedRead(failure) && !isWeighed(failure)) ? name.toLowerCase() : [];
+    return failures.some((failure) => isFailedRead(failure) && !isWeighed(failure)) ? subjectOf(key) : [];
   });
 }
 
@@ -173,11 +197,6 @@ function isFailedRead({ kind, where }: Row): boolean {
   const places = items(where).map(record);
   if (kind === 'unreachable' && places.length > 0 && places.every(({ storage }) => storage !== undefined)) return false;
   return isFailure(kind);
-}
-
-function whereIn(row: Row): Where {
-  const [node, storage, server, datastore] = ['node', 'storage', 'server', 'datastore'].map((key) => text(row, key));
-  return { node, storage, server, datastore, vmid: number(row, 'vmid') };
 }
 
 function namesOf(places: readonly Where[]): readonly string[] {

@@ -65,7 +65,8 @@ const MAX_LINE_BYTES = 500;
 /** For a message that exists only as text. Indented lines go first, and are never cut, because they may hold a command. */
 export function shortened(message: Message, bytes: number, note: string): Message {
   if (sizeOf(message.text) < bytes) return message;
-  const lines = message.text.split('\n').map((line, position) => {
+  // A list of steps counts as one line, because a later step may hold the warning for an earlier one.
+  const lines = message.text.split(/\n(?! {4})/).map((line, position) => {
     const isIndented = position > 0 && line.startsWith(' ');
     return { position, isIndented, text: isIndented ? line : withinBytes(line, MAX_LINE_BYTES) };
   });

@@ -30,7 +30,7 @@ export function loggedBackupsOf(checks: readonly Check[], facts: HealthFacts, by
   const targets = coverage.flatMap(({ targets = [] }) => targets);
   const inUse = new Set([...targets, ...backups.backups].map(({ storage }) => storage));
   const whole = [...groupBy(backups.places, ({ storage }) => storage)].filter(([, parts]) =>
-    parts.every((part) => part.state !== 'unreachable' && !unlisted.includes(part)),
+    parts.every((part) => part.state !== 'unreachable' && part.standIn === undefined && !unlisted.includes(part)),
   );
   // Sizes, verification and a backup server's copies never come from logs.
   const onLogs = checks.filter(({ needs }) => !needs.includes('backupDetails') && !needs.includes('serverBackups'));

@@ -71,8 +71,14 @@ describe('a storage that is off by day', () => {
     expect(await severities('B04')).toEqual(['critical']);
   });
 
-  test('raises an alarm if its job has failed on one of two nodes', async () => {
+  test("isn't blamed for one guest's failure", async () => {
     failedNights(1, 103);
+    expect([await severities('B04'), await severities('B14')]).toEqual([['info'], ['warning']]);
+  });
+
+  test('raises an alarm if its last run saved nothing', async () => {
+    for (const guest of world.guests) guest.fails = true;
+    world.nights();
     expect(await severities('B04')).toEqual(['critical']);
   });
 

@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
@@ -155,7 +156,7 @@ test.each([{}, WRONG_TOKEN])(
     await morning(['--brief'], env);
     const [{ text, env: given }] = arrived();
     expect(Buffer.byteLength(text)).toBeLessThan(4000);
-    expect([text, given.MCP_PROXMOX_PRIORITY]).toEqual([expect.stringMatching(/Full report: .*\.html\n$/), '5']);
+    expect([text, given.MCP_PROXMOX_PRIORITY]).toEqual([expect.stringMatching(`Full report: .*html on ${hostname()}\n$`), '5']);
   },
 );
 

@@ -1,0 +1,45 @@
+/** What the message tells its reader to do. */
+
+import { shortList } from '../../answer/units.ts';
+import type { CurrentFinding } from '../../findings/health-run.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
+
+const MAX_VARIANTS = 3;
+/** Longer advice takes over three lines on a phone. */
+const MAX_SENTENCE = 140;
+
+/** A command is always shown as it is. */
+export type Step = { readonly label: string; readonly advice: string } | { readonly command: string; readonly label?: string };
+
+export function toDo(advice: string, label = 'To do'): Step {
+  return { label, advice };
+}
+
+/** One step, unless the objects need different things. */
+export function stepsFor(findings: readonly CurrentFinding[], label = 'To do'): readonly Step[] {
+  const variants = [...groupBy(findings, ({ remark }) => remark)].slice(0, MAX_VARIANTS);
+  return variants.flatMap(([remark, same]) => {
+    if (!remark) return [];
+    const isForAll = labelsOf(same).length === labelsOf(findings).length;
+    return toDo(remark, isForAll ? label : `${label} for ${shortList(labelsOf(same))}`);
+  });
+}
+
+export function stepLine(step: Step): string {
+  if ('advice' in step) return `  ${step.label}: ${step.advice}.`;
+  return step.label === undefined ? `  ${step.command}` : `  ${step.label}: ${step.command}`;
+}
+
+/** For a phone, where each clause of long advice gets its own line. */
+export function stepAsList(step: Step): readonly string[] {
+  if ('command' in step || step.advice.length <= MAX_SENTENCE) return [stepLine(step)];
+  // A semicolon within quotes belongs to a name in a command.
+  const clauses = step.advice.match(/(?:(?<!\w)'[^']*'|(?!; ).)+(?:; |$)/g) ?? [];
+  if (clauses.length < 2) return [stepLine(step)];
+  return [`  ${step.label}:`, ...clauses.map((clause) => `    * ${clause.replace(/; $/, '')}`)];
+}
+
+export function labelsOf(findings: readonly CurrentFinding[]): readonly string[] {
+  return unique(findings.map(({ label }) => label));
+}

@@ -1,0 +1,54 @@
+/** Words a loss of data that no finding accounts for: what is lost, why, and the step that ends it. */
+
+import { inSentence, shortList } from '../../answer/units.ts';
+import { dataOn, unreadSentence } from '../../answer/unread-words.ts';
+import { WHOLE_NODE } from '../../findings/health-run.ts';
+import { grantAdvice } from '../../health/run/unread-check.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { clusterCommand } from '../../util/words/own-command.ts';
+import { checksText } from '../changes/changes.ts';
+import type { Comparison } from '../compare/compare-findings.ts';
+import { hasLostVisibility } from '../compare/compare-visibility.ts';
+import { unreadNames } from '../compare/lasting-gaps.ts';
+import type { News } from '../compare/news.ts';
+import { stepsFor, toDo } from './mail-advice.ts';
+import { atMost, type Item } from './mail-alarms.ts';
+
+const MAX_NAMED = 2;
+
+export function lossHeadline({ comparison, newlyUnread }: News): string | undefined {
+  if (comparison === undefined) return undefined;
+  const { lostPrivileges, nowByLogs, unexplained } = comparison;
+  if (lostPrivileges.length > 0) return `The token has lost ${shortList(lostPrivileges, 1)}`;
+  if (newlyUnread.length > 0) return unreadSentence(unreadNames(newlyUnread), 'lost');
+  // One failed read is enough to put a node on this list.
+  if (unexplained.places.length > 0) return unreadSentence(dataOn('some data', shortList(unexplained.places, 1)), 'lost');
+  if (nowByLogs.length > 0) return 'Backups can no longer be listed, and are now judged by task logs';
+  if (unexplained.checks.length === 0) return undefined;
+  const data = unique(unexplained.checks.flatMap(({ reasons }) => reasons.flatMap(({ what }) => what ?? [])));
+  const checks = checksText(unexplained.checks.map(({ check }) => check));
+  return unreadSentence(inSentence(data, 'and', MAX_NAMED) || `the data for ${checks}`, 'lost');
+}
+
+export function lossExplanation({ comparison, newlyUnread }: News): Pick<Item, 'details' | 'advice'> {
+  if (comparison === undefined || !hasLostVisibility(comparison)) return { details: [], advice: [] };
+  // The alarm about a silent node has its own advice.
+  const hasAlarm = comparison.newlyUnanswered.length > 0;
+  const unread = newlyUnread.filter(({ fault }) => !hasAlarm || fault !== WHOLE_NODE);
+  if (hasAlarm || unread.length > 0)
+    return {
+      details: atMost(
+        MAX_NAMED,
+        unread.flatMap(({ figures }) => figures ?? []),
+      ),
+      advice: stepsFor(unread),
+    };
+  return { details: [], advice: [toDo(adviceOn(comparison))] };
+}
+
+function adviceOn({ unexplained, lostPrivileges, newlyRefused }: Comparison): string {
+  const [needs] = unexplained.checks.flatMap(({ reasons }) => reasons.flatMap((reason) => reason.needs ?? reason.helpedBy ?? []));
+  if (needs !== undefined) return grantAdvice(needs);
+  if (lostPrivileges.length + newlyRefused.length > 0) return `test the token with ${clusterCommand('check')}`;
+  return `see why in the full report, or with ${clusterCommand('call check_health')}`;
+}
