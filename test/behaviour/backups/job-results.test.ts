@@ -112,3 +112,9 @@ test("only a node's latest backup tells whether notifications get out", async ()
   world.backUpNow(world.guest(101), world.nas);
   expect(await severities('M08')).toEqual([]);
 });
+
+test('a storage that goes down after a run that failed in part is critical', async () => {
+  failedNights(1, 103);
+  world.nas.state = 'dead';
+  expect(await severities('B04')).toEqual(['critical']);
+});
