@@ -76,6 +76,14 @@ describe('a storage that is off by day', () => {
     expect([await severities('B04'), await severities('B14')]).toEqual([['info'], ['warning']]);
   });
 
+  test("raises an alarm if one of two nodes couldn't reach it", async () => {
+    world.nights();
+    const last = world.tasks.find(({ node }) => node === 'n2');
+    last.row.status = "could not activate storage 'nas': storage 'nas' is not online";
+    last.log.splice(0, last.log.length, `TASK ERROR: ${last.row.status}`);
+    expect(await severities('B04')).toEqual(['critical']);
+  });
+
   test('raises an alarm if its last run saved nothing', async () => {
     for (const guest of world.guests) guest.fails = true;
     world.nights();

@@ -32,6 +32,7 @@ test.each([
   ['LVM', /disks\/(?:list|lvm)/, 'never'],
   ['LVM', /disks\/(?:list|lvm)/, 'at once'],
   ['LVM', /disks\/(?:list|lvm)/, 'a day later'],
+  ['LVM', /disks\/(?:list|lvm)/, 'two days later'],
   ['smartctl', /disks\/smart/, 'never'],
   ['ZFS', /disks\/(?:list|zfs)/, 'never'],
   ['systemd', /services$/, 'never'],
@@ -41,7 +42,9 @@ test.each([
   if (stalls === 'at once') lab.stalledAt = lab.clock.now();
   const first = await morning();
   if (stalls === 'a day later') lab.stalledAt = lab.clock.now();
-  const later = [await morning(), await morning()];
+  const later = [await morning()];
+  if (stalls === 'two days later') lab.stalledAt = lab.clock.now();
+  later.push(await morning());
   expect(first.changes).toContain('new PVE-N19 pve1');
   expect(first.occasion).toBe('warning');
   for (const { occasion, news, text } of later) {
