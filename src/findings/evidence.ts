@@ -23,6 +23,7 @@ export function evidenceByObject(findings: readonly Finding[]): readonly ObjectE
 }
 
 function joined(texts: readonly string[]): Omit<ObjectEvidence, 'on'> {
+  if (texts.length === 1) return { evidence: texts.join(), unnamed: 0 };
   const ending = sharedEnding(texts);
   const rests = texts.map((text) => text.slice(0, text.length - ending.length));
   const runs = [...groupBy(rests, beginningOf)];
@@ -55,4 +56,11 @@ function sharedEnding([first = '', ...others]: readonly string[]): string {
   const starts = [...first.matchAll(/\([^()]*\)|; /g)].filter(([match]) => match === '; ');
   const endings = starts.map(({ index }) => first.slice(index));
   return endings.find((ending) => others.every((other) => other.endsWith(ending))) ?? '';
+}
+
+/** Whether the evidence names the fault. Of a key's later words only numbers count: earlier releases named a task's guest, but no job. */
+export function mentions(evidence: string, fault: string): boolean {
+  const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
+  const key = fault.split(' ').filter((word, index) => index === 0 || /^\d+$/.test(word));
+  return wordsOf(evidence).includes(wordsOf(key.join(' ')));
 }

@@ -1,10 +1,11 @@
 /** Matches each finding with the same finding in the earlier run. */
 
-import type { CarriedFinding } from '../report/runs.ts';
-import { groupBy } from '../util/collections/group-by.ts';
-import { codeOf } from './finding.ts';
-import type { CurrentFinding, SavedFinding } from './health-run.ts';
-import { rankOf } from './severity.ts';
+import { mentions } from '../../findings/evidence.ts';
+import { codeOf } from '../../findings/finding.ts';
+import type { CurrentFinding, SavedFinding } from '../../findings/health-run.ts';
+import { rankOf } from '../../findings/severity.ts';
+import { groupBy } from '../../util/collections/group-by.ts';
+import type { CarriedFinding } from '../runs.ts';
 
 export interface Pairing {
   readonly kept: readonly (readonly [old: CarriedFinding, finding: CurrentFinding])[];
@@ -102,11 +103,4 @@ function renamedAmong(
  */
 function leftOut({ shown }: SavedFinding, { fault = '', namesFault }: CurrentFinding): boolean {
   return shown !== undefined && namesFault === true && !mentions(shown, fault);
-}
-
-/** Whether the evidence names the fault. Of a key's later words only numbers count: earlier releases named a task's guest, but no job. */
-export function mentions(evidence: string, fault: string): boolean {
-  const wordsOf = (text: string): string => ` ${text.replace(/[^\p{L}\p{N}]+/gu, ' ').trim()} `;
-  const key = fault.split(' ').filter((word, index) => index === 0 || /^\d+$/.test(word));
-  return wordsOf(evidence).includes(wordsOf(key.join(' ')));
 }
