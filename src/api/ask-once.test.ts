@@ -14,7 +14,7 @@ function served(chars: number, ageMs = 0) {
     const at = call.now() - ageMs;
     return { data: [], total: undefined, changes: undefined, chars, redacted: 0, clockOffset: 0, at };
   });
-  return { ask, get: sharingResponses({ ...call, get: ask }) };
+  return { ask, get: sharingResponses({ ...call, get: ask }, () => false) };
 }
 
 test('a call sends each request once, also through a copy of it', async () => {
@@ -34,18 +34,26 @@ test('a request that has failed is not repeated, however long the call takes', a
   expect(call.stats.requests).toBe(1);
 });
 
-test('a long call reads again', async () => {
+test.each([
+  ['/nodes/{node}/qemu/{vmid}/status/current', { ...n1, vmid: 100 }, {}, 2],
+  ['/nodes/{node}/tasks', n1, { source: 'active' }, 2],
+  ['/nodes/{node}/qemu/{vmid}/pending', { ...n1, vmid: 100 }, {}, 1],
+])('a long call reads again only what is running: %s', async (path, params, query, requests) => {
   const call = stubCall(() => []);
-  await call.get(STATUS, n1);
+  await call.get(path, params, query);
   await call.session.clock.sleep(21_000);
-  await call.get(STATUS, n1);
-  expect(call.stats.requests).toBe(2);
+  await call.get(path, params, query);
+  expect(call.stats.requests).toBe(requests);
 });
 
-test.each(['/cluster/resources', '/nodes/{node}/journal', '/nodes/{node}/time'] as const)('%s is read anew', async (path) => {
+test.each([
+  ['/cluster/resources', {}, {}],
+  ['/nodes/{node}/time', n1, { isAnew: true }],
+  ['/nodes/{node}/dns', n1, { keep: 'never' }],
+])('%s is read anew', async (path, params, options) => {
   const call = stubCall(() => []);
-  await call.get(path, n1);
-  await call.get(path, n1);
+  await call.get(path, params, {}, options);
+  await call.get(path, params, {}, options);
   expect(call.stats.requests).toBe(2);
 });
 

@@ -1,13 +1,17 @@
-/** Within a call, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
+/** Within a call, or one pass of a report, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
 
 import { LRUCache } from 'lru-cache';
+import { derive } from '../util/collections/derive.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
-import { type Endpoints, endpointIn } from './allow-list.ts';
+import { type Endpoints, endpointIn, type Params, type Query } from './allow-list.ts';
 import type { Call } from './call.ts';
+import { lacksResponse, toApiError } from './errors.ts';
 import type { ApiResponse } from './response.ts';
+import type { Session } from './session.ts';
 
-/** A call that reads thousands of guests keeps only the responses that it used last. */
-const MAX_CHARS = 8 * 1024 * 1024;
+/** A call that reads thousands of guests keeps only the responses that it used last. Large ones mustn't push out the many small ones. */
+const MAX_CHARS = { small: 3 * 1024 * 1024, large: 6 * 1024 * 1024 };
+const LARGE_CHARS = 32 * 1024;
 
 /**
  * Makes a function run once per call, so that all parts of an answer rest on the same result.
@@ -28,32 +32,70 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'started'>, T, A ext
   };
 }
 
-const outcomesOf = oncePerCall(({ now }: Pick<Call<Endpoints>, 'started' | 'now'>) => ({
-  // A longer call, such as a report's, reads again.
-  responses: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS, ttl: LIMIT_MS.call, ttlResolution: 0, perf: { now } }),
-  failures: new Map<string, unknown>(),
-}));
+interface Responses {
+  readonly small: LRUCache<string, ApiResponse>;
+  readonly large: LRUCache<string, ApiResponse>;
+  /** The errors that the server answered with. */
+  readonly errors: Map<string, unknown>;
+}
+
+function responsesByServer(): Map<Session, Responses> {
+  return new Map();
+}
+
+const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>) => {
+  // The questions of a report have one backlog for each pass.
+  const shared = derive(backlog ?? {}, responsesByServer);
+  const responses = shared.get(session) ?? {
+    small: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.small }),
+    large: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.large }),
+    errors: new Map<string, unknown>(),
+  };
+  shared.set(session, responses);
+  // Another question may have more time, so these aren't shared.
+  return { ...responses, unanswered: new Map<string, unknown>() };
+});
 
 /**
  * Returns a `get` that reuses the call's responses, and never repeats a request that has failed: one that hung would block another
  * worker. Requests that are still in flight are shared by the session.
+ *
+ * @param isLive whether a response says what is running now. A longer call, such as a report's, reads that again.
  */
-export function sharingResponses<E extends Endpoints>(call: Call<E>): Call<E>['get'] {
+export function sharingResponses<E extends Endpoints>(
+  call: Call<E>,
+  isLive: (path: string, query: Query) => boolean,
+): Call<E>['get'] {
   return async (path, params, query = {}, options = {}) => {
-    const { responses, failures } = outcomesOf(call);
-    const key = JSON.stringify([path, params, query]);
-    if (failures.has(key)) throw failures.get(key);
-    const known = responses.get(key);
-    if (known !== undefined) return known;
+    const { small, large, errors, unanswered } = outcomesOf(call);
+    const key = requestKey(path, params, query);
+    const failure = errors.get(key) ?? unanswered.get(key);
+    if (failure !== undefined) throw failure;
     const askedAt = call.now();
-    const response = await call.get(path, params, query, options).catch((thrown: unknown) => {
-      failures.set(key, thrown);
+    function find(): ApiResponse | undefined {
+      const known = options.isAnew ? undefined : (small.get(key) ?? large.get(key));
+      const isOutdated = known !== undefined && askedAt - known.at > LIMIT_MS.call && isLive(path, query);
+      return isOutdated ? undefined : known;
+    }
+    function keep(response: ApiResponse): void {
+      if (options.keep === 'never' || endpointIn(call.session.product.endpoints, path).isReadAnew) return;
+      small.delete(key);
+      (response.chars < LARGE_CHARS ? small : large).set(key, response, { size: response.chars });
+    }
+    const known = find();
+    if (known !== undefined) return known;
+    const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch((thrown: unknown) => {
+      (lacksResponse(toApiError(thrown)) ? unanswered : errors).set(key, thrown);
       throw thrown;
     });
     // What an earlier call has left is only for the readers that accept its age.
-    const isRemembered = options.memory !== undefined && response.at < askedAt;
-    const { isReadAnew = false } = endpointIn(call.session.product.endpoints, path);
-    if (!isRemembered && !isReadAnew) responses.set(key, response, { size: response.chars });
+    if (options.memory === undefined || response.at >= askedAt) keep(response);
     return response;
   };
+}
+
+/** Readers give the same parameters in any order. */
+function requestKey(path: string, params: Params, query: Query): string {
+  const names = [...Object.keys(params), ...Object.keys(query)];
+  return JSON.stringify([path, params, query], names.sort());
 }

@@ -12,7 +12,7 @@ const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE
 
 /** Throws a `too-large` error if parsing this text as JSON would exceed a limit. Doesn't check that it is valid. */
 export function checkJsonLimits(text: string): void {
-  if (!/^\s*[[{]/.test(text)) return;
+  if (!/^\s*[[{]/.test(text) || isShortAndFlat(text)) return;
   let depth = 0;
   let containers = 0;
   let commas = 0;
@@ -36,6 +36,12 @@ export function checkJsonLimits(text: string): void {
   }
   if (containers > JSON_LIMITS.containers) throw tooLarge(`has more than ${JSON_LIMITS.containers} objects and lists`);
   if (commas >= JSON_LIMITS.values) throw tooLarge(`has more than ${JSON_LIMITS.values} values`);
+}
+
+/** A container takes two characters. Of any two levels, one begins with a list or with a field's object. */
+function isShortAndFlat(text: string): boolean {
+  if (text.length > 2 * JSON_LIMITS.containers) return false;
+  return text.split(/\[|:\s*\{/, JSON_LIMITS.depth / 2).length < JSON_LIMITS.depth / 2;
 }
 
 function endOfString(text: string, start: number): number {

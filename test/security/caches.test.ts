@@ -19,6 +19,8 @@ const SAFE: Readonly<Record<string, string>> = {
   sharedBy: 'pauses of datastores, and requests that are under way; holds nothing that was read',
   largeOn: 'which datastores are large; it only picks the probe',
   clean: 'texts in which no pattern found a secret; it changes no answer',
+  cleanTexts: "the same, by each token's scrubber",
+  parsed: 'ranges of IP addresses, which follow from the key alone',
   queuesOfClusters: "whose turn it is to read a node's journal; holds nothing that was read",
   regexContext: 'an empty sandbox; each match replaces its pattern and names before it runs',
   callers: 'by HTTP request',

@@ -1,4 +1,4 @@
-import { buildHistory } from '../../src/models/backups/history/build-history.ts';
+import { historyBuilder } from '../../src/models/backups/history/build-history.ts';
 import { parseBackupLog } from '../../src/pve/backups/backup-log.ts';
 import { newestTaskFirst } from '../../src/pve/tasks/read-tasks.ts';
 import { NOW, task } from './health-facts.ts';
@@ -6,12 +6,13 @@ import { NOW, task } from './health-facts.ts';
 /** The history of these tasks on n1. Those that have a `log` count as read. */
 export function historyOf(tasks, more = {}) {
   const recordOf = (one) => parseBackupLog({ lines: one.log.map((text, at) => ({ n: at + 1, text })), total: 0 }, one);
-  return buildHistory({
+  const sources = {
     ...{ now: NOW, guests: [], jobs: [], definitions: [], listedSince: new Map([['n1', 0]]) },
     tasks: tasks.toSorted(newestTaskFirst),
     records: new Map(tasks.filter(({ log }) => log).map((one) => [one.upid, recordOf(one)])),
     ...more,
-  });
+  };
+  return historyBuilder(sources)(sources.records);
 }
 
 /** A successful backup on n1, an hour ago, with these lines in guest 100's part of its log. */

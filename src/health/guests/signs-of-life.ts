@@ -1,6 +1,5 @@
 /** What a VM's balloon driver and disks show of the system inside. */
 
-import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { MINUTE } from '../../util/time/durations.ts';
 
@@ -35,9 +34,4 @@ export function silenceOf({ vitals, uptime = 0 }: Guest, clockAhead: number): Si
   const areDisksLongIdle = disksIdle >= LONG_IDLE;
   const lag = areDisksLongIdle ? LONG_IDLE : LAST_ACCESS_LAG;
   return { seconds, areDisksStill: disksIdle >= seconds - lag, areDisksLongIdle, isFromBoot: uptime - seconds < LONG_SILENCE };
-}
-
-/** QEMU counts no access to a passed-through device or over the network, so such a VM's disk counters can stay at zero. */
-export function mayRunWithoutDisks({ disks, values }: GuestConfig): boolean {
-  return !disks.some(({ kind }) => kind === 'disk') || /\border=(?:hostpci|usb)/.test(values.get('boot') ?? '');
 }

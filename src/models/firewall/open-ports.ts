@@ -2,6 +2,7 @@
 
 import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } from '../../pve/firewall/read-rules.ts';
 import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
+import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { matchAddress, matchRule, type Packet, sourceInSet } from './match.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
@@ -117,7 +118,7 @@ function packetsFor(service: Service): readonly Packet[] {
 
 function takesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const anyTarget = { ...rule, dest: undefined };
-  return packetsFor(service).some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
+  return derive(service, packetsFor).some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
 }
 
 function allOf({ proto }: FirewallRule): string {

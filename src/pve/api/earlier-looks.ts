@@ -17,7 +17,7 @@ const responsesBySession = new WeakMap<Session, LRUCache<string, ApiResponse>>()
 
 /**
  * Returns the same reader, except that in a report, a request that is held back gets its last response. Otherwise a disk that hangs
- * would hide another's errors.
+ * would hide another's errors. A response that can't change is reused too.
  */
 export function withEarlierLooks(session: Session, get: Get): Get {
   if (!session.isUnhurried) return get;
@@ -25,11 +25,13 @@ export function withEarlierLooks(session: Session, get: Get): Get {
   responsesBySession.set(session, responses);
 
   return async (path, params, query, options) => {
-    if (endpointSpec(path).blocks === 'nothing') return get(path, params, query, options);
+    const isFinal = options?.keep === 'for good';
+    if (!isFinal && endpointSpec(path).blocks === 'nothing') return get(path, params, query, options);
     const { node }: Params = params;
     const key = JSON.stringify([path, params, query]);
     try {
-      const response = await get(path, params, query, options);
+      const known = isFinal ? responses.get(key) : undefined;
+      const response = known ?? (await get(path, params, query, options));
       responses.set(key, response, { size: Math.max(1, response.chars) });
       return response;
     } catch (thrown) {

@@ -384,13 +384,13 @@ test('after two losses, a reboot is noticed by a request to Ceph too', async () 
   expect(await lab.start().ask('ceph/osd')).toBe('read');
 });
 
-test('two interruptions are not called a hang, and the finding names the command', async () => {
+test('two interruptions block the node, which is a warning that names the command and no hang', async () => {
   const lab = await openWorkers();
   lab.network = ({ path }) => (path.includes('/disks/') ? 'reset' : 'up');
   await lab.lose('disks/zfs');
   const { structured } = await lab.run(lab.start().call('check_health', { check: 'N19' }));
   const text = JSON.stringify(structured);
-  expect(structured.findings).toMatchObject([{ severity: 'info' }]);
+  expect(structured.findings).toMatchObject([{ severity: 'warning' }]);
   expect(text).toContain('mcp-proxmox unblock pve1');
   expect(text).not.toContain('make it respond again');
 });

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { LRUCache } from 'lru-cache';
 
 export type Family = 4 | 6;
 
@@ -11,9 +12,16 @@ export interface IpRange {
 
 const BITS: Readonly<Record<Family, number>> = { 4: 32, 6: 128 };
 
+/** The same few addresses are compared for guest after guest. */
+const parsed = new LRUCache<string, { readonly range: IpRange | undefined }>({ max: 1_000 });
+
 /** Accepts `192.0.2.1`, `192.0.2.0/24`, `192.0.2.1-192.0.2.9` and the same for IPv6; undefined for anything else. */
 export function parseIpRange(text: string): IpRange | undefined {
-  const given = text.trim();
+  if (!parsed.has(text)) parsed.set(text, { range: rangeIn(text.trim()) });
+  return parsed.get(text)?.range;
+}
+
+function rangeIn(given: string): IpRange | undefined {
   const dash = given.indexOf('-');
   if (dash > 0) {
     const low = parseAddress(given.slice(0, dash));

@@ -123,7 +123,7 @@ const LATER_FAILURE = / - (?:error pruning backups|unable to set protected flag|
 const BY_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
 
 function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
-  const [time] = ofGuest.flatMap(({ text }) => SNAPSHOT_BEGUN.exec(text)?.[1] ?? []);
+  const time = firstMatch(ofGuest, SNAPSHOT_BEGUN);
   return time === undefined ? {} : { snapshotTime: Date.parse(time) / 1000 };
 }
 
@@ -152,11 +152,9 @@ export function linesOfBackup(lines: readonly LogLine[], vmid: number): readonly
 }
 
 function interruptionIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'downtime' | 'mode'> {
-  const [seconds] = ofGuest.flatMap(
-    ({ text }) => /(?:guest is online|resuming VM) again after (\d+) seconds/.exec(text)?.[1] ?? [],
-  );
+  const seconds = firstMatch(ofGuest, /(?:guest is online|resuming VM) again after (\d+) seconds/);
   const wasRunning = !ofGuest.some(({ text }) => text.endsWith('status = stopped'));
-  const mode = ofGuest.flatMap(({ text }) => /\bbackup mode: (suspend|stop)$/.exec(text)?.[1] ?? []).at(-1);
+  const mode = firstMatch(ofGuest.toReversed(), /\bbackup mode: (suspend|stop)$/);
   return { ...(Number(seconds) >= MINUTE && { downtime: Number(seconds) }), ...(wasRunning && mode !== undefined && { mode }) };
 }
 
@@ -238,4 +236,8 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
   const details = [missed, quoted, remedy, last && `the log stops at: ${last}`].filter(Boolean).join('; ');
   if (details === '') return target && `target ${target}`;
   return shortenError(target === undefined ? details : `${details} (target ${target})`, MAX_STATUS_CHARS);
+}
+
+function firstMatch(lines: readonly LogLine[], pattern: RegExp): string | undefined {
+  return pattern.exec(lines.find(({ text }) => pattern.test(text))?.text ?? '')?.[1];
 }

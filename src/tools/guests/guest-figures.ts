@@ -2,12 +2,11 @@
 
 import { formatBytes, formatDuration, formatPercent } from '../../answer/units.ts';
 import type { Symptom } from '../../health/engine/when.ts';
-import { mayRunWithoutDisks } from '../../health/guests/signs-of-life.ts';
 import { describeBalloon } from '../../models/guests/guest-memory.ts';
+import { mayRunWithoutDisks } from '../../pve/guests/read-guest-config.ts';
 import type { GuestStatus } from '../../pve/guests/read-guest-status.ts';
 import { isClockOff } from '../../util/time/clock-tolerance.ts';
 import { MINUTE } from '../../util/time/durations.ts';
-import { highPressure } from './get-guest-status.ts';
 import type { GuestDetails } from './read-guest-details.ts';
 
 /** A kernel keeps some memory for itself: a large share of a small VM's, or a small share of a large one's. */
@@ -66,4 +65,16 @@ export function notableFigures({ live, agent }: Pick<GuestDetails, 'live' | 'age
     waitsFor('CPU', waits?.pressure_cpu, 'self-evident'),
   ];
   return figures.filter((figure) => typeof figure === 'object');
+}
+
+/** Waiting for this share of the time makes a guest slow. */
+const HIGH_PRESSURE = 0.1;
+
+export function highPressure({ pressure }: Pick<GuestStatus, 'pressure'>) {
+  const ifHigh = (share = 0): number | undefined => (share >= HIGH_PRESSURE ? share : undefined);
+  return {
+    pressure_cpu: ifHigh(pressure?.cpuSome),
+    pressure_io: ifHigh(pressure?.ioSome),
+    pressure_memory: ifHigh(pressure?.memorySome),
+  };
 }

@@ -8,6 +8,7 @@ import type { Call } from '../../pve/api/call.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readStorageDefinitions, type StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { escapedForPattern, type Involved, involvedIn, vmidsOfTask } from '../../pve/tasks/involved.ts';
+import { sharingLogOf } from '../../pve/tasks/read-causes.ts';
 import { readTaskLogForSearch } from '../../pve/tasks/read-task-log.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { backupOutcomes } from '../../pve/tasks/task-failure.ts';
@@ -39,7 +40,7 @@ export async function examineTask(
 
 /** The same for a task whose log isn't at hand. */
 export async function examineListedTask(call: Call, inventory: Inventory, task: Task): Promise<Reading<Examined>> {
-  const log = await attempt({ node: task.node }, () => readTaskLogForSearch(call, task.node, task.upid));
+  const log = await attempt({ node: task.node }, () => readTaskLogForSearch(sharingLogOf(call, task), task.node, task.upid));
   const lines = log.data?.lines ?? [];
   const text = [task.status, ...lines.map((line) => line.text)].join('\n');
   const involved = involvedIn(task.node, vmidsOfTask(task, backupOutcomes(lines)), text, inventory);

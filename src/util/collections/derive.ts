@@ -11,3 +11,14 @@ export function derive<S extends object, T>(from: S, make: (from: S) => T): T {
   // The cast is safe: the value stored under `make` is the one that `make` returned.
   return results.get(make) as T;
 }
+
+/** Like {@link derive}, for a function with a second argument, of which there are only a few values. */
+export function derivedBy<S extends object, K, T>(make: (from: S, key: K) => T): (from: S, key: K) => T {
+  const empty = (): Map<K, T> => new Map();
+  return (from, key) => {
+    const results = derive(from, empty);
+    const result = results.get(key) ?? make(from, key);
+    results.set(key, result);
+    return result;
+  };
+}

@@ -89,20 +89,19 @@ describe("a log's second page", () => {
 });
 
 test.each([
-  ['a report', true, { earlier: {}, today: {} }, LIMIT_MS.report],
-  ['a report', false, { earlier: {}, today: {} }, undefined],
-  ['a chat', true, undefined, undefined],
-])('the session keeps the text of a log only for a report on a failed run: %s, %s', async (_, fails, backlog, ms) => {
+  [true, 'for good'],
+  [false, 'never'],
+])("only a failed run's text is kept, and never in the session's cache: %s", async (fails, kept) => {
   world.guest(101).fails = fails;
   world.tasks = [];
   world.nights();
   const lifetimes = new Set();
-  const session = servingLogs((send, _query, { memory }) => {
-    lifetimes.add(memory?.ms);
+  const session = servingLogs((send, _query, { memory, keep }) => {
+    lifetimes.add(memory?.ms ?? keep);
     return send();
   });
-  await runTool(toolNamed('check_health'), { check: ['B14', 'T01'] }, session, { form: 'structured', maxChars: 1e6, backlog });
-  expect([...lifetimes]).toEqual([ms]);
+  await runTool(toolNamed('check_health'), { check: ['B14', 'T01'] }, session, { form: 'structured', maxChars: 1e6 });
+  expect([...lifetimes]).toEqual([kept]);
 });
 
 test("a question about one guest reads no log of another guest's own backups", async () => {

@@ -27,7 +27,6 @@ const storages = ids.map((id) => ({
 
 test.each([
   ['ZFS pools', (call) => readZfsPools(call, 'pve1', () => pools)],
-  ['stopped guests', (call, inventory) => readLastStarts(call, inventory, guests)],
   ['histories of containers', (call) => readContainerOutlooks(call, containers)],
   ['histories of storages', (call, inventory) => readStorageHistories(call, storages, inventory)],
   ['excluded file systems', (call) => readExcludedFileSystems(call, excluding)],
@@ -41,4 +40,25 @@ test.each([
   }
   expect(await askedWith({})).toBeLessThan(ids.length);
   expect(await askedWith({ backlog: { earlier: {}, today: {} } })).toBe(ids.length);
+});
+
+test("only a report judges all stopped guests, from their node's one list of tasks", async () => {
+  const lab = await openWorkers();
+  const failedStart = (id) => ({
+    upid: `u${id}`,
+    node: 'pve1',
+    type: 'qmstart',
+    id,
+    starttime: 1,
+    endtime: 2,
+    status: 'no such bridge vmbr9',
+  });
+  lab.change = ({ path }, data) => (path.endsWith('/tasks') ? ids.map(failedStart) : data);
+  async function foundWith(options: object): Promise<number> {
+    const call = createCall(lab.start().session, options);
+    return (await lab.run(readInventory(call).then((inventory) => readLastStarts(call, inventory, guests)))).data.length;
+  }
+  expect(await foundWith({ backlog: { earlier: {}, today: {} } })).toBe(ids.length);
+  expect(lab.count(/\/tasks$/)).toBe(1);
+  expect(await foundWith({})).toBeLessThan(ids.length);
 });

@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve, win32 } from 'node:path';
 import { build, type Plugin } from 'rolldown';
@@ -28,6 +28,19 @@ it("a package's licence is found if its path has backslashes", async () => {
   expect(output).toContainEqual(
     expect.objectContaining({ fileName: 'THIRD-PARTY-LICENSES', source: expect.stringMatching(/^p-limit /) }),
   );
+});
+
+it.each([
+  ['list-nodes', false],
+  ['list-guests', false],
+  ['search-inventory', false],
+  ['check-health', true],
+])('%s loads the health checks: %s', (tool, loadsThem) => {
+  const loaded = new Set(readdirSync('dist').filter((file) => file.startsWith(`${tool}-`)));
+  const sourceOf = (file: string) => readFileSync(join('dist', file), 'utf8');
+  for (const file of loaded) for (const [, other] of sourceOf(file).matchAll(/^import .*"\.\/(.+)"/gm)) loaded.add(other);
+  expect(loaded.size).toBeGreaterThan(1);
+  expect([...loaded].some((file) => sourceOf(file).includes('src/health/all-checks.ts'))).toBe(loadsThem);
 });
 
 const hasGit = spawnSync('git', ['--version']).status === 0;

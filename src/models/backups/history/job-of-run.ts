@@ -19,10 +19,21 @@ const SCHEDULER = 'root@pam';
 
 /** Takes one node's runs, newest first, and the jobs and guests of that node. */
 export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guests: readonly Guest[]): readonly BackupRun[] {
-  const matched = runs.map((run) => ({ jobs: run.log?.command ? jobsByCommand(run, run.log.command, jobs) : [], ...run }));
-  const logged = matched.map((run) => ({ ...run, jobs: run.jobs.filter((job) => !isLookalike(run, job, matched)) }));
+  const read = runs.flatMap((run) => (run.log?.command ? runWith(run, jobsByCommand(run, run.log.command, jobs)) : []));
+  const logged = read.map((run) =>
+    runWith(
+      run,
+      run.jobs.filter((job) => !isLookalike(run, job, read)),
+    ),
+  );
+  const byTask = new Map(logged.map((run) => [run.task, run]));
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, logged, guests));
-  return logged.map((run) => (run.log?.command ? run : { ...run, jobs: jobsByTask(run, candidates) }));
+  return runs.map((run) => byTask.get(run.task) ?? runWith(run, jobsByTask(run, candidates)));
+}
+
+/** Spreading would give thousands of runs a shape of their own each, which slows every reader. */
+function runWith({ task, log, target }: Run, jobs: readonly BackupJob[]): BackupRun {
+  return { task, log, target, jobs };
 }
 
 /** The closest selection decides, and then the options. Jobs that differ only in their schedules can't be told apart. */
@@ -118,14 +129,14 @@ function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): re
 
 /** A task names its guest if the run had just one on the node. The job may have gained or lost guests since. */
 function hasIdOf({ job, known, ids }: Candidate, task: Task): boolean {
+  if (task.id === undefined && (job.selection.kind === 'all' || ids.length > 1)) return true;
   const previous = known.find((other) => newestTaskFirst(task, other) < 0);
   const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
   const wasDue = previous === undefined || !followsWithin(pause, task, previous) || isOnSchedule(task, job);
   // "Backup now" could be meant just as well.
   if (task.id !== undefined && !wasDue) return false;
   if (previous !== undefined && previous.id === task.id) return true;
-  if (task.id !== undefined) return ids.length === 1 && ids[0] === task.id;
-  return job.selection.kind === 'all' || ids.length > 1;
+  return ids.length === 1 && ids[0] === task.id;
 }
 
 /** Whether a task began a whole number of the job's intervals before its next run. That is a hint, and no proof. */

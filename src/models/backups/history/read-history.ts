@@ -26,7 +26,7 @@ import { newestTaskFirst, readClusterTasks, readTasks, type Task } from '../../.
 import { unique } from '../../../util/collections/unique.ts';
 import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
-import { buildHistory } from './build-history.ts';
+import { historyBuilder } from './build-history.ts';
 import type { BackupHistory, HistorySources } from './history.ts';
 import { type HistoryQuery, type Search, searchesFor } from './logs-to-read.ts';
 
@@ -53,15 +53,19 @@ export async function readBackupHistory(
 ): Promise<Reading<BackupHistory>> {
   const own = unique([...(query.nodes ?? []), ...query.guests.map(({ node }) => node), ...further]);
   const sources = await readSources(call, inventory, own, query);
-  const searched = await search(call, inventory, buildHistory({ ...sources.data, unlisted: query.unlisted }), query);
+  const searched = await search(call, inventory, { ...sources.data, unlisted: query.unlisted }, query);
   return withGaps(searched.data, sources, searched);
 }
 
 /** Unfiltered, because the API filters by one type at a time, and a node reads its whole list anyway. */
 const listTasks = oncePerCall(
-  (call: Call, node: string, inventory: Inventory, ms: number) => {
+  async (call: Call, node: string, inventory: Inventory, ms: number) => {
     const read = readTasks(call, inventory, { node, perNode: ALL_TASKS, completeSince: call.now() / 1000 - UNKNOWN_SCHEDULE });
-    return attemptPart(withinUnlessReport(call, ms), 'the list of backup tasks', read, { node });
+    const list = await attemptPart(withinUnlessReport(call, ms), 'the list of backup tasks', read, { node });
+    // Without this privilege, the list has only the token's own tasks.
+    const sees =
+      list.data?.answered === 1 ? await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`)) : NOT_ASKED;
+    return { ...list, seesAll: sees.data };
   },
   (node) => node,
 );
@@ -87,11 +91,7 @@ async function readSources(
   ]);
   const answered = lists.filter(({ data }) => data?.answered === 1);
   const listedSince = new Map(all.map((node) => [node, Number.POSITIVE_INFINITY]));
-  for (const { node, data } of answered) {
-    // Without this privilege, the list has only the token's own tasks.
-    const seesAll = await attempt({ node }, () => call.rights.has('Sys.Audit', `/nodes/${node}`));
-    if (seesAll.data) listedSince.set(node, data?.keptSince.get(node) ?? 0);
-  }
+  for (const { node, data, seesAll } of answered) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
   const ofOthers = latest.data?.filter((task) => answered.every(({ node }) => node !== task.node)) ?? [];
   const tasks = [...answered.flatMap(({ data }) => data?.tasks ?? []), ...ofOthers].sort(newestTaskFirst);
   const silent = nodes.filter((node) => !own.includes(node) && !Number.isFinite(listedSince.get(node)));
@@ -109,25 +109,35 @@ async function readSources(
 async function search(
   call: Call,
   inventory: Inventory,
-  start: BackupHistory,
+  sources: HistorySources,
   query: HistoryQuery,
 ): Promise<Reading<BackupHistory>> {
   const reader = createLogReader(call, inventory);
-  const stages = searchesFor(start, query);
-  let history = start;
+  const historyWith = historyBuilder(sources);
+  let history = historyWith(reader.records);
+  const stages = searchesFor(history, query);
   let open: readonly Search[] = [];
   for (let round = 0; ; round += 1) {
-    const nextOf = (one: Search): readonly Task[] => unique(one(history).filter(reader.isOpen));
+    const width = 1 + Math.floor(round / ROUNDS_PER_STEP);
+    const nextOf = (one: Search): readonly Task[] => firstOpen(one(history), width, reader);
     let steps: { readonly one: Search; readonly tasks: readonly Task[] }[] = [];
     // A log can reopen a search that had ended, so all are asked again once the open ones have ended too.
     for (const stage of [open, ...stages])
       if (steps.length === 0) steps = stage.map((one) => ({ one, tasks: nextOf(one) })).filter(({ tasks }) => tasks.length > 0);
     if (steps.length === 0) return withGaps(history, reader.gaps());
     open = steps.map(({ one }) => one);
-    const width = 1 + Math.floor(round / ROUNDS_PER_STEP);
-    await Promise.all(unique(steps.flatMap(({ tasks }) => tasks.slice(0, width))).map(reader.read));
-    history = buildHistory({ ...start, records: reader.records });
+    await Promise.all(unique(steps.flatMap(({ tasks }) => tasks)).map(reader.read));
+    history = historyWith(reader.records);
   }
+}
+
+function firstOpen(tasks: readonly Task[], most: number, { isOpen }: LogReader): readonly Task[] {
+  const open: Task[] = [];
+  for (const task of tasks) {
+    if (isOpen(task) && !open.includes(task)) open.push(task);
+    if (open.length === most) break;
+  }
+  return open;
 }
 
 interface LogReader {
