@@ -4,7 +4,7 @@ import { type FirewallRule, insertedBy, isForDirection, type SecurityGroup } fro
 import { type Family, parseIpRange } from '../../pve/inventory/ip-ranges.ts';
 import { derive } from '../../util/collections/derive.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
-import { matchAddress, matchRule, type Packet, sourceInSet } from './match.ts';
+import { matchAddress, matchRule, type Packet, sourceInSet, trafficOf } from './match.ts';
 import { type FirewallNames, MANAGEMENT, namesOf, UNREAD_NAMES } from './names.ts';
 import type { PublicUplink } from './reach.ts';
 
@@ -118,7 +118,9 @@ function packetsFor(service: Service): readonly Packet[] {
 
 function takesEveryone(rule: FirewallRule, service: Service, names: FirewallNames): boolean {
   const anyTarget = { ...rule, dest: undefined };
-  return derive(service, packetsFor).some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
+  // Ports are much cheaper to compare than addresses.
+  const packets = derive(service, packetsFor).filter((packet) => trafficOf(rule, packet).result !== 'no-match');
+  return packets.some((packet) => matchRule(anyTarget, packet, names, 'in', undefined).result === 'match');
 }
 
 function allOf({ proto }: FirewallRule): string {

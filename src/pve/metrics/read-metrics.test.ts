@@ -13,10 +13,10 @@ describe('points', () => {
       'junk',
       { time: 180, cpu: 1.2e-5 },
     ]);
-    expect(points.map((p) => [p.time, Object.fromEntries(p.values)])).toEqual([
-      [60, {}],
-      [120, { pressurecpusome: 0.5, cpu: 0.2 }],
-      [180, { cpu: 1.2e-5 }],
+    expect(points.map(({ time, values }) => [time, values.size, values.get('cpu'), values.get('pressurecpusome')])).toEqual([
+      [60, 0, undefined, undefined],
+      [120, 2, 0.2, 0.5],
+      [180, 1, 1.2e-5, undefined],
     ]);
   });
 
