@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { stubCall } from '../../test/support/stub-call.ts';
-import { remembering } from '../pve/api/call.ts';
+import { createCall, remembering } from '../pve/api/call.ts';
 import { oncePerCall, sharingResponses } from './ask-once.ts';
 import { ApiError } from './errors.ts';
 
@@ -37,6 +37,7 @@ test('a request that has failed is not repeated, however long the call takes', a
 test.each([
   ['/nodes/{node}/qemu/{vmid}/status/current', { ...n1, vmid: 100 }, {}, 2],
   ['/nodes/{node}/tasks', n1, { source: 'active' }, 2],
+  ['/nodes/{node}/qemu/{vmid}/agent/info', { ...n1, vmid: 100 }, {}, 2],
   ['/nodes/{node}/qemu/{vmid}/pending', { ...n1, vmid: 100 }, {}, 1],
 ])('a long call reads again only what is running: %s', async (path, params, query, requests) => {
   const call = stubCall(() => []);
@@ -94,4 +95,27 @@ test('a function runs once for each call and key', () => {
   expect(once(call, 'b')).toEqual({ name: 'b' });
   const other = stubCall(() => []);
   expect(once(other, 'a')).not.toBe(first);
+});
+
+test("a report's question asks again what another had no time for", async () => {
+  const { session } = stubCall(vi.fn().mockReturnValueOnce(new ApiError('timeout', 'late')).mockReturnValue('read'));
+  const backlog = { earlier: {}, today: {} };
+  const ask = () => createCall(session, { backlog }).get(STATUS, n1);
+  await expect(ask()).rejects.toMatchObject({ kind: 'timeout' });
+  expect((await ask()).data).toBe('read');
+});
+
+test("a report's sessions share no responses", async () => {
+  const backlog = { earlier: {}, today: {} };
+  for (const name of ['first', 'second']) {
+    const call = createCall(stubCall(() => name).session, { backlog });
+    expect((await call.get(STATUS, n1)).data).toBe(name);
+  }
+});
+
+test('a response that has grown large replaces the small one', async () => {
+  const { ask, get } = served(1);
+  ask.mockResolvedValueOnce({ ...(await get(STATUS, n1)), chars: 100_000 });
+  await get(STATUS, n1, {}, { isAnew: true });
+  expect((await get(STATUS, n1)).chars).toBe(100_000);
 });

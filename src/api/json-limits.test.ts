@@ -43,3 +43,13 @@ test('brackets in strings are not nesting, and nesting after any string is', () 
     { seed: 1 },
   );
 });
+
+test.each([
+  ['{"a":', '}', 1],
+  ['{"a" :\n ', '}', 1],
+  ['[{"a":', '}]', 2],
+])('nesting by %j is limited too', (open, close, levels) => {
+  const repeated = (times: number) => `${open.repeat(times)}0${close.repeat(times)}`;
+  expect(() => checkJsonLimits(repeated(depth / levels))).not.toThrow();
+  expect(() => checkJsonLimits(repeated(depth / levels + 1))).toThrow(expect.objectContaining({ kind: 'too-large' }));
+});

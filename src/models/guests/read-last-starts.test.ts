@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { guest, NOW, task } from '../../../test/support/health-facts.ts';
-import { standingStart } from './read-last-starts.ts';
+import { stubCall } from '../../../test/support/stub-call.ts';
+import { readLastStarts, standingStart } from './read-last-starts.ts';
 
 const DOWN = guest(100, { status: 'stopped' });
 
@@ -41,4 +42,15 @@ test.each([
 
 test("a backup job's lock explains a stop, though the job is no task of the guest", () => {
   expect(standingStart({ ...DOWN, lock: 'backup' }, [task('vzstart')], NOW)).toBeUndefined();
+});
+
+test("among many stopped guests, a start in the node's list counts only for its own guest", async () => {
+  const { node } = DOWN;
+  const starttime = NOW - 3_600;
+  const upid = `UPID:${node}:00000001:00000001:${starttime.toString(16).toUpperCase()}:qmstart:101:root@pam:`;
+  const row = { upid, node, type: 'qmstart', id: '101', user: 'root@pam', starttime, endtime: starttime + 1, status: 'OK' };
+  const call = stubCall((path) => (path.endsWith('/tasks') ? [row] : { '/': { 'Sys.Audit': 1 } }));
+  const guests = [100, 101, 102, 103].map((vmid) => guest(vmid, { status: 'stopped' }));
+  const { data } = await readLastStarts(call, { nodes: [{ node, status: 'online' }], guests, readAt: NOW }, guests);
+  expect(data.map((start) => start.guest.vmid)).toEqual([101]);
 });

@@ -110,3 +110,15 @@ test("a question about one guest reads no log of another guest's own backups", a
   expect(await state()).toBe('covered');
   expect(world.requests.filter(({ path }) => isLog(path))).toMatchObject([{ upid: nightly.upid }]);
 });
+
+test('of two overdue guests on a node, the search goes back to the older last backup', async () => {
+  const [job] = world.jobs;
+  world.nights(10);
+  job.vmids = [100, 102];
+  world.nights(12);
+  job.enabled = false;
+  world.nights(3);
+  Object.assign(job, { enabled: true, vmids: [100, 101, 102] });
+  const { guests } = await world.ask('check_backup_coverage');
+  expect(Date.parse(guests.find(({ vmid }) => vmid === 101).last_backup) / 1000).toBe(world.archivesOf(101)[0].time);
+});
