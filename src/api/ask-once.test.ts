@@ -119,3 +119,29 @@ test('a response that has grown large replaces the small one', async () => {
   await get(STATUS, n1, {}, { isAnew: true });
   expect((await get(STATUS, n1)).chars).toBe(100_000);
 });
+
+test("a report's questions share an error only for a moment", async () => {
+  const { session } = stubCall(vi.fn().mockReturnValueOnce(new ApiError('upstream', 'busy')).mockReturnValue('read'));
+  const backlog = { earlier: {}, today: {} };
+  const ask = () =>
+    createCall(session, { backlog })
+      .get(STATUS, n1)
+      .then(
+        ({ data }) => data,
+        ({ kind }) => kind,
+      );
+  expect([await ask(), await ask()]).toEqual(['upstream', 'upstream']);
+  await session.clock.sleep(21_000);
+  expect(await ask()).toBe('read');
+});
+
+test('a report reads anew once a guest has moved', async () => {
+  let node = 'n1';
+  const { session } = stubCall((path) => (path.endsWith('/pending') ? new ApiError('not-found', 'gone') : [{ vmid: 100, node }]));
+  const call = createCall(session, { backlog: { earlier: {}, today: {} } });
+  await call.get(STATUS, n1);
+  node = 'n2';
+  await expect(call.get('/nodes/{node}/qemu/{vmid}/pending', { ...n1, vmid: 100 })).rejects.toThrow();
+  expect(await call.guestMoved()).toBe(true);
+  expect((await call.get(STATUS, n1)).data).toMatchObject([{ node }]);
+});

@@ -35,8 +35,8 @@ export function oncePerCall<C extends Pick<Call<Endpoints>, 'started'>, T, A ext
 interface Responses {
   readonly small: LRUCache<string, ApiResponse>;
   readonly large: LRUCache<string, ApiResponse>;
-  /** The errors that the server answered with. */
-  readonly errors: Map<string, unknown>;
+  /** The errors that the server itself answered with, and when. */
+  readonly errors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
 function responsesByServer(): Map<Session, Responses> {
@@ -46,14 +46,13 @@ function responsesByServer(): Map<Session, Responses> {
 const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>) => {
   // The questions of a report have one backlog for each pass.
   const shared = derive(backlog ?? {}, responsesByServer);
-  const responses = shared.get(session) ?? {
+  const responses: Responses = shared.get(session) ?? {
     small: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.small }),
     large: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.large }),
-    errors: new Map<string, unknown>(),
+    errors: new Map(),
   };
   shared.set(session, responses);
-  // Another question may have more time, so these aren't shared.
-  return { ...responses, unanswered: new Map<string, unknown>() };
+  return { ...responses, failures: new Map<string, unknown>() };
 });
 
 /**
@@ -67,11 +66,12 @@ export function sharingResponses<E extends Endpoints>(
   isLive: (path: string, query: Query) => boolean,
 ): Call<E>['get'] {
   return async (path, params, query = {}, options = {}) => {
-    const { small, large, errors, unanswered } = outcomesOf(call);
+    const { small, large, errors, failures } = outcomesOf(call);
     const key = requestKey(path, params, query);
-    const failure = errors.get(key) ?? unanswered.get(key);
-    if (failure !== undefined) throw failure;
+    if (failures.has(key)) throw failures.get(key);
     const askedAt = call.now();
+    const refusal = errors.get(key);
+    if (refusal !== undefined && askedAt - refusal.at <= LIMIT_MS.call) throw refusal.error;
     function find(): ApiResponse | undefined {
       const known = options.isAnew ? undefined : (small.get(key) ?? large.get(key));
       const isOutdated = known !== undefined && askedAt - known.at > LIMIT_MS.call && isLive(path, query);
@@ -85,13 +85,22 @@ export function sharingResponses<E extends Endpoints>(
     const known = find();
     if (known !== undefined) return known;
     const response = await call.get(path, params, query, { store: { find, keep }, ...options }).catch((thrown: unknown) => {
-      (lacksResponse(toApiError(thrown)) ? unanswered : errors).set(key, thrown);
+      failures.set(key, thrown);
+      // Another question may have more time.
+      const error = toApiError(thrown);
+      if (!lacksResponse(error) && error.kind !== 'cancelled') errors.set(key, { error, at: call.now() });
       throw thrown;
     });
     // What an earlier call has left is only for the readers that accept its age.
     if (options.memory === undefined || response.at >= askedAt) keep(response);
     return response;
   };
+}
+
+/** For a call that starts over, because the cluster has changed. */
+export function forgetReads(call: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>): void {
+  const { small, large, errors } = outcomesOf(call);
+  for (const store of [small, large, errors, call.started]) store.clear();
 }
 
 /** Readers give the same parameters in any order. */

@@ -122,3 +122,14 @@ test('of two overdue guests on a node, the search goes back to the older last ba
   const { guests } = await world.ask('check_backup_coverage');
   expect(Date.parse(guests.find(({ vmid }) => vmid === 101).last_backup) / 1000).toBe(world.archivesOf(101)[0].time);
 });
+
+test("a guest that has failed for months doesn't crowd out the search for its neighbour", async () => {
+  world.guest(101).fails = true;
+  world.nights(70);
+  world.now += 1234;
+  world.runNow(world.jobs[0]);
+  world.guest(100).fails = true;
+  world.nights(4);
+  const { guests } = await world.ask('check_backup_coverage');
+  expect(Date.parse(guests.find(({ vmid }) => vmid === 100).last_backup) / 1000).toBe(world.archivesOf(100)[0].time);
+});
