@@ -9,6 +9,8 @@ const collect = runInNewContext('gc');
 
 process.on('SIGUSR2', () => {
   collect();
+  // Dead buffers are freed in the background, and still count until the next collection has waited for that.
+  collect();
   const { heapUsed, external } = process.memoryUsage();
   // Uses the diagnostic report, because `getActiveResourcesInfo` omits idle connections.
   const handles = process.report.getReport().libuv;
