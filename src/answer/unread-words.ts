@@ -1,7 +1,7 @@
 /** Words what couldn't be read, for answers, the page and the report's message. Callers only choose what is worth naming. */
 
 import type { Product } from '../api/product.ts';
-import type { Hidden, Where } from '../api/reading.ts';
+import type { Hidden, ReadProblem, Where } from '../api/reading.ts';
 import { unique } from '../util/collections/unique.ts';
 import { counted, inSentence } from './units.ts';
 
@@ -9,13 +9,6 @@ const MAX_NAMED = 2;
 const MAX_KINDS = 4;
 
 export const OUT_OF_TIME = 'Time ran out before everything was read';
-
-interface FailedRead {
-  readonly where: Where;
-  readonly kind: string | undefined;
-  /** The kinds of data, if they are known. */
-  readonly about?: readonly string[] | undefined;
-}
 
 const SENTENCES = {
   failed: (what: string) => `Couldn't read ${what}`,
@@ -53,19 +46,19 @@ const NOUNS = { vmid: 'guest', storage: 'storage', datastore: 'datastore', serve
 const NARROWEST_FIRST = ['vmid', 'storage', 'datastore', 'server', 'node'] as const;
 
 /** For example `storage nas, or the usage history on pve1`. */
-export function unreadText(problems: readonly FailedRead[]): string {
+export function unreadText(problems: readonly ReadProblem[]): string {
   const wholes = problems.filter(hidesItsPlace);
   const parts = problems.filter((problem) => !hidesItsPlace(problem));
   return [inSentence(placesOf(wholes), 'or'), partsText(parts)].filter(Boolean).join(', or ');
 }
 
 /** One failed read doesn't hide a whole node or guest. */
-function hidesItsPlace({ where, kind }: FailedRead): boolean {
+function hidesItsPlace({ where, kind }: ReadProblem): boolean {
   const part = partOf(where);
   return part === 'storage' || part === 'datastore' || (part !== undefined && kind === 'unreachable');
 }
 
-function partsText(problems: readonly FailedRead[]): string {
+function partsText(problems: readonly ReadProblem[]): string {
   if (problems.length === 0) return '';
   const data = inSentence(unique(problems.flatMap(({ about = ['some data'] }) => about)), 'and', MAX_KINDS);
   const [part, ...others] = unique(problems.map(({ where }) => partOf(where)));
@@ -76,7 +69,7 @@ function partsText(problems: readonly FailedRead[]): string {
 
 const partOf = (where: Where) => NARROWEST_FIRST.find((part) => where[part] !== undefined);
 
-function placesOf(problems: readonly FailedRead[]): readonly string[] {
+function placesOf(problems: readonly ReadProblem[]): readonly string[] {
   return NARROWEST_FIRST.flatMap((part) => {
     const names = sortedNames(problems.flatMap(({ where }) => (partOf(where) === part ? String(where[part]) : [])));
     if (names.length === 0) return [];

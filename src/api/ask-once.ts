@@ -1,7 +1,7 @@
 /** Within a call, or one pass of a report, nothing is asked twice. What outlives a call is in `response-cache.ts` and `caller-memory.ts`. */
 
 import { LRUCache } from 'lru-cache';
-import { derive } from '../util/collections/derive.ts';
+import { derivedBy } from '../util/collections/derive.ts';
 import { LIMIT_MS } from '../util/time/limits.ts';
 import { type Endpoints, endpointIn, type Params, type Query } from './allow-list.ts';
 import type { Call } from './call.ts';
@@ -39,21 +39,17 @@ interface Responses {
   readonly errors: Map<string, { readonly error: unknown; readonly at: number }>;
 }
 
-function responsesByServer(): Map<Session, Responses> {
-  return new Map();
-}
+const responsesOf = derivedBy<object, Session, Responses>(() => ({
+  small: new LRUCache({ maxSize: MAX_CHARS.small }),
+  large: new LRUCache({ maxSize: MAX_CHARS.large }),
+  errors: new Map(),
+}));
 
-const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>) => {
+const outcomesOf = oncePerCall(({ backlog, session }: Pick<Call<Endpoints>, 'started' | 'backlog' | 'session'>) => ({
   // The questions of a report have one backlog for each pass.
-  const shared = derive(backlog ?? {}, responsesByServer);
-  const responses: Responses = shared.get(session) ?? {
-    small: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.small }),
-    large: new LRUCache<string, ApiResponse>({ maxSize: MAX_CHARS.large }),
-    errors: new Map(),
-  };
-  shared.set(session, responses);
-  return { ...responses, failures: new Map<string, unknown>() };
-});
+  ...responsesOf(backlog ?? {}, session),
+  failures: new Map<string, unknown>(),
+}));
 
 /**
  * Returns a `get` that reuses the call's responses, and never repeats a request that has failed: one that hung would block another

@@ -123,7 +123,8 @@ const LATER_FAILURE = / - (?:error pruning backups|unable to set protected flag|
 const BY_PROVIDER = /^INFO: (?:starting external backup via |creating (?!vzdump |Proxmox Backup Server ).+ archive ')/;
 
 function snapshotIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'snapshotTime'> {
-  const time = firstMatch(ofGuest, SNAPSHOT_BEGUN);
+  const texts = ofGuest.map(({ text }) => text);
+  const time = firstCaptured(texts, SNAPSHOT_BEGUN);
   return time === undefined ? {} : { snapshotTime: Date.parse(time) / 1000 };
 }
 
@@ -152,9 +153,10 @@ export function linesOfBackup(lines: readonly LogLine[], vmid: number): readonly
 }
 
 function interruptionIn(ofGuest: readonly LogLine[]): Pick<GuestOutcome, 'downtime' | 'mode'> {
-  const seconds = firstMatch(ofGuest, /(?:guest is online|resuming VM) again after (\d+) seconds/);
+  const texts = ofGuest.map(({ text }) => text);
+  const seconds = firstCaptured(texts, /(?:guest is online|resuming VM) again after (\d+) seconds/);
   const wasRunning = !ofGuest.some(({ text }) => text.endsWith('status = stopped'));
-  const mode = firstMatch(ofGuest.toReversed(), /\bbackup mode: (suspend|stop)$/);
+  const mode = firstCaptured(texts.toReversed(), /\bbackup mode: (suspend|stop)$/);
   return { ...(Number(seconds) >= MINUTE && { downtime: Number(seconds) }), ...(wasRunning && mode !== undefined && { mode }) };
 }
 
@@ -238,6 +240,7 @@ export function causeIn({ lines, total }: TaskLog, task: Ending, guests: readonl
   return shortenError(target === undefined ? details : `${details} (target ${target})`, MAX_STATUS_CHARS);
 }
 
-function firstMatch(lines: readonly LogLine[], pattern: RegExp): string | undefined {
-  return pattern.exec(lines.find(({ text }) => pattern.test(text))?.text ?? '')?.[1];
+/** The pattern's first group, in the first line that matches. */
+export function firstCaptured(texts: readonly string[], pattern: RegExp): string | undefined {
+  return pattern.exec(texts.find((text) => pattern.test(text)) ?? '')?.[1];
 }
