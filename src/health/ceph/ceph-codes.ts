@@ -18,7 +18,7 @@ const INACTIVE: CodeAdvice = {
   happened: 'Ceph has inactive PGs',
   ofPart: '<label> has inactive PGs',
   why: 'guests hang when they use that data; it is usually intact, but too few of its OSDs are up',
-  command: 'ceph osd tree; ceph pg dump_stuck inactive',
+  command: 'ceph osd tree; ceph pg dump_stuck inactive stale',
   remark:
     "bring back the OSDs and nodes that are down, or else check Ceph's network and that the pool's rule has enough hosts; destroy no OSD, and don't lower min_size",
   hindersIo: true,
@@ -126,6 +126,12 @@ const NEARLY_FULL: CodeAdvice = {
     "bring back any sound OSD that is out, rebalance if one is much fuller, or else trim, delete what you don't need or add OSDs; don't take the fullest one out",
 };
 
+const NO_ROOM_TO_RECOVER: CodeAdvice = {
+  ...NEARLY_FULL,
+  happened: 'Ceph lacks the space to recover or move data',
+  why: 'redundancy may be reduced until there is room, so another failure may lose data',
+};
+
 const SLOW: CodeAdvice = {
   happened: 'Ceph has slow requests',
   why: 'guests may wait for their disks; no data is lost',
@@ -202,7 +208,7 @@ const OLD_KEYS: CodeAdvice = {
   happened: 'Ceph still uses keys of an insecure type',
   why: 'Ceph rates this as an error, but works as before; no data is damaged by it',
   remark:
-    "this is about Ceph's keys, not its data: rotate them with Proxmox's script pve-cephx-rotate-service-keys as the manual describes, since a wrong order locks clients out",
+    "this is about Ceph's keys, not its data: see their state with pveceph auth status, and rotate them with /usr/share/pve-manager/migrations/pve-cephx-rotate-service-keys as Proxmox's manual describes, since a wrong order locks clients out",
   sparesGuests: true,
 };
 
@@ -216,7 +222,7 @@ const CODES: readonly (readonly [RegExp, CodeAdvice])[] = [
   [/^MDS_(?:ALL_DOWN|LAGGY)$/, MDS_DOWN],
   [/^MON_DOWN$/, { ...MON_DOWN, happened: 'A Ceph monitor is down' }],
   [/^MGR_DOWN$/, { ...MGR_DOWN, happened: 'Ceph has no active manager' }],
-  [/^PG_(?:BACKFILL|RECOVERY)_FULL$/, { ...NEARLY_FULL, happened: 'Ceph lacks the space to recover or move data' }],
+  [/^PG_(?:BACKFILL|RECOVERY)_FULL$/, NO_ROOM_TO_RECOVER],
   [/^PG_DEGRADED$/, DEGRADED],
   [/^(?:OSD|POOL)_(?:NEAR_?|BACKFILL)FULL$/, NEARLY_FULL],
   [/^POOL_NO_REDUNDANCY$/, { ...FEW_COPIES, happened: 'A Ceph pool keeps only one copy', ofPart: '<label> keeps only one copy' }],

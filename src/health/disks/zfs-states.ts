@@ -109,7 +109,13 @@ export function poolAdvice(pool: ZfsPool): StateAdvice {
   return faults[0] === undefined ? {} : deviceAdvice(pool, faults[0]);
 }
 
-export const MAKE_ROOM = `${FREE_ZFS_SPACE}; or enlarge the pool with larger disks, one at a time, or a whole mirror or RAIDZ group, as a single added disk has no redundancy`;
+const ENLARGE = `${FREE_ZFS_SPACE}; or add a whole mirror or RAIDZ group, as a single added disk has no redundancy; or swap in larger disks, one at a time`;
+/** `autoexpand` is off by default, and a copied partition table keeps the old size. */
+const EXPAND = 'the space appears only after you grow each ZFS partition and run zpool online -e on it';
+
+export function makeRoom(pool?: string): string {
+  return `${withBootStep(ENLARGE, pool)}; ${EXPAND}`;
+}
 
 /** For a pool that is filling up. An expansion adds its space only when it has finished. */
 export function fullPoolAdvice(pool: ZfsPool): StateAdvice {
@@ -118,5 +124,5 @@ export function fullPoolAdvice(pool: ZfsPool): StateAdvice {
     paused: "its expansion adds no space until the resilver has finished or the disks' errors are cleared, so see to those first",
   };
   const expansion = expansionOf(pool);
-  return { remark: expansion === undefined ? withBootStep(MAKE_ROOM, pool.name) : remarks[expansion] };
+  return { remark: expansion === undefined ? makeRoom(pool.name) : remarks[expansion] };
 }

@@ -16,7 +16,7 @@ import {
   deviceAdvice,
   FAILED_READS,
   fullPoolAdvice,
-  MAKE_ROOM,
+  makeRoom,
   unhealthyPoolAdvice,
 } from './zfs-states.ts';
 
@@ -59,7 +59,7 @@ export const zfsChecks: readonly Check[] = [
     what: 'ZFS pool filling up',
     headline: 'ZFS pool <name> is filling up',
     why: "ZFS slows down long before the pool is full, and a full pool can't be written to",
-    remark: MAKE_ROOM,
+    remark: makeRoom(),
     command: 'ssh <node> zfs list -o space -r <name>',
     needs: ['zfsPools'],
     uses: ['storageOutlooks'],

@@ -36,6 +36,9 @@ const KNOWN_VALUES: Readonly<Record<Condition['kind'], RegExp>> = {
   field: /^(?:exact|regex):[^=]+=./,
   calendar: /./,
 };
+/** Far deeper than anyone nests by hand. Expressions are walked recursively, so the stack sets a limit anyway. */
+const MAX_DEPTH = 32;
+const TOO_DEEP: Expression = { kind: 'unknown', settings: [`expression nested over ${MAX_DEPTH} levels deep`] };
 const UNREADABLE: Expression = { kind: 'unknown', settings: ['expression'] };
 
 export function expressionOf(matcher: Raw): Expression {
@@ -51,24 +54,26 @@ export function expressionOf(matcher: Raw): Expression {
 
 function parseExpression(json: unknown): Expression {
   try {
-    return parseOperator(JSON.parse(textOf(json) ?? ''));
+    return parseOperator(JSON.parse(textOf(json) ?? ''), 1);
   } catch (thrown) {
     if (thrown instanceof SyntaxError) return UNREADABLE;
     throw thrown;
   }
 }
 
-function parseOperator(data: unknown): Expression {
+function parseOperator(data: unknown, depth: number): Expression {
+  if (depth > MAX_DEPTH) return TOO_DEEP;
+  const parsePart = (part: unknown): Expression => parseOperator(part, depth + 1);
   const settings = unknownSettings(rawOf(data), OF_OPERATOR);
   if (settings.length > 0) return { kind: 'unknown', settings };
   const [entry, another] = Object.entries(rawOf(data));
   if (entry === undefined || another !== undefined) return UNREADABLE;
   const [kind, operand] = entry;
-  if (kind === 'not') return { kind, part: parseOperator(operand) };
+  if (kind === 'not') return { kind, part: parsePart(operand) };
   if (kind === 'match') return parseCondition(rawOf(operand));
   if (kind === 'constant' && typeof operand === 'boolean') return { kind, matches: operand };
   const combines = kind === 'all-of' || kind === 'any-of' || kind === 'one-of';
-  return combines && Array.isArray(operand) ? combined(kind, operand.map(parseOperator)) : UNREADABLE;
+  return combines && Array.isArray(operand) ? combined(kind, operand.map(parsePart)) : UNREADABLE;
 }
 
 function parseCondition(row: Raw): Expression {

@@ -83,7 +83,7 @@ test.each([
   ['auditor', false],
 ] as const)('the overview leaves the links to check_health only if that can read them: %s', async (role, isLeft) => {
   const { notes = [] } = await (await openStory({ role })).ask('get_cluster_overview');
-  expect(notes.some((note) => /^Not checked: .*corosync.*\(left to check_health\)/.test(note))).toBe(isLeft);
+  expect(notes.some((note) => /^Not checked\b.*corosync.*\(left to check_health\)/.test(note))).toBe(isLeft);
 });
 
 test("the node that has lost most peers gets the finding, even if some journals weren't read", () => {

@@ -20,7 +20,7 @@ ceph osd pool autoscale-status
 ceph osd pool ls detail
 ceph osd tree
 ceph osd tree *
-ceph pg dump_stuck inactive
+ceph pg dump_stuck inactive stale
 ceph status
 ceph time-sync-status
 ceph versions
