@@ -24,6 +24,7 @@ export interface Row {
 const OVERVIEW = ['get_cluster_overview', {}] as const;
 const HEALTH = ['check_health', {}] as const;
 const NODES = ['list_nodes', {}] as const;
+const TWO_ONLINE = /^pve1\tonline\t.*\npve2\tonline\t.*\npve3\toffline/m;
 const GUESTS = ['list_guests', {}] as const;
 /** VM 124 is on pve2, VM 100 on pve1. */
 const STATUS = ['get_guest_status', { vmid: 124 }] as const;
@@ -151,7 +152,8 @@ export const TABLE: readonly Row[] = [
     entries: ['pve1'],
     culprit: /pve2 reports no (?:status or usage )?data/,
     lines: [
-      [...NODES, /^pve2 reports no status or usage data\. 2 of 3 nodes are online/],
+      [...NODES, /^pve2 reports no status or usage data\./],
+      [...NODES, TWO_ONLINE],
       [...GUESTS, /11 running, 11 unknown \(on pve2, pve3\)/],
       [...STATUS, /on pve2 is running/],
       [...GUEST, /^ci-node \(VM 124\) on pve2 is running/],
@@ -182,7 +184,7 @@ export const TABLE: readonly Row[] = [
     culprit:
       /pve2 reports no status or usage data|pvestatd on \S+ has stopped reporting|pve3 \(node-unreachable\): The node is offline/,
     lines: [
-      [...NODES, /\. 2 of 3 nodes are online/],
+      [...NODES, TWO_ONLINE],
       [...GUESTS, /35 guests: state unknown/],
       [...OVERVIEW, /32 guests \(17 running\) and 3 templates/, /\b0 running/],
       ['get_ha_status', {}, /\d managed resources/, /guest is unknown/],

@@ -20,7 +20,7 @@ const WHY = /^Problem: pve2 \(timeout\): Online, but not reporting/m;
 
 it.each([
   ['list_guests', /^pve2 reports no status or usage data\. Found 35 guests: 11 running, 11 unknown \(on pve2, pve3\)/],
-  ['list_nodes', /\. 2 of 3 nodes are online/],
+  ['list_nodes', /^pve1\tonline\t.*\npve2\tonline\t.*\npve3\toffline/m],
   ['get_cluster_overview', /2 of 3 nodes online/],
   ['list_storage', /\. Storages .* and \d more are inactive/],
   ['check_health', /^pve2 reports no status or usage data/],

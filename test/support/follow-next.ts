@@ -33,7 +33,7 @@ function isPointer([, args]: ToolCall, { errorKind }: ToolOutcome): boolean {
 function leadsNowhere(line: string, [tool, args]: ToolCall, { text }: ToolOutcome): boolean {
   const isForJournal = 'service' in args || 'grep' in args || /logged|journal|lines/.test(line);
   if (tool === 'get_incident_timeline')
-    return isForJournal && /^(?:Hidden: the journal|Not checked: .*\bthe journal[,.])/m.test(text);
+    return isForJournal && /^(?:Hidden: the journal|Not checked\b.*\bthe journal[,.])/m.test(text);
   return tool.startsWith('list_') && /^(?:0|No|Found no) visible /.test(text);
 }
 

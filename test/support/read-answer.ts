@@ -55,3 +55,8 @@ export function linesOf(text: string, label: 'Problem' | 'Hidden' | 'Note' | 'Ne
 export function openingOf(text: string): string {
   return text.split('\n', 2).join(' ');
 }
+
+/** The data of list_nodes' answer, for tests that only need to see a call work. */
+export function onlineNodesIn(text: string): string[] {
+  return tableOf(text).flatMap(({ node = '', status }) => (status === 'online' ? [node] : []));
+}

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { callAs, type Harness, openHarness } from '../../../test/support/harness.ts';
-import { linesOf, recordOf, tableOf } from '../../../test/support/read-answer.ts';
+import { linesOf, onlineNodesIn, recordOf, tableOf } from '../../../test/support/read-answer.ts';
 import { FIRST_PAGE, stubCall } from '../../../test/support/stub-call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { getCephStatus } from './get-ceph-status.ts';
@@ -103,7 +103,7 @@ describe('get_ceph_status', () => {
     off();
     expect(isError).toBe(true);
     expect(text).toContain('Error (timeout)');
-    expect(nodes.text).toMatch(/^2 of 3 nodes are online/);
+    expect(onlineNodesIn(nodes.text)).toEqual(['pve1', 'pve2']);
     await slow.close();
   });
 

@@ -168,7 +168,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     // A client can start the server from the generated entry.
     const written: unknown = parseJsonc(readFileSync(gemini, 'utf8'));
     const entry = Launched.parse(written).mcpServers.proxmox;
-    expect(await talkTo(entry.command, entry.args, { HOME: home })).toContain('2 of 3 nodes are online');
+    expect(await talkTo(entry.command, entry.args, { HOME: home })).toEqual(['pve1', 'pve2']);
     const check = await runCli(['check'], { HOME: home });
     expect(check.code).toBe(0);
     expect(check.stdout).toContain('backup server pbs: mcp@pbs!assistant');

@@ -73,7 +73,8 @@ describe('the schema', () => {
   it('is unchanged with one cluster', async () => {
     const one = createRuntime(settingsForAll([demoClusterSettings(alpha, 'auditor', 'alpha')]));
     expect(JSON.stringify(listTools(one))).not.toContain('"cluster":{');
-    expect((await ask('list_nodes', {}, { name: 'test' }, one)).text).toMatch(/^2 of 3 nodes/);
+    const nodes = rows((await ask('list_nodes', {}, { name: 'test' }, one)).text);
+    expect(nodes.map(({ cluster, node }) => [cluster, node])).toEqual(['pve1', 'pve2', 'pve3'].map((node) => [undefined, node]));
     await one.close();
   });
 });
@@ -130,9 +131,13 @@ describe('all clusters', () => {
   });
 
   it('is the default for cluster-wide queries', async () => {
-    expect((await ask('list_nodes')).text).toMatch(
-      /^2 clusters: alpha: 2 of 3 nodes are online\. pve3 is offline\. \| beta: 2 of 3 nodes are online/,
-    );
+    const online = rows((await ask('list_nodes')).text).filter(({ status }) => status === 'online');
+    expect(online.map(({ cluster, node }) => `${cluster} ${node}`).sort()).toEqual([
+      'alpha pve1',
+      'alpha pve2',
+      'beta pve1',
+      'beta pve2',
+    ]);
   });
 
   it('keeps the cluster column when columns are chosen', async () => {

@@ -1,9 +1,10 @@
 import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
+import { onlineNodesIn } from '../../support/read-answer.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 
-/** Starts a server as a client would, and makes one tool call to the demo cluster. */
-export async function talkTo(command: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<string> {
+/** Starts a server as a client would, and asks it which nodes are online. */
+export async function talkTo(command: string, args: readonly string[], env: Readonly<Record<string, string>>): Promise<string[]> {
   const client = new Client({ name: 'packaging-test', version: '1' }, { versionNegotiation: { mode: 'auto' } });
   await client.connect(new StdioClientTransport({ command, args: [...args], env: { PATH: process.env['PATH'] ?? '', ...env } }));
   try {
@@ -14,7 +15,7 @@ export async function talkTo(command: string, args: readonly string[], env: Read
     const { content, isError } = await client.callTool({ name: 'list_nodes', arguments: {} });
     const [block] = content;
     if (isError === true || block?.type !== 'text') throw new Error(`no answer: ${JSON.stringify(content)}`);
-    return block.text;
+    return onlineNodesIn(block.text);
   } finally {
     await client.close();
   }

@@ -165,7 +165,7 @@ describe.runIf(hasTerminal)('every command block', () => {
     );
     const entry = file.mcpServers['proxmox'];
     expect(entry?.command).toMatch(/^\/.*node$/);
-    expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toContain('2 of 3 nodes are online');
+    expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toEqual(['pve1', 'pve2']);
     // Nothing else was written.
     expect(readdirSync(project)).toEqual(['.mcp.json', 'dist']);
     expect(readdirSync(join(home, '.config'))).toEqual(['mcp-proxmox.accepted.json', 'mcp-proxmox.env']);
