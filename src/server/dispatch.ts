@@ -41,7 +41,7 @@ export interface Dispatched extends ToolOutcome {
 function isClusterWide(tool: Tool): boolean {
   const { shape } = tool.schema;
   // `vmid` and `name` are each optional in the schema, but one of them is required.
-  if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name')) return false;
+  if (Object.hasOwn(shape, 'vmid') && Object.hasOwn(shape, 'name') && !tool.filtersByVmid) return false;
   const required = tool.schema.safeParse({}).error?.issues.map((issue) => issue.path[0]) ?? [];
   return required.every((key) => key === 'query');
 }

@@ -41,7 +41,7 @@ function isFiller(schema: unknown, value: unknown): boolean {
  * Corrects unambiguous mistakes before validation, so that the published schema can stay simple. Models write `"100"` for a number,
  * `"true"` for a boolean, a string for a list, `qemu/100` for a guest ID and `type` for `guest_type`.
  */
-export function coerceArguments({ shape }: z.ZodObject, written: unknown): unknown {
+export function coerceArguments({ shape }: z.ZodObject, written: unknown, prefersVmid = false): unknown {
   const raw = givenArguments(written);
   if (typeof raw !== 'object' || raw === null || Array.isArray(raw)) return raw;
   const given = Object.entries(raw);
@@ -55,15 +55,24 @@ export function coerceArguments({ shape }: z.ZodObject, written: unknown): unkno
     result[meant] = coerce(meant, isKnown(meant) ? shape[meant] : undefined, value);
   }
   for (const [key, value] of Object.entries(result)) if (isKnown(key) && isFiller(shape[key], value)) delete result[key];
-  return withGuests(result, isKnown('name') && isFree('name'));
+  return withGuests(result, isKnown('name') && isFree('name'), prefersVmid);
 }
 
-/** A vmid that is no number is a guest's name, or a label with its id. `vm502` can be either, so it is tried as a name first. */
-function withGuests({ vmid, ...rest }: Record<string, unknown>, takesName: boolean): Record<string, unknown> {
+/**
+ * A vmid that is no number is a guest's name, or a label with its id. `vm502` can be either, so it is tried as a name first.
+ *
+ * @param prefersVmid takes it as the id instead, since a filter also finds the tasks and backups of a deleted guest
+ */
+function withGuests(
+  { vmid, ...rest }: Record<string, unknown>,
+  takesName: boolean,
+  prefersVmid: boolean,
+): Record<string, unknown> {
   if (vmid === undefined) return rest;
   const idIn = (value: unknown): unknown => (typeof value === 'string' ? (guestInLabel(value)?.vmid ?? value) : value);
   const [first, another] = [vmid].flat();
-  const canBeName = typeof first === 'string' && (idIn(first) === first || /^[\w.-]+$/.test(first));
+  const isAmbiguous = typeof first === 'string' && !prefersVmid && /^[\w.-]+$/.test(first);
+  const canBeName = typeof first === 'string' && (idIn(first) === first || isAmbiguous);
   if (takesName && canBeName && another === undefined) return { ...rest, name: first };
   return { vmid: Array.isArray(vmid) ? vmid.map(idIn) : idIn(vmid), ...rest };
 }

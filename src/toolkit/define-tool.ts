@@ -44,6 +44,8 @@ interface ToolLabels {
   readonly description: string;
   /** Extra keywords for clients that have a tool search; the model doesn't see them. */
   readonly searchHint: string;
+  /** True if `vmid` only narrows the answer, and `name` is just a way to look the VMID up. */
+  readonly filtersByVmid?: boolean;
 }
 
 export interface ToolDefinition<S extends z.ZodRawShape, O extends OutputSpec, C = CallContext, P = PageRequest>
@@ -94,14 +96,14 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
   product: Product,
   definition: ToolDefinition<S, O>,
 ): Tool {
-  const { name, title, toolset, description, searchHint, params, paged = false, output } = definition;
+  const { name, title, toolset, description, searchHint, params, paged = false, filtersByVmid = false, output } = definition;
   const ownSchema = z.strictObject(params);
   const fields = definition.aboutFields === undefined ? paging.fields : paging.fields.describe(definition.aboutFields);
   const pageParams = paged ? { ...paging, fields } : definition.resumable === true ? { cursor: paging.cursor } : {};
   const schema = z.strictObject({ ...params, ...pageParams });
 
   function prepare(raw: unknown): PreparedCall {
-    const given = coerceArguments(schema, raw);
+    const given = coerceArguments(schema, raw, filtersByVmid);
     const checked = schema.safeParse(given);
     if (!checked.success) throw badArguments(name, Object.keys(schema.shape), given, checked.error);
     const isOwn = (key: string): boolean => !Object.hasOwn(pageParams, key);
@@ -125,5 +127,5 @@ export function defineToolFor<const S extends z.ZodRawShape, const O extends Out
     };
   }
 
-  return { name, title, toolset, description, searchHint, product, paged, output, schema, prepare };
+  return { name, title, toolset, description, searchHint, product, paged, filtersByVmid, output, schema, prepare };
 }

@@ -73,6 +73,7 @@ export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   month: ['1m', '30d'],
   year: ['1y', '365d', '12m'],
   mem: ['memory', 'ram'],
+  memused: ['memory', 'ram', 'mem'],
   mem_used: ['memory used', 'ram used'],
   cpus_used: ['cpu used'],
   disk_read: ['diskread'],

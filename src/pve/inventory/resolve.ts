@@ -62,7 +62,7 @@ export async function resolveGuest(call: Call, query: GuestQuery): Promise<Resol
 }
 
 /** A name in another case, or a label such as `VM 502`, counts only if no guest has that name as typed. */
-function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): readonly Guest[] {
+export function guestsMeant(inventory: Inventory, { vmid, name }: GuestQuery): readonly Guest[] {
   const guests = inventory.guests.filter((g) => vmid === undefined || g.vmid === vmid);
   if (name === undefined) return guests;
   const exact = guests.filter((g) => g.name === name || (vmid !== undefined && isNameless(inventory, g)));

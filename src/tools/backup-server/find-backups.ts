@@ -1,16 +1,31 @@
 /** Finds the groups and snapshots that one page of `list_backup_snapshots` is about. */
+
 import { compareSortKeys } from '../../answer/sort-key.ts';
 import type { Paged, SortKey } from '../../answer/spec.ts';
 import { counted } from '../../answer/units.ts';
-import { type Reading, withGaps } from '../../api/reading.ts';
+import type { CallContext } from '../../api/call.ts';
+import { ApiError } from '../../api/errors.ts';
+import { attempt, type Reading, withGaps } from '../../api/reading.ts';
 import type { ClaimsOn } from '../../models/backup-server/claims.ts';
 import { createCopyFinder, knownGroupsOf, secondCopyOf } from '../../models/backup-server/copies.ts';
 import { damageOf } from '../../models/backup-server/damage.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
-import { groupSortKey, type ServerGroup, type Survey } from '../../models/backup-server/read-survey.ts';
+import {
+  groupSortKey,
+  readSurvey,
+  type Selection,
+  type ServerGroup,
+  type Survey,
+} from '../../models/backup-server/read-survey.ts';
 import { readVerdicts, type Verdicts } from '../../models/backup-server/read-verdicts.ts';
+import { backupServersOf } from '../../pbs/api/call.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
+import { clusterCallsIn } from '../../pve/api/call.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { guestsMeant } from '../../pve/inventory/resolve.ts';
+import { see } from '../../util/words/phrase.ts';
+import { chosenServers, requireAnswer } from './selection.ts';
 
 export const STATES = ['failed', 'unfinished', 'unverified', 'protected', 'stale', 'uncopied', 'any'] as const;
 type State = (typeof STATES)[number];
@@ -119,4 +134,24 @@ function hasName({ group, snapshots = [], copies }: GroupVerdict, name: string |
     [group.id, groupName(group)].some((id) => id.toLowerCase() === wanted) ||
     texts.some((text) => text?.toLowerCase().includes(wanted))
   );
+}
+
+/** The ids under which a guest or host of this name is backed up. Only a cluster knows a guest whose backups have all failed. */
+export async function readIdsNamed(
+  context: CallContext,
+  name: string,
+  selection: Selection,
+): Promise<Reading<readonly string[]>> {
+  const clusters = await Promise.all(clusterCallsIn(context).map((call) => attempt({}, () => readInventory(call))));
+  const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : guestsMeant(data, { name })));
+  const vmids = guests.map(({ vmid }) => String(vmid));
+  if (vmids.length > 0) return withGaps(vmids, ...clusters);
+  const survey = await readSurvey(backupServersOf(context), selection);
+  await requireAnswer(chosenServers(context, selection.server), survey.servers.keys(), survey.gaps.servers);
+  const found = await findBackups(survey, { name }, undefined, () => []);
+  const ids = found.data.verdicts.map(({ group }) => group.id);
+  if (ids.length > 0) return withGaps(ids, found, ...clusters);
+  throw new ApiError('not-found', `No guest or host named ${JSON.stringify(name)} was found.`, {
+    hint: see('list_backup_snapshots', 'shows the ids of the backups; give one as vmid=.'),
+  });
 }

@@ -6,7 +6,7 @@ import { counted, formatTime, inSentence } from '../../answer/units.ts';
 import { within } from '../../api/call.ts';
 import { ApiError } from '../../api/errors.ts';
 import { rawOf, textOf } from '../../api/lenient.ts';
-import { attempt, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { attempt, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { grepLines } from '../../logs/grep-lines.ts';
 import { type LogLine, MAX_EXCERPT_LINES, numbered, quoted, shapeOf, shorterTails } from '../../logs/log-excerpt.ts';
@@ -25,7 +25,8 @@ import { type AskedPeriod, parsePeriod } from '../../toolkit/time-param.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { LIMIT_MS } from '../../util/time/limits.ts';
 import { see } from '../../util/words/phrase.ts';
-import { chosenServers, datastore, requireAnswer, server, vmid } from './selection.ts';
+import { readIdsNamed } from './find-backups.ts';
+import { chosenServers, datastore, ownerName, requireAnswer, selectionOf, server, vmid } from './selection.ts';
 import { ledBy, unansweredClauses } from './unanswered.ts';
 
 /** Each kind of task, with the part of its type that the server can filter by. Manual runs have types of their own. */
@@ -78,6 +79,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     state: z.enum(['failed', 'running']).optional(),
     type: z.enum(['backup', 'verify', 'prune', 'gc', 'sync', 'tape']).optional(),
     vmid,
+    name: ownerName,
     server,
     datastore,
     since: z.string().min(1).max(40).optional(),
@@ -85,6 +87,7 @@ export const listBackupServerTasks = defineToolFor(pbs, {
     lines: z.number().int().min(1).max(500).optional(),
     grep: z.string().min(1).max(100).optional(),
   },
+  filtersByVmid: true,
   paged: true,
   output,
   async run(args, context, { asked, after, fields }) {
@@ -101,13 +104,16 @@ export const listBackupServerTasks = defineToolFor(pbs, {
       typefilter: args.type && TYPES[args.type].typefilter,
       running: args.state === 'running' || undefined,
     };
+    const named = args.name === undefined ? NOT_ASKED : await readIdsNamed(context, args.name, selectionOf(args));
+    const idOf = (task: Task): string => groupOf(task)?.split('/')[1] ?? '';
     const isWanted = (task: Task): boolean =>
       (args.type === undefined || TYPES[args.type].pattern.test(task.type)) &&
-      (args.vmid === undefined || groupOf(task)?.split('/')[1] === String(args.vmid));
+      (args.vmid === undefined || idOf(task) === String(args.vmid)) &&
+      (named.data === undefined || named.data.includes(idOf(task)));
     const quotes = context.logExcerpts && after === undefined && fields === undefined;
     const query = { filter, isWanted, failures: args.state === 'failed', quotes };
     const readings = await Promise.all(chosen.map((call) => onServer(call, () => readRows(call, query))));
-    const gaps = mergeGaps(...readings);
+    const gaps = mergeGaps(...readings, named);
     await requireAnswer(
       chosen,
       chosen.flatMap(({ session }, index) => (readings[index]?.data === undefined ? [] : [session.name])),

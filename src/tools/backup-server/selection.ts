@@ -16,6 +16,7 @@ import { shellWord } from '../../util/words/shell-word.ts';
 
 export const server = z.string().min(1).max(32).optional();
 export const datastore = z.string().min(1).max(300).optional();
+export const ownerName = z.string().min(1).max(128).describe('Of a guest or host').optional();
 export const vmid = z.number().int().min(1).max(999_999_999).optional();
 
 /** The servers that a call is about. */

@@ -13,8 +13,8 @@ import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { withGrantedSteps } from '../../pve/inventory/steps.ts';
 import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../toolkit/define-tool.ts';
 import { awaitAll } from '../../util/await-all.ts';
-import { vmids } from './params.ts';
-import { withNamesSpelt } from './spell-names.ts';
+import { guestName, vmids } from './params.ts';
+import { withNameResolved, withNamesSpelt } from './spell-names.ts';
 
 export interface PageRequest extends Page {
   /** True if the answer covers several guests, in which case each guest's section must be short. */
@@ -28,18 +28,20 @@ interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> e
   nodeOf?(args: z.output<z.ZodObject<S>>): string | undefined;
 }
 
-/** Defines a tool that runs on one Proxmox VE cluster. */
+/** Defines a tool that runs on one Proxmox VE cluster. If it filters by `vmid`, it takes the guest's `name` too. */
 export function defineTool<const S extends z.ZodRawShape, const O extends OutputSpec>(
   definition: ClusterToolDefinition<S, O>,
 ): Tool {
   const { severalGuests = false, params, output } = definition;
   const forOneGuest = z.strictObject(params);
+  const filtersByVmid = 'vmid' in params && !('name' in params);
   return defineToolFor<z.ZodRawShape, OutputSpec>(pve, {
     ...definition,
-    params: severalGuests ? { ...params, vmid: vmids } : params,
+    filtersByVmid,
+    params: { ...params, ...(severalGuests && { vmid: vmids }), ...(filtersByVmid && { name: guestName.optional() }) },
     async run(typed, context, page) {
       const call = clusterCallIn(context);
-      const args = await withNamesSpelt(call, typed);
+      const args = await withNamesSpelt(call, filtersByVmid ? await withNameResolved(call, typed, 'storage' in params) : typed);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
       const runFor = (vmid: number | undefined): Promise<Answer> => {
         const own = forOneGuest.parse(vmid === undefined ? args : { ...args, vmid });

@@ -4,7 +4,7 @@ import { z } from 'zod';
 export const node = z.string().min(1).max(64).describe('Node name');
 const guestId = z.number().int().min(100).max(999_999_999);
 export const vmid = guestId.describe('Guest id');
-const guestName = z.string().min(1).max(128).describe('Guest name, instead of vmid');
+export const guestName = z.string().min(1).max(128).describe('Guest name, instead of vmid');
 export const guestType = z.enum(['qemu', 'lxc']);
 export const storage = z.string().min(1).max(100).describe('Storage id');
 export const upid = z.string().min(10).max(400).describe('Task id (UPID)');

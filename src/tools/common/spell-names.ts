@@ -1,6 +1,8 @@
 import { rowsOf, textOf } from '../../api/lenient.ts';
 import { attempt } from '../../api/reading.ts';
 import type { Call } from '../../pve/api/call.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { resolveGuest } from '../../pve/inventory/resolve.ts';
 import { speltAs } from '../../util/words/spelt-as.ts';
 
 type Arguments = Readonly<Record<string, unknown>>;
@@ -25,4 +27,20 @@ export async function withNamesSpelt(call: Call, args: Arguments): Promise<Argum
       .replace(new RegExp(`^${key} `, 'i'), '');
   const spelt = given.map((key) => [key, speltAs(typedAs(key), namesOf(key))]);
   return { ...args, ...Object.fromEntries(spelt) };
+}
+
+/**
+ * Replaces a guest's `name` with its `vmid`.
+ *
+ * @param takesStorage true if `name` is also an alias of `storage`. A storage then wins, because programs rely on that.
+ */
+export async function withNameResolved(call: Call, { name, ...args }: Arguments, takesStorage: boolean): Promise<Arguments> {
+  if (typeof name !== 'string') return args;
+  if (takesStorage && args['storage'] === undefined) {
+    const { storage } = await withNamesSpelt(call, { storage: name });
+    const { storages } = await readInventory(call);
+    if (storages.some((one) => one.storage === storage)) return { ...args, storage };
+  }
+  const vmid = typeof args['vmid'] === 'number' ? args['vmid'] : undefined;
+  return { ...args, vmid: (await resolveGuest(call, { vmid, name })).guest.vmid };
 }

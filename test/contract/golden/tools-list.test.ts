@@ -11,7 +11,7 @@ import { describeTool } from '../../../src/server/list-tools.ts';
 import { catalog, toolsOf } from '../../../src/tools/catalog.ts';
 
 const GOLDEN = new URL('./tools.json', import.meta.url);
-const MAX_DEFAULT_BYTES = 24_995;
+const MAX_DEFAULT_BYTES = 25_440;
 /** Size limit including the search hints, which the model doesn't see. */
 const MAX_WITH_HINTS = 29_372;
 const MAX_DEFAULT_TOOLS = 30;
@@ -42,7 +42,7 @@ describe('tools/list', () => {
     expect(text, 'meant? then UPDATE_GOLDEN=1 npx vitest run test/contract/golden').toBe(readFileSync(GOLDEN, 'utf8'));
   });
 
-  it('T27 stays small: the default set has at most 24,995 bytes and 30 tools', () => {
+  it('T27 stays small: the default set has at most 25,440 bytes and 30 tools', () => {
     const [byDefault, all] = [listOf(DEFAULT_TOOLSETS), listOf(TOOLSETS)];
     const heaviest = all
       .map((tool) => ({ name: tool.name, bytes: bytesOf([tool]) }))

@@ -65,7 +65,7 @@ describe('synonyms for arguments and values are accepted', () => {
     ['get_guest', { vmid: 'web-01' }, { name: 'web-01' }],
     ['list_guests', { host: 'pve1', search: 'web' }, { node: 'pve1', query: 'web' }],
     ['list_storage', { status: 'offline', type: 'backups' }, { state: 'inactive', content: 'backup' }],
-    ['list_storage_content', { name: 'local', type: 'isos' }, { storage: 'local', content: 'iso' }],
+    ['list_storage_content', { store: 'local', type: 'isos' }, { storage: 'local', content: 'iso' }],
     ['list_recent_tasks', { status: 'error', from: '24h', top: 5 }, { state: 'failed', since: '24h' }],
     ['check_backup_coverage', { status: 'unprotected' }, { state: 'no-job' }],
     ['get_metrics', { id: '100', period: '7d' }, { vmid: 100, timeframe: 'week' }],

@@ -16,7 +16,7 @@ const lacking = (text: string) => [...missing.names].filter((name) => text.inclu
 it('lists few tools, and neither they nor the instructions name another', () => {
   const listed = JSON.stringify(listTools(demo.runtime));
   // A token of JSON is at least four characters.
-  expect(listed.length).toBeLessThan(4 * 1_500);
+  expect(listed.length).toBeLessThan(4 * 1_600);
   expect(lacking(listed + instructionsFor(1, true))).toEqual([]);
 });
 
