@@ -62,7 +62,7 @@ export function renderTables(
       ...groupProblems(gaps.problems).map((group) => problemLine(group, MAX_FOOTER, manyClusters(gaps.problems))),
       ...hiddenLines(gaps.hidden, MAX_FOOTER),
       ...(why === undefined ? [] : [`${LABELS.coverage}: ${oneLine(why, MAX_FOOTER)}`]),
-      ...(standing === undefined ? [] : [`${LABELS.standing}: ${oneLine(standing, MAX_FOOTER)}`]),
+      ...(standing === undefined ? [] : [oneLine(standing, MAX_FOOTER)]),
     ],
     cursor: progress?.after === undefined ? undefined : cursorFor(progress.after, progress.reached),
   };

@@ -258,7 +258,8 @@ export function renderText(sections: readonly Section[], answer: OutsideSections
   const notes = labelledBlock(LABELS.note, answer.notes ?? [], limits);
   const next = labelledBlock(LABELS.next, answer.next?.map(String) ?? [], limits);
   // This one line holds what would otherwise take several.
-  const unchecked = labelledBlock(LABELS.standing, standing ? [standing] : [], { ...limits, footer: 2 * limits.footer });
+  const lastLine = standing === undefined ? [] : [oneLine(standing, 2 * limits.footer)];
+  const unchecked = block({ weight: 1, lines: lastLine, more: () => `${LABELS.standing}: 1 more, not shown` });
   const blocks = [...bodies, problems, hidden, notes, next, unchecked];
 
   const unfinishedLine = unfinished === undefined ? [] : [`${LABELS.note}: ${unfinishedNotice(unfinished.why, limits.footer)}`];

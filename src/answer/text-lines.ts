@@ -12,7 +12,7 @@ export const LABELS = {
 
 /** How the lines begin that an answer or an error writes itself: a title, a label, a count of what was left out, or a delimiter. */
 const OWN_BEGINNING = new RegExp(
-  `^[\\s*_>-]{0,20}(?:##|(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]|(?:${LABELS.problem}|Error) \\(|\\.\\.\\. \\d|\\(empty\\)|</?upstream-text)`,
+  `^[\\s*_>-]{0,20}(?:##|(?:${Object.values(LABELS).join('|')}|Needs)[\\s*_]{0,8}[:：]|(?:${LABELS.problem}|${LABELS.standing}|Error) \\(|\\.\\.\\. \\d|\\(empty\\)|</?upstream-text)`,
   'i',
 );
 
@@ -37,7 +37,8 @@ export function withoutCursor(text: string): string {
 
 /** Whether the line is one of those that follow the sections. */
 export function isLabelledLine(line: string): boolean {
-  return Object.values(LABELS).some((label) => line.startsWith(`${label}:`)) || line.startsWith(`${LABELS.problem} (`);
+  const hasQualifier = [LABELS.problem, LABELS.standing].some((label) => line.startsWith(`${label} (`));
+  return hasQualifier || Object.values(LABELS).some((label) => line.startsWith(`${label}:`));
 }
 
 /** The name of the section that this line is the title of. */

@@ -93,6 +93,8 @@ export function hiddenSentences(hidden: readonly Hidden[], { filtersBy = [] }: P
   // Two privileges can hide the same data, as `backups` and as `backups on nas`.
   const names = all.filter((name) => !all.some((other) => other.startsWith(`${name} on `)));
   if (names.length === 0) return [];
+  if (hidden.some(({ isTotal }) => isTotal))
+    return [`This token has no permissions, so it can't see ${inSentence(names, 'or', MAX_KINDS)}`];
   if (partly.length === 0) return [`This token can't see ${inSentence(names, 'or', MAX_KINDS)}`];
   return [`This token has a limited view of ${inSentence(names, 'and', MAX_KINDS)}`];
 }

@@ -5,13 +5,14 @@ import { isStanding } from '../api/standing.ts';
 import { unique } from '../util/collections/unique.ts';
 import type { Answer } from './answer.ts';
 import { groupHidden } from './gap-groups.ts';
+import { LABELS } from './text-lines.ts';
 import { shortList } from './units.ts';
 
 export type AnswerGaps = Pick<Answer, 'gaps' | 'asked' | 'aside' | 'subject'>;
 
 interface Weighed {
   readonly news: Gaps;
-  /** The words of the `Not checked:` line, if there is one. */
+  /** The `Not checked` line, with its label, if there is one. */
   readonly standing: string | undefined;
 }
 
@@ -65,20 +66,34 @@ function hiddenIn(gaps: Gaps): (needs: Hidden) => boolean {
   return (needs) => keys.has(keyOf(needs));
 }
 
+/** Saved reports and programs know data by its name, so that can't change where it would mislead in the last line. */
+const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
+  ['available updates', 'the full list of updates'],
+  ['configurations of containers with environment variables (a Proxmox VE bug hides them)', 'container settings'],
+  ['disks on storages', 'disk images'],
+  ['whether logged backups still exist', 'whether logged backups still exist or verify'],
+]);
+
+export function clearerName(data: string): string {
+  return CLEARER_NAMES.get(data) ?? data;
+}
+
 /** @param own the guest that the answer is about, which needs no naming */
 function asLimits(hidden: readonly Hidden[], own: string | undefined): readonly Limit[] {
   const guestAt = new Map(hidden.map(({ path, vmid }) => [path, vmid]));
   return groupHidden(hidden).map(({ what, paths }) => {
     const vmids = paths.flatMap((path) => guestAt.get(path) ?? []).filter((vmid) => vmid !== own);
-    return { what: vmids.length === paths.length ? `${what} (${shortList(vmids)})` : what, isOfToken: true };
+    const name = clearerName(what);
+    return { what: vmids.length === paths.length ? `${name} (${shortList(vmids)})` : name, isOfToken: true };
   });
 }
 
 /** Names no privilege, which would read as advice to grant it. */
 function standingText(limits: readonly Limit[]): string | undefined {
-  const listed = (those: readonly Limit[]): string => unique(those.flatMap(({ what }) => what ?? [])).join(', ');
+  const listed = (those: readonly Limit[]): string => unique(those.flatMap(({ what }) => what ?? [])).join('; ');
   const ours = listed(limits.filter(({ isOfToken }) => !isOfToken));
   const ofToken = listed(limits.filter(({ isOfToken }) => isOfToken));
-  if (ofToken === '') return ours === '' ? undefined : `${ours}.`;
-  return ours === '' ? `${ofToken}, which this token can't see.` : `${ours}; with this token, ${ofToken}.`;
+  if (ofToken === '') return ours === '' ? undefined : `${LABELS.standing}: ${ours}.`;
+  if (ours === '') return `${LABELS.standing} (hidden from this token): ${ofToken}.`;
+  return `${LABELS.standing}: ${ours}. Hidden from this token: ${ofToken}.`;
 }

@@ -45,6 +45,8 @@ export interface ReadProblem {
 export interface Hidden extends Requirement {
   /** Describes the hidden data, e.g. `backups of guests`. */
   readonly what: string;
+  /** Set if the token has no permissions at all, so that not even a part of the data is visible. */
+  readonly isTotal?: true;
   /** Set before an answer is rendered, if the path is one guest's. */
   readonly vmid?: string | undefined;
   /** Set in multi-cluster answers. */

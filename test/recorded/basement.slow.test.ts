@@ -319,7 +319,7 @@ it("if access to a guest's configuration is denied, its checks are skipped rathe
   const { checks, run, why } = Incomplete.parse(data?.['incomplete_checks']);
   const row = checks.findIndex((ids) => ids.includes('G11'));
   expect([run[row], why[row]]).toEqual(['no', expect.stringContaining('guest 402: needs VM.Config.Options')]);
-  expect(health).toMatch(/^Not checked: settings \(guest 402\), .*which this token can't see\.$/m);
+  expect(health).toMatch(/^Not checked \(hidden from this token\): settings \(guest 402\); /m);
   expect(health).toContain('PVE-F06');
 });
 
@@ -353,9 +353,9 @@ describe('as saver, who can see two guests and a storage', () => {
 
 describe('data that only an administrator can see is reported as hidden for an auditor', () => {
   it.each([
-    ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Not checked: .*backup sizes and verification/m],
-    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /^Not checked: .*backup size/m],
-    ['get_guest', { vmid: 305 }, /It can't start/, /^Not checked: .*whether the guest's disks exist/m],
+    ['check_health', { deep: true }, /PVE-B11.*only 1041 bytes/, /^Not checked\b.*backup sizes and verification/m],
+    ['get_guest', { vmid: 401 }, /only 1041 bytes/, /^Not checked\b.*backup size/m],
+    ['get_guest', { vmid: 305 }, /It can't start/, /^Not checked\b.*whether the guest's disks exist/m],
   ])('%s %j', (tool, args, found, hidden) => {
     expect(answer('admin', tool, args)).toMatch(found);
     expect(answer('admin', tool, args)).not.toMatch(hidden);

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { demoClusterSettings } from '../../src/cli/demo-settings.ts';
 import { settingsFor } from '../support/harness.ts';
 import { authFile, bearer, callTool, openHttp, post, settingsForAll, type TestServer } from '../support/http.ts';
-import { cursorOf } from '../support/read-answer.ts';
+import { cursorOf, onlineNodesIn } from '../support/read-answer.ts';
 
 let demo: DemoCluster;
 let server: TestServer;
@@ -35,7 +35,7 @@ describe("a caller's own Proxmox token", () => {
       callTool(server.url, 'list_guests', {}, as('noacl')),
     ]);
     expect(auditor.text).toMatch(/^Found 3\d guests/);
-    expect(blind.text).toMatch(/^Found 0 visible guests/);
+    expect(blind.text).toMatch(/^This token can't see any guests/);
     expect(blind.text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 
@@ -103,7 +103,8 @@ describe('caller-supplied tokens', () => {
     );
     const before = other.requests.length;
     const { text } = await callTool(both.url, 'list_nodes', {}, as('auditor', 'x-proxmox-token-lab'));
-    expect(text).toMatch(/^1 of 2 clusters answered: lab: 2 of 3 nodes/);
+    expect(text).toMatch(/^1 of 2 clusters answered: lab: /);
+    expect(onlineNodesIn(text)).toEqual(['pve1', 'pve2']);
     expect(text).toMatch(/Problem: cluster prod \(unauthenticated\): This request has no Proxmox token/);
     expect(other.requests.length).toBe(before);
     await both.close();

@@ -3,6 +3,7 @@ import { related } from '../../findings/finding.ts';
 import { rankOf, type Severity } from '../../findings/severity.ts';
 import { damageOf } from '../../models/backup-server/damage.ts';
 import type { GroupVerdict } from '../../models/backup-server/group-verdict.ts';
+import { placeText } from '../../pbs/datastores/place.ts';
 import { groupText } from '../../pbs/snapshots/read-groups.ts';
 import type { Snapshot } from '../../pbs/snapshots/read-snapshots.ts';
 import { DAY } from '../../util/time/durations.ts';
@@ -80,6 +81,7 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
     fault: snapshot === lacking ? 'missing-chunk' : isoTime(snapshot.time),
     faultTitle: snapshot === lacking ? 'a missing chunk' : `snapshot of ${isoTime(snapshot.time)}`,
     happened: DAMAGES[damageOf(snapshot) ?? ''] ?? 'Backup failed verification',
+    headline: damageHeadline(snapshot, verdict),
     severity,
     remark: snapshot.hasDamagedManifest
       ? "check the permissions of its index.json.blob; if the file itself is broken, remove the snapshot, which deletes it for good, and back up again; check the backup server's disks"
@@ -88,6 +90,15 @@ function damageFindings(verdict: GroupVerdict, by: Limits): readonly ServerFindi
 }
 
 const DAMAGES: Readonly<Record<string, string>> = { chunk: 'Backup data is missing', manifest: "Backup's manifest is damaged" };
+
+function damageHeadline(snapshot: Snapshot, { group, damaged, newestWritten }: GroupVerdict): string {
+  // The findings of a group share one sentence, about its worst damage.
+  const worst = damaged.find((one) => one === newestWritten) ?? snapshot;
+  const which = worst === newestWritten ? 'The newest backup' : 'An older backup';
+  const owner = `${group.type === 'host' ? 'host' : group.type.toUpperCase()} ${group.id}`;
+  const damage = lacksChunk(worst) || worst.hasDamagedManifest ? 'is damaged' : 'failed verification';
+  return `${which} of ${owner} on datastore ${placeText(group)} ${damage}`;
+}
 
 function lacksChunk(snapshot: Snapshot): boolean {
   return damageOf(snapshot) === 'chunk';

@@ -11,7 +11,7 @@ import { see } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import type { FactData } from '../all-facts.ts';
 import { type Check, defineCheck, type Undecided } from '../engine/define-check.ts';
-import { type FailingJob, isUnheard, routeOf, undecidedMatchers, workingMatchers } from './failure-recipients.ts';
+import { type FailingJob, isUnheard, reachesNobody, routeOf, undecidedMatchers, workingMatchers } from './failure-recipients.ts';
 
 /** A relay's outage or greylisting is over sooner. */
 const STUCK_MAIL_S = 2 * DAY;
@@ -71,7 +71,7 @@ export const notificationChecks: readonly Check[] = [
     remark: 'set up a target and a matcher under Datacenter > Notifications, and send a test',
     needs: ['notifications'],
     judge: ({ notifications }) => {
-      if (workingMatchers(notifications).length > 0) return [];
+      if (!reachesNobody(notifications)) return [];
       const evidence = `${counted(notifications.matchers.length, 'matcher')}, none reaches an enabled target`;
       return [{ on: CLUSTER, evidence, causedBy: strandedMatchers(notifications) }];
     },

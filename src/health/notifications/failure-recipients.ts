@@ -30,6 +30,10 @@ export function routeOf({ notifies, mailto }: { readonly notifies: string; reado
   return notifies === 'none' ? 'nowhere' : 'unknown';
 }
 
+export function reachesNobody(notifications: Notifications): boolean {
+  return workingMatchers(notifications).length === 0;
+}
+
 /** The enabled matchers that have an enabled target. */
 export function workingMatchers({ targets, matchers }: Notifications): readonly NotificationMatcher[] {
   const live = new Set(targets.filter(({ enabled }) => enabled).map(({ name }) => name));

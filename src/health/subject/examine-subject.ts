@@ -1,7 +1,7 @@
 /** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
 
 import { attempt, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { checkContext, type Judged } from '../../findings/check.ts';
+import { checkContext, type Found, type Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
@@ -27,6 +27,7 @@ export interface SubjectExamination {
   readonly dependencies: readonly JudgedDependency[];
   /** Those that haven't been accepted, worst first. */
   readonly findings: readonly Judged[];
+  readonly accepted: readonly Found[];
   readonly symptoms: readonly Symptom[];
   /** Whether it has any symptom. */
   readonly isWrong: boolean;
@@ -108,8 +109,13 @@ export async function examineSubject(
   // The checks that compare a guest with the others report these gaps themselves.
   const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
   const isWrong = symptoms.length > 0;
+  const accepted = [...screened.accepted, ...verdict.accepted];
   const judged = withWriteStops(dependencies.data, [...findings, ...screened.accepted]);
-  return withGaps({ subject, dependencies: judged, findings, symptoms, isWrong, run, unchecked }, dependencies, ofOthers);
+  return withGaps(
+    { subject, dependencies: judged, findings, accepted, symptoms, isWrong, run, unchecked },
+    dependencies,
+    ofOthers,
+  );
 }
 
 function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {

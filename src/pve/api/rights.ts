@@ -106,6 +106,7 @@ export function createRights(get: Get, identity: string): Rights {
   ): Promise<Gaps> {
     const { privilege, under, what } = question;
     const here = (await at(under)).get(privilege);
+    if (here === undefined && (await dump()).size === 0) return hiddenGaps([{ what, privilege, path: under, isTotal: true }]);
     // If the privilege is held here but doesn't propagate (0), objects below can only inherit it from the root.
     if (here !== true && (here === undefined || (await dump()).get('/')?.get(privilege) !== true))
       return hiddenGaps([{ what, privilege, path: under }]);

@@ -90,7 +90,7 @@ export function stoppedCoreServices(services: readonly Service[], use: NodeUse):
 }
 
 /** A standalone node doesn't run corosync, and people without HA disable its services to spare their disks. */
-function isNeeded({ service }: Service, { isClustered, usesHa }: NodeUse): boolean {
+export function isNeeded({ service }: Service, { isClustered, usesHa }: NodeUse): boolean {
   if (service === 'corosync') return isClustered;
   return HA_SERVICES.has(service) ? usesHa : CORE_SERVICES.has(service);
 }

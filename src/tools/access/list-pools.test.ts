@@ -85,7 +85,7 @@ describe('list_pools', () => {
     expect(text).toContain('Pool.Audit on /pool/prod');
     expect(h.demo.requests.slice(before).some((r) => r.query['poolid'] !== undefined)).toBe(false);
     const list = await blind.call('list_pools');
-    expect(list.text).toMatch(/^Found 0 visible pools\. This token has a limited view of pools and guests/);
+    expect(list.text).toMatch(/^Found 0 visible pools\. This token has no permissions/);
     expect(list.text).toContain('Hidden: pools: needs Pool.Audit on /pool');
     await blind.close();
   });

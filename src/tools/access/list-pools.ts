@@ -21,7 +21,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { twoLines } from '../common/two-lines.ts';
+import { firstLines } from '../common/first-lines.ts';
 
 export const listPools = defineTool({
   name: 'list_pools',
@@ -85,7 +85,7 @@ export const listPools = defineTool({
     const loose = inventory.guests.length - pooled.length;
     const count = (some: number) => counted(some, `${visiblePrefix(guests)}guest`);
     return {
-      ...twoLines(
+      ...firstLines(
         [
           `Found ${counted(rows.length, `${visiblePrefix(pools)}pool`)}${pooled.length === 0 ? '' : ` with ${count(pooled.length)}`}`,
           // If the token can't see a pool, its guests appear not to be in any pool.

@@ -33,7 +33,7 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { namesThat, twoLines } from '../common/two-lines.ts';
+import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
   ACCESS_LISTS,
   ACCESS_TABLES,
@@ -192,7 +192,7 @@ async function reviewUser(given: string, data: AccessData, gaps: Gaps, call: Cal
   const paths = unique(holders.filter(({ level }) => level === topLevel(holders)).map(({ path }) => path));
   const rights = holders.length === 0 ? 'has no permissions' : `${strongest(holders)} on ${inSentence(paths, 'and', 3)}`;
   return {
-    ...twoLines(
+    ...firstLines(
       blocked === undefined
         ? [`${who} ${rights}`]
         : [`${who} currently has no access (${blocked})`, holders.length > 0 && 'It regains its permissions when reactivated'],
@@ -257,7 +257,7 @@ async function review(call: Call, data: AccessData, gaps: Gaps, inventory: Inven
   const warnings = findings.filter((f) => f.severity === 'warning').length;
   const admins = facts.users === undefined ? [] : administrators(facts);
   return {
-    ...twoLines(
+    ...firstLines(
       [worstSentence(findings, gaps), facts.users === undefined && 'Users, tokens and second factors could not be checked'],
       findings.length > 0 && `${counted(warnings, 'warning')}, ${findings.length - warnings} info`,
       admins.length > 0 && `${namesThat(admins, 'has', 'have')} admin rights`,
@@ -358,7 +358,7 @@ function holdersLines(path: string, holders: readonly Holder[], privilege: strin
   const users = able.filter((h) => h.kind === 'user').length;
   const closed = holders.filter((h) => h.level === 'locked out').length;
   const blocked = holders.length - able.length - closed;
-  return twoLines(
+  return firstLines(
     [`${whoCan(able, privilege, asked)} on ${path}`],
     asked === undefined &&
       `In all, ${counted(users, 'user')} and ${counted(able.length - users, 'token')} have ${privilege ?? 'permissions'} there`,

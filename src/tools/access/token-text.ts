@@ -1,7 +1,7 @@
 import { formatTime, inSentence, shortList } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import type { AreaAccess, ReadAccess } from '../../models/access/token-areas.ts';
-import { twoLines } from '../common/two-lines.ts';
+import { firstLines } from '../common/first-lines.ts';
 
 /** Formats an expiry date as `never`, or as an absolute and a relative time; undefined if it isn't reported. */
 export function expiryText(expires: number | 'never' | undefined, nowMs: number): string | undefined {
@@ -54,7 +54,7 @@ export function tokenLines(access: TokenAccess) {
       ? `It can see all ${core.length} areas that PVEAuditor covers`
       : `It lacks full read access to ${limited.length} of ${core.length} areas: ${inSentence(limited, 'and', 3)}`;
   const others = access.areas.filter((a) => !isCore(a) && a.sees !== 'all').map((a) => a.area);
-  return twoLines(
+  return firstLines(
     [`${access.identity.id} ${writeText(access)}`, sees],
     others.length > 0 && `It would need extra privileges for ${inSentence(others)}`,
     access.areas.some(({ isByLogs }) => isByLogs) && 'It sees backups only through task logs',

@@ -93,7 +93,7 @@ describe('check_backup_coverage', () => {
     expect(full.rows.find((r) => r['vmid'] === '200')?.['issues']).toContain('failed verification');
     const auditor = await as('auditor');
     expect(auditor.rows.find((r) => r['vmid'] === '220')).toMatchObject({ backup_storage: 'backup-dir' });
-    expect(auditor.text).toMatch(/^Not checked: .*backup size.*verification/m);
+    expect(auditor.text).toMatch(/^Not checked\b.*backup size.*verification/m);
   });
 
   test('orphans on the backup server are only found with the backup privileges', async () => {

@@ -19,8 +19,8 @@ import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
-import { twoLines } from '../common/two-lines.ts';
 import { coverageNews, guestLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
 import { guestsWithoutJob } from './guests-without-job.ts';
@@ -90,7 +90,7 @@ export const checkBackupCoverage = defineTool({
     const one = args.vmid === undefined ? undefined : covered[0];
     const [verdict, ...news] = coverageNews(covered, noun, args.state);
     const templates = chosen.length - asked.length;
-    const ofAll = twoLines(
+    const ofAll = firstLines(
       [isOnePage ? verdict : `On this page: ${verdict}`, ...news],
       !isOnePage && wholeText(counted(judged.length, noun), data.withoutJob),
       maxAge !== undefined && `Fresh means at most ${formatDuration(maxAge)} old`,

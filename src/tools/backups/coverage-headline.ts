@@ -11,7 +11,7 @@ import type { CoverageState } from '../../models/backups/verdict.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { isHarmful } from '../../pve/tasks/survived-errors.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import type { Sentence } from '../common/two-lines.ts';
+import type { Sentence } from '../common/first-lines.ts';
 import { freshnessText, guestsHave, vmidsText } from './freshness.ts';
 
 /** What the guests in each state have. */

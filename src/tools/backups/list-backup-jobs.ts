@@ -18,7 +18,7 @@ import { type Notifications, readNotifications } from '../../pve/tasks/read-noti
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { twoLines } from '../common/two-lines.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
 
 const MAX_NAMED = 30;
@@ -67,7 +67,7 @@ export const listBackupJobs = defineTool({
     const [nextRun] = enabled.flatMap((job) => job.nextRun ?? []).sort((a, b) => a - b);
     const total = inventory.guests.filter((g) => !g.template).length;
     return {
-      ...twoLines(
+      ...firstLines(
         [...unusable, ...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
         `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
         nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,

@@ -11,7 +11,7 @@ import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import type { Sentence } from '../common/two-lines.ts';
+import type { Sentence } from '../common/first-lines.ts';
 
 /** The headline mentions a storage only if it will be full within this time. */
 const SOON_SECONDS = 90 * DAY;

@@ -69,7 +69,7 @@ describe('check_capacity', () => {
   test('nearly full thin pool metadata is in the first line; overcommitment needs a privilege', async () => {
     const auditor = await as('auditor');
     expect(auditor.text.split('\n')[0]).toMatch(/metadata of thin pool pve\/data on pve1 is 9\d% full/);
-    expect(auditor.text).toMatch(/^Not checked: .*provisioned size of guest disks in thin pools/m);
+    expect(auditor.text).toMatch(/^Not checked\b.*provisioned size of guest disks in thin pools/m);
     expect(tableOf(auditor.text, 'thin_pools')[0]).not.toHaveProperty('overcommit');
     const full = await as('full');
     expect(Number(tableOf(full.text, 'thin_pools')[0]?.['overcommit'])).toBeGreaterThan(0.1);

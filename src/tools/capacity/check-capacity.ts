@@ -21,8 +21,8 @@ import { withLiveState } from '../../pve/storage/read-space.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storagesOf } from '../../pve/storage/read-storage.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { node, storage } from '../common/params.ts';
-import { twoLines } from '../common/two-lines.ts';
 import {
   capacityNews,
   overviewNotes,
@@ -177,7 +177,7 @@ async function overview(call: Call, inventory: Inventory, onNode: string | undef
     .filter((f) => f.storage.total !== undefined)
     .map((f) => storageRow({ ...f, storage: withLiveState(f.storage, silent) }, stops.data));
   return {
-    ...twoLines(
+    ...firstLines(
       [
         ...stoppedClauses(wanted, stops.data),
         ...tightPools(thin, thresholdOf(call.session.health.thresholds, 'metadata-warning')),

@@ -25,7 +25,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { guestCoverage, type Inventory, nodeCoverage } from '../../pve/inventory/read-inventory.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { type Sentence, twoLines } from '../common/two-lines.ts';
+import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { stoppedNotes } from './capacity-text.ts';
 
 const MAX_SPACES = 12;
@@ -105,7 +105,7 @@ export async function newGuestAnswer(
   const candidates = candidatesFor(model, hosts, wish, spaces);
   const storageRows = disk === undefined ? undefined : spaces.map((space) => spaceRow(space, disk));
   return {
-    ...twoLines(verdictOn(model, wish, candidates, spaces)),
+    ...firstLines(verdictOn(model, wish, candidates, spaces)),
     sections: {
       candidates: candidates.map(({ host, fits, lacks, memoryAfter, space, failover }) => ({
         node: host.node,

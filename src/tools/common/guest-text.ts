@@ -1,5 +1,6 @@
+import type { Gaps } from '../../api/reading.ts';
 import { type GuestConfig, summarizeConfig } from '../../pve/guests/read-guest-config.ts';
-import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
 
 /** Formats a guest for use in a headline, e.g. `web-01 (VM 100) on pve1`. */
 export function guestTitle(guest: Guest): string {
@@ -34,4 +35,9 @@ export function cpuNotes({ maxCpu, node }: Guest, config: GuestConfig | undefine
   const cpus = config === undefined ? undefined : summarizeConfig(config).cpus;
   if (cpus === undefined || maxCpu === undefined || cpus <= maxCpu) return [];
   return [`${cpus} CPUs are configured; guest lists show ${maxCpu} because ${node} has only ${maxCpu}.`];
+}
+
+/** Stands in for a count of 0, which would read as if there were none. */
+export function noGuestsVisible({ guests }: Inventory, { coverage }: Gaps): string | undefined {
+  return guests.length === 0 && coverage !== 'complete' ? "This token can't see any guests" : undefined;
 }

@@ -1,6 +1,7 @@
 /** Shows what the checks have found about one thing: as sections, in the first line and as next steps. */
 
 import { long, table, text } from '../../answer/spec.ts';
+import { sentences } from '../../answer/summary.ts';
 import { counted, shortList } from '../../answer/units.ts';
 import { hasNews } from '../../answer/weigh-gaps.ts';
 import type { Gaps } from '../../api/reading.ts';
@@ -164,36 +165,37 @@ export function findingClauses(found: Judged | undefined, { subject }: Pick<Exam
   const { on, evidence } = found.finding;
   const isItself =
     subject.guest === undefined ? subject.isNode && on.name === subject.needs.node : on.vmid === subject.guest.vmid;
-  const sentence = isItself ? (headlineOf(found, titleOf(on)) ?? whatHappened(found)) : sentenceOf([found]);
-  // The line has just named its subject.
-  const name = SUBJECT_NOUNS.map((noun) => `${noun} ${titleOf(on)} `).find((words) => sentence.startsWith(words));
-  const title = isItself && name !== undefined ? sentence.replace(name, 'it ') : sentence;
+  const title = isItself ? withPronoun(headlineOf(found, titleOf(on)) ?? whatHappened(found), titleOf(on)) : sentenceOf([found]);
   // Evidence with a colon of its own begins with the part or the state that the title has named.
   return subject.isNode === true && evidence.includes(': ') ? [title] : [`${title}: ${evidence}`, title];
 }
 
+/** For a line that has just named its subject: `It has a stale lock`, `Its newest backup failed verification`. */
+function withPronoun(sentence: string, title: string): string {
+  const name = SUBJECT_NOUNS.map((noun) => `${noun} ${title} `).find((words) => sentence.startsWith(words));
+  if (name !== undefined) return sentence.replace(name, 'It ');
+  const isOfPart = sentence.startsWith('The ') && sentence.includes(` of ${title} `);
+  return isOfPart ? sentence.replace('The ', 'Its ').replace(` of ${title} `, ' ') : sentence;
+}
+
 /** Two checks can see one fault: a dead pve-ha-lrm is a service that is down, and an LRM without a heartbeat. */
 function restates({ finding, causes }: Judged, other: Judged | undefined): boolean {
-  const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other?.finding.on.name;
-  return isOnSamePart && causes.some((cause) => cause.finding === other?.finding);
+  if (other === undefined || !causes.some((cause) => cause.finding === other.finding)) return false;
+  const isOnSamePart = finding.on.vmid === undefined && finding.on.name === other.finding.on.name;
+  return isOnSamePart || finding.causedBy?.some(({ check, isSameFault }) => isSameFault && check === other.check.id) === true;
 }
 
 /** For a second line: the worst of the subject's own problems that the first leaves out, and the worst of what it depends on. */
-export function otherProblems({ findings, subject }: Findings, said: readonly (Judged | undefined)[]): readonly string[] {
+export function otherProblems({ findings, subject }: Findings, said: readonly (Judged | undefined)[]): string {
   const problems = findings.filter(
     (found) => found.severity !== 'info' && !said.some((one) => one === found || restates(found, one)),
   );
-  const worstOf = (lead: string, [worst, ...rest]: readonly Judged[]): readonly string[] => {
-    const more = rest.length === 0 ? '' : `, and ${counted(rest.length, 'more finding')}`;
-    return findingClauses(worst, { subject })
-      .slice(-1)
-      .map((clause) => `${lead}: ${clause}${more}`);
-  };
   const own = problems.filter((found) => isOwn(found, subject));
   const below = problems.filter((found) => !own.includes(found));
-  const nearestFirst = unique([...below.filter(hinders), ...below.filter((found) => !isBackground(found, subject)), ...below]);
-  const isOneThing = subject.guest !== undefined || subject.isNode === true;
-  return [...worstOf('also', own), ...worstOf(isOneThing ? 'among its dependencies' : 'also', nearestFirst)];
+  const nearest = below.find(hinders) ?? below.find((found) => !isBackground(found, subject)) ?? below[0];
+  const named = [own[0], nearest].flatMap((found) => findingClauses(found, { subject }).slice(-1));
+  const more = problems.length - named.length;
+  return sentences([...named, more > 0 && counted(more, 'more finding follows', 'more findings follow')]);
 }
 
 /** For a subject on which the checks have run, and that has no problem of its own. */

@@ -66,3 +66,12 @@ test.each([
 test("a label with another guest's name is refused", async () => {
   await expect(resolveGuest(call(), { name: '503 erp-db' })).rejects.toMatchObject({ kind: 'not-found' });
 });
+
+test.each([
+  [{ vmid: 100 }, 'mem'],
+  [{ node: 'pve1' }, 'memused'],
+])('for %j, series=memory is %s', async (target, series) => {
+  const { isError, text } = await h.call('get_metrics', { ...target, series: ['memory'] });
+  expect(isError).toBe(false);
+  expect(text).toMatch(new RegExp(`^${series}\t`, 'm'));
+});

@@ -17,9 +17,9 @@ import { resolveValue } from '../../toolkit/synonyms.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { guestTitle } from '../common/guest-text.ts';
 import { guest, node } from '../common/params.ts';
-import { twoLines } from '../common/two-lines.ts';
 
 const EVERYWHERE = '0.0.0.0/0';
 
@@ -86,7 +86,7 @@ export const explainFirewallPath = defineTool({
     const status = target.guest?.status ?? 'running';
     const [only] = path.traces;
     return {
-      ...twoLines([
+      ...firstLines([
         verdictSentence(`${traffic} from ${from} to ${titleOf(target)}`, verdict),
         status !== 'running' && `The guest's status is ${status}, so this applies once it is running`,
       ]),

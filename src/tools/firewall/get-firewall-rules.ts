@@ -37,8 +37,8 @@ import { requireOnlineNode, resolveGuest, resolveNodeName } from '../../pve/inve
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { guest, node } from '../common/params.ts';
-import { twoLines } from '../common/two-lines.ts';
 
 const SECTIONS = ['rules', 'options', 'groups', 'aliases', 'ipsets', 'macros'] as const;
 type Section = (typeof SECTIONS)[number];
@@ -131,7 +131,7 @@ export const getFirewallRules = defineTool({
     const state = stateOf(level, options, datacenter.data, config?.nics);
     const firewall = level.scope === 'cluster' ? `${label} firewall` : `firewall of ${label}`;
     return {
-      ...twoLines([`The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`, ruleCount(rules)]),
+      ...firstLines([`The ${options === undefined ? 'state of the ' : ''}${firewall} is ${state.firewall}`, ruleCount(rules)]),
       sections: {
         state: { level: label, ...state },
         rules: wants('rules') ? rules?.map(ruleRow) : undefined,

@@ -13,7 +13,7 @@ import { type Guest, type Inventory, offlineGaps, storageCoverage } from '../../
 import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { type FieldRules, type Fields, resolveFields } from '../common/fields.ts';
-import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
+import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 import { nicColumns, nicRow } from '../guests/config-rows.ts';
 import {
   CONFIGURED_SIZES_NOTE,
@@ -136,7 +136,7 @@ export async function listDisks(call: Call, selection: Selection, query: DiskQue
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { disks: fields.table, storages: totalsTable },
-    ...twoLines([largest, ...foundSentences(found, scan, selection, page)]),
+    ...firstLines([largest, ...foundSentences(found, scan, selection, page)]),
     asked: scan.gaps,
     sections: {
       disks: owned.section,
@@ -188,7 +188,7 @@ export async function listNics(call: Call, selection: Selection, page: PageReque
     keepsFields: true,
     leadingFields: leadingFieldsOf(fields),
     output: { nics: fields.table },
-    ...twoLines([
+    ...firstLines([
       ...foundSentences(counted(rows.length, 'network card'), configured, selection, page),
       unplugged.length > 0 && `${namesThat(unplugged, 'is', 'are')} disconnected`,
     ]),

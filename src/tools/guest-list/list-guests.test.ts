@@ -115,7 +115,7 @@ describe('list_guests', () => {
 
   test('without privileges, guests are reported as hidden, not absent', async () => {
     const { text } = await callAs(h.demo, 'noacl', 'list_guests');
-    expect(text).toMatch(/^Found 0 visible guests/);
+    expect(text).toMatch(/^This token can't see any guests/);
     expect(text).toContain('Hidden: guests: needs VM.Audit on /vms');
   });
 

@@ -30,9 +30,9 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { type Fields, resolveFields } from '../common/fields.ts';
-import { guestAndState } from '../common/guest-text.ts';
+import { firstLines } from '../common/first-lines.ts';
+import { guestAndState, noGuestsVisible } from '../common/guest-text.ts';
 import { guestType, node, query, storage } from '../common/params.ts';
-import { twoLines } from '../common/two-lines.ts';
 import { passthroughAnswer, passthroughTable } from '../guests/passthrough.ts';
 import { listDisks, listNics, nicTable } from './device-lists.ts';
 import { diskTable, totalsTable } from './disk-rows.ts';
@@ -60,7 +60,10 @@ export const listGuests = defineTool({
     tag: z.string().max(60).optional(),
     template: z.boolean().optional(),
     query: query.describe('Part of name, vmid or tag').optional(),
-    sort: z.enum([...SORTS, 'disk']).optional(),
+    sort: z
+      .enum([...SORTS, 'disk'])
+      .describe("Largest first. cpu and mem are shares; counters run since the guest's start")
+      .optional(),
     passthrough: z.boolean().describe('With host devices or folders').optional(),
     list: z
       .enum(['guests', 'disks', 'nics'])
@@ -112,8 +115,9 @@ export const listGuests = defineTool({
     const shows = (...names: string[]) => fields.names.length === 0 || fields.names.some((name) => names.includes(name));
     const shown = await guestRows(call, inventory, found, { key: (row) => keyOf(sort, row), fields }, page);
     const gaps = mergeGaps(coverage, members, shown.gaps, reportGaps(inventory, derive(found, nodesOf)));
+    const blind = noGuestsVisible(inventory, coverage);
     const all = counted(inventory.guests.length, `${visiblePrefix(coverage)}guest`);
-    const count = `Found ${isFiltered ? `${found.length} of ` : ''}${all}${found.length === 0 ? '' : `: ${derive(found, statesText)}`}`;
+    const count = blind ?? countSentence(found, all, args);
     const leaders = leaderSentences(sort, foundBy);
     const odd = leaders.length === 0 && shows('lock', 'status') ? derive(found, oddGuest) : undefined;
     const single = guests.length === 1 ? guests[0] : odd;
@@ -122,10 +126,11 @@ export const listGuests = defineTool({
     return {
       ...shown,
       ...(leaders.length > 0
-        ? twoLines(leaders, since, count)
-        : twoLines([count, named, single && guestAndState(single)], since)),
+        ? firstLines(leaders, since, count)
+        : firstLines([count, named, single && guestAndState(single)], since)),
       broken: [...membershipOutages(inventory), ...brokenIn(gaps.problems)],
       gaps,
+      said: blind === undefined ? undefined : { ...NO_GAPS, hidden: coverage.hidden },
       notes: [
         ...(shown.notes ?? []),
         ...leftOutNotes(args, sorted(sort), inventory),
@@ -197,7 +202,7 @@ async function fullestFirst(call: Call, guests: readonly Guest[], inventory: Inv
       ? `No file system that was read is nearly full. The fullest is ${fullest[0]}`
       : `${counted(full, 'file system is', 'file systems are')} nearly full: ${inSentence(fullest.slice(0, full), 'and', MAX_NAMED)}`;
   return {
-    ...twoLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
+    ...firstLines([seen > 0 && verdict, `File system usage is known for ${seen} of ${running}`]),
     asked: inside,
     said: { ...NO_GAPS, why: inside.why },
     sections: {
@@ -268,6 +273,17 @@ function filterOf(filters: Filters): (listed: Listed) => boolean {
     (filters.tag === undefined || hasTag(guest, filters.tag)) &&
     (filters.template === undefined || guest.template === filters.template) &&
     (wanted === undefined || words.includes(wanted));
+}
+
+/** @param all the number of all guests, with its noun */
+function countSentence(found: readonly Listed[], all: string, args: Filters): string {
+  const filters = Object.keys(args).filter((key) => key !== 'sort');
+  const states = found.length === 0 ? '' : `: ${derive(found, statesText)}`;
+  if (filters.length === 0) return `Found ${all}${states}`;
+  const [be, match] = found.length === 1 ? ['is', 'matches'] : ['are', 'match'];
+  // Each of the other values of status= covers several states, or isn't an adjective.
+  if (args.status !== 'running' && args.status !== 'stopped') return `${found.length} of ${all} ${match}${states}`;
+  return `${found.length} of ${all} ${filters.length === 1 ? be : `${match} and ${be}`} ${args.status}`;
 }
 
 /** Summarises the guests' states, e.g. `17 running, 3 unknown (on pve3), 3 templates`. */

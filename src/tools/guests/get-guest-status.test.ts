@@ -94,7 +94,7 @@ describe('get_guest_status', () => {
 
   test("reports that a container's pending changes can't be read", async () => {
     const { text } = await h.call('get_guest_status', { vmid: 200 });
-    expect(text).toMatch(/^Not checked: .*pending changes/m);
+    expect(text).toMatch(/^Not checked\b.*pending changes/m);
   });
 
   test('returns an error for hidden guests and invalid arguments', async () => {

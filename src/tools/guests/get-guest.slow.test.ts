@@ -226,7 +226,7 @@ describe('get_guest', () => {
     expect(world.storages.some((s) => world.backups(s.storage, 'pve1').some((b) => b.vmid === 102))).toBe(false);
     const { text } = await older.call('get_guest', { vmid: 102 });
     expect(text).toMatch(/^Problem: storage pbs-offsite/m);
-    expect(text).toMatch(/^Not checked: .*other nodes' local storages/m);
+    expect(text).toMatch(/^Not checked\b.*other nodes' local storages/m);
     const thorough = await older.call('get_guest', { vmid: 102, sections: ['backups'] });
     expect(headlineOf(thorough.text)).toMatch(/No backup found on the \d storages checked \(2 other storages couldn't be read\)/);
     expect(thorough.text).toContain('local (pve2)');

@@ -17,13 +17,12 @@ import { describeStartObstacles, type StartObstacle, startObstacles } from '../.
 import { isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
-import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
 import { describeBackups, hasNoBackup } from '../backups/guest-backups-answer.ts';
-import { asSentences, type Clauses, firstLine, only, withQuote } from '../common/first-line.ts';
+import { asSentences, type Clauses, type FirstLines, firstLines, firstToSay, only, withQuote } from '../common/first-lines.ts';
 import { guestAndState, guestTitle, onOfflineNode } from '../common/guest-text.ts';
 import { allClear, findingClauses, isNotable, otherProblems } from '../common/show-findings.ts';
 import { isOffline } from './get-guest-status.ts';
@@ -36,9 +35,7 @@ import { sectionSummaries } from './section-summaries.ts';
 /** A name can be far longer than a line. */
 const NAME_CHARS = 40;
 
-interface GuestLines {
-  readonly headline: string;
-  readonly subline: string | undefined;
+interface GuestLines extends FirstLines {
   /** The longest wording of each thing that they say. */
   readonly said: readonly string[];
   readonly hasProblem?: boolean;
@@ -48,7 +45,7 @@ export function guestHeadline(review: GuestReview, migration: Migration | undefi
   if (review.sections === undefined) return defaultLines(review, gaps);
   const problemClauses = [strandedClauses(review), ...taskClauses(review)].flatMap((clauses) => clauses.slice(0, 1));
   const said = sectionSummaries(review, migration, problemClauses);
-  return { headline: firstLine(opening(review), [only(said[0])]).headline, subline: asSentences(said.slice(1)), said };
+  return { ...firstLines([opening(review), only(said[0])], asSentences(said.slice(1))), said };
 }
 
 function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
@@ -63,23 +60,21 @@ function defaultLines(review: GuestReview, gaps: Gaps): GuestLines {
   const state = guest.status === 'running' ? undefined : change;
   const ofProtection = lacksBackup ? [backups, verdict] : [verdict, backups];
   const leading = examination?.findings.filter((found) => clausesOf(found, review)[0] === problem?.[0]) ?? [];
-  const line = firstLine(opening(review, leading), [problem ?? [], only(state), ...ofProtection.map(only)]);
-  const cause = writeStopClauses(review).includes(line.said ?? '') ? hindrance(review) : undefined;
+  const lead = firstToSay([problem ?? [], only(state), ...ofProtection.map(only)]);
+  const cause = writeStopClauses(review).includes(lead[0] ?? '') ? hindrance(review) : undefined;
   const told = examination?.findings.filter((found) => isToldByState(found, review)) ?? [];
-  const second = unique([
-    line.rest,
+  const circumstances = [
     guest.status === 'stopped' && guest.haState === 'ignored' ? `its HA state is "ignored", so HA won't start it` : undefined,
     settingChangeText(review),
     ...(lacksBackup ? ofProtection : [verdict]),
     problem === undefined || review.lastChange?.event !== 'started' ? change : undefined,
-    ...(examination === undefined ? [] : otherProblems(examination, [cause, ...leading, ...told])),
-    figures.find(({ isSlight }) => problem === undefined || isSlight !== true)?.text,
-    backups,
-  ]).filter((clause) => clause !== line.said);
+  ];
+  const others = examination && otherProblems(examination, [cause, ...leading, ...told]);
+  const figure = figures.find(({ isSlight }) => problem === undefined || isSlight !== true);
+  const closing = [figure?.text, lacksBackup ? undefined : backups];
   return {
-    headline: line.headline,
-    subline: asSentences(second),
-    said: [line.said, ...second].flatMap(only),
+    ...firstLines([opening(review, leading), lead], asSentences(circumstances, lead), others, asSentences(closing, lead)),
+    said: [lead[0], ...circumstances, ...closing].flatMap(only),
     hasProblem: problem !== undefined,
   };
 }
@@ -118,7 +113,28 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     only(figures.find(({ symptom }) => symptom !== 'clock')?.text),
     quoting('its node logged a problem', journal?.below.find(isSymptom)),
     only(severe[0] && review.guest.status === 'running' ? observationText(severe[0].observation) : undefined),
+    ...minorFailures(review),
   ];
+}
+
+/** The last day's failures that raise no alarm, such as a nightly one. The answer quotes them, so it can't give an all-clear. */
+function minorFailures(review: GuestReview): readonly Clauses[] {
+  const { journal, open, nowMs } = review;
+  const lines = journal?.own.filter((group) => isOpenFailure(group, review)) ?? [];
+  const tasks = open.filter((task) => FAILURES.includes(task.state) && ranSince(task, nowMs / 1000 - DAY));
+  return [
+    ...lines.map((group) =>
+      quoting(`its node logged ${faultTypeOf(group)?.name ?? 'a problem'} ${formatAge(group.last, nowMs)}`, group),
+    ),
+    ...tasks.map((task) => failureClauses(task, review)),
+  ];
+}
+
+/** A task's lines don't count, because its own result and its later runs say whether the failure is over. */
+function isOpenFailure({ level, isOfTask, vmids, fault }: LineGroup, { guest, examination }: GuestReview): boolean {
+  if (level === 'info' || isOfTask || !vmids.includes(guest.vmid)) return false;
+  if (fault === undefined) return true;
+  return !examination?.accepted.some(({ finding }) => finding.on.vmid === guest.vmid && finding.reason === fault);
 }
 
 function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestReview): Clauses {
@@ -212,19 +228,24 @@ function quoting(lead: string, group: LineGroup | undefined): Clauses {
 }
 
 /** A task that is at work on it, the newest failure that still stands, and one that only a log shows. */
-function taskClauses({ guest, open, failed, logged, causes, nowMs }: GuestReview): readonly Clauses[] {
+function taskClauses(review: GuestReview): readonly Clauses[] {
+  const { open, failed, logged, nowMs } = review;
   const atWork = open.find(isAtWork);
   const span = formatDuration(Math.max(0, nowMs / 1000 - (atWork?.start ?? 0)));
-  const nameOf = (task: Task): string => (isBackupJob(task) ? 'a backup job' : `its ${actionName(task)}`);
-  const failures = failed.slice(0, 1).map((task) => {
-    const where = task.node === guest.node ? '' : ` on ${task.node}`;
-    const lead = `${nameOf(task)} failed${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
-    return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
-  });
   const serious = logged.find(isSerious);
   return [
     only(atWork && `${nameOf(atWork)} has been running for ${span}`),
-    ...failures,
+    ...failed.slice(0, 1).map((task) => failureClauses(task, review)),
     only(serious && describeLogged(serious, nowMs)),
   ];
+}
+
+function failureClauses(task: Task, { guest, causes, nowMs }: GuestReview): Clauses {
+  const where = task.node === guest.node ? '' : ` on ${task.node}`;
+  const lead = `${nameOf(task)} failed${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
+  return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
+}
+
+function nameOf(task: Task): string {
+  return isBackupJob(task) ? 'a backup job' : `its ${actionName(task)}`;
 }

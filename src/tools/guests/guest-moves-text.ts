@@ -13,7 +13,7 @@ import { RECENT } from '../../pve/tasks/read-guest-tasks.ts';
 import { canBeOfHa } from '../../pve/tasks/read-ha-tasks.ts';
 import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
-import type { Clauses } from '../common/first-line.ts';
+import type { Clauses } from '../common/first-lines.ts';
 import type { GuestReview } from './read-guest-review.ts';
 
 const REASON_CHARS = 120;

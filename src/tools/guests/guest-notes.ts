@@ -9,7 +9,7 @@ import { cloudInitNotes, hasCloudInit } from '../../pve/guests/read-cloud-init.t
 import { dhcp6Notes, missingAddressNotes, networkNotes } from '../../pve/guests/read-guest-network.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { backupNotes, backupSourceNotes, ownershipClauses } from '../backups/guest-backups-answer.ts';
-import { asSentence } from '../common/first-line.ts';
+import { asSentence } from '../common/first-lines.ts';
 import { cpuNotes } from '../common/guest-text.ts';
 import { infoNotes } from '../common/show-findings.ts';
 import { hookStatusMeaning } from '../tasks/hook-status.ts';

@@ -9,7 +9,7 @@ import { scanGuestConfigs } from '../../pve/guests/config-scan.ts';
 import { remainingGuests, resumePoint } from '../../pve/inventory/guest-by-guest.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
 import { type Guest, type Inventory, isOnline, offlineGaps } from '../../pve/inventory/read-inventory.ts';
-import { twoLines } from '../common/two-lines.ts';
+import { firstLines } from '../common/first-lines.ts';
 
 export const passthroughTable = table({
   vmid: int(),
@@ -38,7 +38,7 @@ export async function passthroughAnswer(
   const read = `Read ${scan.configs.length} of ${counted(guests.length, `${visiblePrefix(coverage)}guest`)}`;
   const named = rows.length === 0 ? '' : `: ${inSentence(rows.map(labelInSentence), 'and', 3)}`;
   return {
-    ...twoLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${named}`, read]),
+    ...firstLines([`Found ${counted(rows.length, 'guest')} with passthrough or host folders${named}`, read]),
     asked: scan.gaps,
     sections: {
       passthrough: {

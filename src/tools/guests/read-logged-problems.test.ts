@@ -103,9 +103,9 @@ test('get_guest shows that a job of several guests failed on this one', async ()
 });
 
 test.each([
-  ['get_guest', { vmid: VM }, /Not checked: .*end of a long backup log/],
+  ['get_guest', { vmid: VM }, /Not checked\b.*end of a long backup log/],
   ['check_health', { check: ['T05'] }, /only part of it was read/],
-  ['check_backup_coverage', { vmid: VM }, /Not checked: .*end of a long backup log/],
+  ['check_backup_coverage', { vmid: VM }, /Not checked\b.*end of a long backup log/],
 ])('%s says when a log was not read whole', async (tool, args, words) => {
   serveTask(part(100));
   expect((await h.call(tool, args)).text).not.toMatch(words);
@@ -114,8 +114,8 @@ test.each([
 });
 
 test.each([
-  ['get_guest', { vmid: VM }, /Not checked: .*further backup logs/],
-  ['check_health', { area: ['backups', 'tasks'] }, /Not checked: .*logs of the latest backups/],
+  ['get_guest', { vmid: VM }, /Not checked\b.*further backup logs/],
+  ['check_health', { area: ['backups', 'tasks'] }, /Not checked\b.*logs of the latest backups/],
 ])('%s says when the node has more runs than it searched', async (tool, args, words) => {
   serveTask(part(100));
   earlier = 2;

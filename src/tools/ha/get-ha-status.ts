@@ -31,8 +31,8 @@ import { MINUTE } from '../../util/time/durations.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
-import { twoLines } from '../common/two-lines.ts';
 import { fencingClauses, readHaCauses, readHaLines, readRecentFencings, reasonClause } from './read-ha-causes.ts';
 
 /** Requested HA states in which it is normal for the guest not to be running. */
@@ -394,13 +394,13 @@ function faultClauses(
 
 /** @param isReviewed whether the recovery of every guest was checked */
 function linesOf(status: HaStatus | undefined, resources: readonly ResourceRow[], news: readonly string[], isReviewed: boolean) {
-  if (status === undefined) return twoLines(["HA's current state could not be read, only its configuration", ...news]);
+  if (status === undefined) return firstLines(["HA's current state could not be read, only its configuration", ...news]);
   const managed = resources.filter((r) => isManaged(r.state)).length;
   const ignored = resources.length === managed ? '' : ` and ${resources.length - managed} ignored`;
-  if (managed === 0) return twoLines([`HA is not in use: no guest is managed${ignored}`, ...news]);
+  if (managed === 0) return firstLines([`HA is not in use: no guest is managed${ignored}`, ...news]);
   const state = resources.some(({ problem }) => problem !== undefined) ? '' : ', all in their requested state';
   const healthy = `HA is working, ${isReviewed ? 'and nothing was found that would hinder a failover' : "but failover wasn't checked for every guest"}`;
-  return twoLines(
+  return firstLines(
     news.length === 0 ? [healthy] : news,
     `${counted(managed, 'managed resource')}${ignored}${state}`,
     status.quorate && 'Quorum is OK',

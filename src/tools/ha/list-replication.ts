@@ -14,7 +14,7 @@ import { requireNode } from '../../pve/inventory/resolve.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentence } from '../common/first-line.ts';
+import { asSentence } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
 import { dependencyColumns, faultRows, findingClauses, findingSteps, urgentFault } from '../common/show-findings.ts';
 import { jobCounts, replicationVerdict } from './replication-headline.ts';

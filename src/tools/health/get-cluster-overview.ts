@@ -3,7 +3,6 @@ import { outageSteps } from '../../answer/news-first.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, int, list, number, percent, record, table, text } from '../../answer/spec.ts';
-import { sentences } from '../../answer/summary.ts';
 import { counted } from '../../answer/units.ts';
 import { type Gaps, mergeGaps, visiblePrefix } from '../../api/reading.ts';
 import { isStanding } from '../../api/standing.ts';
@@ -23,9 +22,11 @@ import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { onlyWith, phrase, see, textFor } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { firstLines } from '../common/first-lines.ts';
+import { noGuestsVisible } from '../common/guest-text.ts';
 import { alarmCountsColumns, countsRecord } from './counts-record.ts';
 import { CELL_LIMITS, dataRows, findingColumns, type RowContext, rowContext, textRows } from './finding-rows.ts';
-import { countsOf, fewChecksRun, openingOf, worstPriority } from './headline.ts';
+import { countsOf, fewChecksRun, summarise, worstPriority } from './headline.ts';
 import { ageNote, healthGaps, journalGaps, ownGaps, unseenJournal } from './health-gaps.ts';
 import { EARLIER, earlierSections, guestTotals, readNextVmid } from './overview-earlier-keys.ts';
 import { clusterSummary, guestSummary, MAX_NODES, nodeRows } from './overview-sections.ts';
@@ -110,16 +111,15 @@ export const getClusterOverview = defineTool({
     const cluster = clusterSummary(examination);
     const context = rowContext(inventory.guests, call.missing, call.session.name);
     const findings = dataRows(groupsOf(verdict.findings, 'warning'), context);
-    const opening = openingOf(examination, problems, { context });
+    const summary = summarise(examination, problems, { context });
     const sparesJournal = examination.facts.journal.omissions.some(({ skipped }) => skipped === 'spared');
     const cause = worstCause(problems);
     const facts = cause && factsStep(cause);
     const frame: Overview = {
-      headline: opening.headline,
-      subline: sentences([countsOf(problems, verdict), fewChecksRun(verdict), ...figuresOf(examination)]),
+      ...firstLines([summary.lead], countsOf(problems, verdict), fewChecksRun(verdict), ...figuresOf(examination)),
       priority: worstPriority(problems),
       sections: {
-        verdict: verdictRecord(examination, opening, 'warning'),
+        verdict: verdictRecord(examination, summary, 'warning'),
         counts: countsRecord(verdict, 'warning'),
         findings: nonEmpty(findings),
         nodes: nodeRows(examination),
@@ -207,7 +207,8 @@ function describeNodes({ inventory, facts }: Examination): string {
 }
 
 function describeGuests({ base, inventory }: Examination): string {
-  if (inventory.guests.length === 0 && base.guests.coverage !== 'complete') return "This token can't see any guests";
+  const blind = noGuestsVisible(inventory, base.guests);
+  if (blind !== undefined) return blind;
   const real = inventory.guests.filter((g) => !g.template);
   const templates = inventory.guests.length - real.length;
   const where = inventory.nodes.some(({ status }) => status === 'unknown') ? ' on this node' : '';

@@ -9,6 +9,7 @@ import { shortId } from '../../findings/check.ts';
 import type { FindingGroup } from '../../findings/groups.ts';
 import { rankOf, SEVERITIES, type Severity } from '../../findings/severity.ts';
 import { NONE_SEEN, sentenceOf } from '../../findings/titles.ts';
+import { journalChecks } from '../../health/journal/checks.ts';
 import type { HealthVerdict } from '../../health/run/judge.ts';
 import { type CheckSelection, namesChecks } from '../../health/run/select-checks.ts';
 import { labelOf, type RowContext } from './finding-rows.ts';
@@ -27,12 +28,12 @@ export interface Question extends CheckSelection {
   readonly isPart?: boolean;
 }
 
-export interface Opening {
+export interface Summary {
   /** The verdict for the page, which lists right below it what couldn't be read. */
   readonly says: string;
   readonly isAllClear: boolean;
-  /** The verdict and the news. */
-  readonly headline: string;
+  /** The verdict and the gaps that are news. They stay together, however long. */
+  readonly lead: string;
   /** The worst finding, if an outage has taken its place in the headline. */
   readonly besides?: string | undefined;
 }
@@ -44,7 +45,7 @@ export function asksForGaps({ run }: HealthVerdict, question: CheckSelection): b
   return namesChecks(question) || run.length === 0;
 }
 
-export function openingOf(outcome: Outcome, problems: Problems, question: Question): Opening {
+export function summarise(outcome: Outcome, problems: Problems, question: Question): Summary {
   const { verdict, outages } = outcome;
   const { sentence: news, isFailure = false } = newsOf(outcome, asksForGaps(verdict, question));
   const failure = isFailure && news;
@@ -52,21 +53,21 @@ export function openingOf(outcome: Outcome, problems: Problems, question: Questi
   const broken = outageSentences(outages);
   if (verdict.run.length === 0) {
     const says = sentences([...broken, failure, verdict.total <= 1 ? 'The check could not be run' : 'Nothing could be checked']);
-    return { says, isAllClear: false, headline: sentences([says, caveats]) };
+    return { says, isAllClear: false, lead: sentences([says, caveats]) };
   }
   const alarms = problems.filter(({ severity }) => severity !== 'info');
   if (broken.length + alarms.length === 0) {
     const isWhole = !isFailure && caveats === '' && question.isPart !== true;
     // Someone who reads only the first words mustn't take them for an all-clear.
     const says = sentences([failure, quietVerdict(verdict, problems, question, isWhole)]);
-    return { says, isAllClear: !isFailure, headline: sentences([says, caveats]) };
+    return { says, isAllClear: !isFailure, lead: sentences([says, caveats]) };
   }
   const told = broken.length === 0 ? [LAST_VOTE] : [LAST_VOTE, NO_QUORUM, NODE_OFFLINE];
   const first = alarms.find(({ check }) => !told.includes(check.id));
   const worst = first && sentenceAbout(first, question);
   const says = sentences([...(broken.length === 0 ? [worst] : broken), lastVote(problems)]);
-  const besides = broken.length > 0 && first !== undefined ? `Worst of the rest: ${worst}` : undefined;
-  return { says, isAllClear: false, headline: sentences([says, failure, caveats]), besides };
+  const besides = broken.length > 0 && first !== undefined ? `Also: ${worst}` : undefined;
+  return { says, isAllClear: false, lead: sentences([says, failure, caveats]), besides };
 }
 
 function sentenceAbout({ members }: FindingGroup, { context }: Question): string {
@@ -81,8 +82,12 @@ function lastVote(problems: Problems): string | undefined {
 }
 
 /** @param isWhole true if nothing is missing but standing gaps */
-function quietVerdict(verdict: HealthVerdict, [info]: Problems, question: Question, isWhole: boolean): string {
-  if (info !== undefined && namesChecks(question)) return `For information: ${sentenceAbout(info, question)}`;
+function quietVerdict(verdict: HealthVerdict, infos: Problems, question: Question, isWhole: boolean): string {
+  // A guest that has failed in the last day gets no all-clear, even if that is no alarm.
+  const failure =
+    question.vmid === undefined ? undefined : infos.find(({ check }) => journalChecks.some(({ id }) => id === check.id));
+  const info = namesChecks(question) ? infos[0] : failure;
+  if (info !== undefined) return `For information: ${sentenceAbout(info, question)}`;
   const hasWarnings = verdict.findings.some(({ severity }) => severity === 'warning');
   if (hasWarnings) return `Nothing critical found${isWhole ? '' : ' in what could be checked'}, but there are warnings`;
   if (question.ongoingErrors !== undefined) return 'No check found a problem, but errors keep coming in the journal';

@@ -5,7 +5,6 @@ import { outageSteps } from '../../answer/news-first.ts';
 import { shortenedTo } from '../../answer/render.ts';
 import { MAX_CELL_CHARS } from '../../answer/render-text.ts';
 import { extra, list, type Paged, prose, record, type SortKey, table, text, whole } from '../../answer/spec.ts';
-import { sentences } from '../../answer/summary.ts';
 import { type Gaps, mergeGaps, NO_GAPS } from '../../api/reading.ts';
 import { acceptedNotes, faultName } from '../../findings/accept-text.ts';
 import { adviceFor } from '../../findings/advice.ts';
@@ -23,6 +22,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { names as namesTool, see, stepFor, type Words } from '../../util/words/phrase.ts';
 import { factsStep, optionalSteps, worstCause } from '../common/facts-step.ts';
+import { firstLines } from '../common/first-lines.ts';
 import { countsColumns, countsRecord } from './counts-record.ts';
 import {
   CELL_LIMITS,
@@ -34,7 +34,7 @@ import {
   rowEach,
   textRows,
 } from './finding-rows.ts';
-import { asksForGaps, countsOf, fewChecksRun, openingOf, type Question, worstPriority } from './headline.ts';
+import { asksForGaps, countsOf, fewChecksRun, type Question, summarise, worstPriority } from './headline.ts';
 import { healthGaps, ownGaps } from './health-gaps.ts';
 import type { Outcome } from './news-sentences.ts';
 import { datastoreTables } from './server-tables.ts';
@@ -110,18 +110,17 @@ export function healthAnswer(result: HealthResult, showing: AnswerOptions): Heal
   const problems = problemGroups(verdict.findings, minimum);
   const rows = isDetailed ? explainedRows(groups, context) : dataRows(groups, context);
   const incomplete = verdict.unchecked.filter((u) => u.whole || !isReportedElsewhere(u));
-  const opening = openingOf(result, problems, showing);
+  const summary = summarise(result, problems, showing);
   const isAsked = asksForGaps(verdict, showing);
   const gaps = mergeGaps(healthGaps(result, isAsked), showing.gaps ?? NO_GAPS);
   const counts = `${showing.isPart ? 'On this page: ' : ''}${countsOf(folds ? problems : groups, verdict)}`;
   const hasCounts = groups.length + verdict.accepted.length > 0;
   const answer: HealthAnswer = {
     output: isDetailed ? detailed : undefined,
-    headline: opening.headline,
-    subline: sentences([opening.besides, hasCounts && counts, fewChecksRun(verdict)]),
+    ...firstLines([summary.lead], summary.besides, hasCounts && counts, fewChecksRun(verdict)),
     priority: worstPriority(problems),
     sections: {
-      verdict: verdictRecord(result, opening, minimum),
+      verdict: verdictRecord(result, summary, minimum),
       counts: countsRecord(verdict, minimum),
       findings: paged(rows, showing),
       incomplete_checks: uncheckedRows(incomplete),

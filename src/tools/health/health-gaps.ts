@@ -2,6 +2,7 @@
 
 import type { Answer } from '../../answer/answer.ts';
 import { formatDuration, inSentence } from '../../answer/units.ts';
+import { clearerName } from '../../answer/weigh-gaps.ts';
 import { type Gaps, type Limit, mergeGaps, NO_GAPS, unreadGaps } from '../../api/reading.ts';
 import { RECENT_S } from '../../health/engine/define-fact.ts';
 import { isNews, type Unchecked } from '../../health/engine/missing-data.ts';
@@ -33,12 +34,6 @@ export function ownGaps(gaps: Gaps, isAsked = false): Pick<Answer, 'gaps' | 'sai
   return { gaps, said: gaps, asked: isAsked ? hidden : undefined, aside: hidden, broken: [] };
 }
 
-/** Saved reports know data by its name, so that can't change where it would mislead here. */
-const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
-  ['available updates', 'the full list of updates'],
-  ['whether logged backups still exist', 'whether logged backups still exist or verify'],
-]);
-
 function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
   const spared = unique(standing.flatMap(({ skipped, what = [] }) => (skipped === 'spared' ? what : [])));
   const ours = standing.filter(({ needs, skipped }) => needs === undefined && skipped !== 'spared');
@@ -47,7 +42,7 @@ function limitsOf(standing: readonly Unchecked[]): readonly Limit[] {
     if (gap.needs === undefined) return [];
     return gap.needs.privilege === 'VM.Config.Options' ? { ...gap, what: 'settings', isUnread: false } : gap;
   });
-  const limit = (name: string): Limit => ({ what: CLEARER_NAMES.get(name) ?? name });
+  const limit = (name: string): Limit => ({ what: clearerName(name) });
   return [
     ...(spared.length === 0 ? [] : [limit(`${inSentence(spared)} (left to check_health)`)]),
     ...beyondReach(ours),

@@ -3,7 +3,7 @@
 import { bool, extra, int, list, type RowOf, text } from '../../answer/spec.ts';
 import type { Severity } from '../../findings/severity.ts';
 import { hidesProblem } from '../../health/run/unchecked.ts';
-import type { Opening } from './headline.ts';
+import type { Summary } from './headline.ts';
 import { namesOf, type Outcome } from './news-sentences.ts';
 
 export const verdictColumns = {
@@ -17,11 +17,11 @@ export const verdictColumns = {
   cluster: extra(text()),
 };
 
-export function verdictRecord({ verdict, cluster }: Outcome, opening: Opening, minimum: Severity): RowOf<typeof verdictColumns> {
+export function verdictRecord({ verdict, cluster }: Outcome, summary: Summary, minimum: Severity): RowOf<typeof verdictColumns> {
   const open = verdict.unchecked.filter(hidesProblem);
   return {
-    says: opening.says,
-    all_clear: opening.isAllClear,
+    says: summary.says,
+    all_clear: summary.isAllClear,
     min_severity: minimum,
     checks: verdict.total,
     run: verdict.run.length,

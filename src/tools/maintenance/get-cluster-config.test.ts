@@ -25,7 +25,7 @@ describe('get_cluster_config', () => {
     expect(tableOf(text, 'realms').map((r) => r['realm'])).toEqual(access.realms.map((r) => r.realm).sort());
     expect(tableOf(text, 'realm_syncs')[0]).toMatchObject({ id: 'staff-sync', realm: 'corp-ldap' });
     expect(tableOf(text, 'mappings')).toHaveLength(6);
-    expect(text).toContain('Not checked: ACME plugins');
+    expect(text).toContain('Not checked (hidden from this token): ACME plugins');
     expect(text).not.toContain('## notes');
     // The count includes the requests that look up the token's privileges.
     expect(stats.requests).toBeLessThanOrEqual(25);

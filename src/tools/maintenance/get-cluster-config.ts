@@ -16,6 +16,7 @@ import {
   type Reading,
   withGaps,
 } from '../../api/reading.ts';
+import { reachesNobody } from '../../health/notifications/failure-recipients.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { isConnected, parseCorosyncNodes, parseQDevice } from '../../pve/inventory/read-cluster-status.ts';
 import { readRealms } from '../../pve/inventory/read-realms.ts';
@@ -37,7 +38,7 @@ import { expressionText } from '../../pve/tasks/match-expression.ts';
 import { readNotifications } from '../../pve/tasks/read-notifications.ts';
 import { scrubFreeText } from '../../redact/text/scrub-text.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { twoLines } from '../common/two-lines.ts';
+import { firstLines } from '../common/first-lines.ts';
 
 const SECTIONS = [
   'options',
@@ -148,8 +149,9 @@ export const getClusterConfig = defineTool({
       named.has('cpu_models') && models && counted(models.length, 'custom CPU model'),
       named.has('notes') && options && (options.notes ? "the datacenter's notes" : 'no notes'),
     ].flatMap((part) => part || []);
-    const lines = twoLines([
+    const lines = firstLines([
       cluster?.hasDeadQDevice && 'The QDevice is not connected',
+      notifications && reachesNobody(notifications) && 'Nobody receives notifications: no matcher reaches an enabled target',
       found.length > 0 && `Found ${inSentence(found)}`,
       corosync === 'standalone' && 'This is a standalone node, so there is no corosync configuration',
     ]);

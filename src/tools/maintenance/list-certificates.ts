@@ -9,8 +9,8 @@ import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
 import { type Certificate, readCertificates } from '../../pve/maintenance/read-certificates.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
-import { type Sentence, twoLines } from '../common/two-lines.ts';
 
 const USES: Readonly<Record<Certificate['use'], string>> = {
   web: 'API and web interface',
@@ -61,7 +61,7 @@ export const listCertificates = defineTool({
     return {
       ...(out.results.length === 0
         ? { headline: `The certificates of ${few(nodes, 'node')} could not be read.` }
-        : twoLines([
+        : firstLines([
             ...expirySentences(rows, now, warnDays),
             `Found ${counted(rows.length, 'certificate')} on ${counted(out.results.length, 'node')}`,
           ])),

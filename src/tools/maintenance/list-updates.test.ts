@@ -27,7 +27,9 @@ describe('list_updates, where the full list needs Sys.Modify', () => {
         .filter((r) => r.path.startsWith('/nodes/'))
         .map((r) => r.path)
         .sort(),
-    ).toEqual(['/nodes/pve1/apt/update', '/nodes/pve1/apt/versions', '/nodes/pve2/apt/update', '/nodes/pve2/apt/versions']);
+    ).toEqual(
+      ['pve1', 'pve2'].flatMap((node) => ['apt/update', 'apt/versions', 'tasks'].map((path) => `/nodes/${node}/${path}`)),
+    );
   });
 
   test('with the privilege, lists each update once with its nodes, Debian fixes first', async () => {

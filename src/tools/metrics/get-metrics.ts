@@ -32,12 +32,13 @@ import {
   type SeriesSpec,
   TIMEFRAMES,
 } from '../../pve/metrics/read-metrics.ts';
+import { resolveValue } from '../../toolkit/synonyms.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines, type Sentence } from '../common/first-lines.ts';
 import { guest, node, since, storage, until } from '../common/params.ts';
-import { type Sentence, twoLines } from '../common/two-lines.ts';
 import { digestSeries, type Grid, gridOf, type SeriesDigest } from './metrics-digest.ts';
 import {
   type Asked,
@@ -128,8 +129,8 @@ export const getMetrics = defineTool({
     const calm = !news.some(Boolean) && 'No peak or change stands out';
     return {
       ...(digests.length === 0
-        ? twoLines([`Nothing was recorded for ${scope}`, ofBalloon])
-        : twoLines(
+        ? firstLines([`Nothing was recorded for ${scope}`, ofBalloon])
+        : firstLines(
             [...news, gapsText(gaps), calm, ...digests.map(levelText)],
             `Metrics for ${scope}: ${samplesText(grid, gaps)}`,
           )),
@@ -250,14 +251,15 @@ function namedSeries(names: readonly string[] | undefined, target: MetricsTarget
   const known = knownSeries(target);
   if (names.includes('all')) return known;
   const all = known.map((s) => s.name);
-  for (const name of names) {
+  const meant = names.map((name) => resolveValue(name, all) ?? name);
+  for (const name of meant) {
     if (all.includes(name)) continue;
     const near = closest(name, all);
     throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} is not recorded for a ${kindWord(target)}.`, {
       hint: `${near === undefined ? '' : `Did you mean ${near}? `}Recorded: ${all.join(', ')}.`,
     });
   }
-  return known.filter((s) => names.includes(s.name));
+  return known.filter((s) => meant.includes(s.name));
 }
 
 function kindWord(target: MetricsTarget): string {

@@ -41,9 +41,7 @@ export function diskLines(
   const disks = parts.flatMap((part) => part.disks ?? []);
   // Every node has a disk, but Proxmox VE lists only some kinds.
   const listsNone = disks.length === 0 && parts.every((part) => part.disks !== undefined);
-  const count = listsNone
-    ? `Proxmox VE lists no disks on ${place}.`
-    : `${place} ${parts.length === 1 ? 'has' : 'have'} ${amount}.`;
+  const count = listsNone ? `Proxmox VE lists no disks on ${place}.` : `Found ${amount} on ${place}.`;
   const caveat = smartCaveat(disks, hasSmart);
   const [worst, ...others] = parts
     .flatMap((part) => problemsOn(part, isOver))

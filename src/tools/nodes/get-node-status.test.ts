@@ -237,6 +237,6 @@ test('for an offline node, hidden backups and unread replication jobs are not re
   h.demo.faults.add({ kind: 'status-500', match: '/cluster/replication' });
   const { text } = await h.call('get_node_status', pve3);
   expect(text).toContain('131, 230 may have a replica');
-  expect(text).toMatch(/^Not checked: .*backup size/m);
+  expect(text).toMatch(/^Not checked\b.*backup size/m);
   await h.close();
 });

@@ -12,7 +12,7 @@ import { requireNode, resolveNodeName } from '../../pve/inventory/resolve.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentence } from '../common/first-line.ts';
+import { asSentence } from '../common/first-lines.ts';
 import { node } from '../common/params.ts';
 import { findingSections, infoNotes } from '../common/show-findings.ts';
 import { nodeHeadline } from './node-headline.ts';

@@ -31,7 +31,7 @@ describe('list_hardware', () => {
         .filter((m) => m['kind'] === 'pci')
         .map((m) => m['present']),
     ).toEqual(['yes', 'yes', 'yes']);
-    expect(text).toMatch(/^Not checked: .*USB devices/m);
+    expect(text).toMatch(/^Not checked\b.*USB devices/m);
     expect(text).toContain('Problem: pve3 (node-unreachable)');
     expect(
       h.demo.requests

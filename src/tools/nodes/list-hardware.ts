@@ -44,8 +44,8 @@ import { type MappingEntry, readMappings } from '../../pve/nodes/read-mappings.t
 import { unique } from '../../util/collections/unique.ts';
 import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
+import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 import { node, query } from '../common/params.ts';
-import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
 import { deviceName } from './device-names.ts';
 
 const SECTIONS = ['pci', 'usb', 'mappings', 'mdev', 'guests', 'emulated'] as const;
@@ -149,7 +149,7 @@ export const listHardware = defineTool({
     const lost = (mapped ?? [])
       .filter(({ present }) => present === 'no' || present === 'differs')
       .map((m) => `${m.id} on ${m.node}`);
-    const lines = twoLines([
+    const lines = firstLines([
       lost.length > 0 && `The mapped device is missing or different for ${inSentence(lost, 'and', 3)}`,
       wanted.has('pci') && devices.size === 0 && 'PCI devices could not be read',
       wanted.has('mappings') && mappings.data === undefined && 'Mappings could not be read',

@@ -27,7 +27,7 @@ describe('list_node_disks', () => {
       `
       [
         "ZFS pool tank on pve1 is degraded.",
-        "Also, thin pool pve/data on pve1 has used 96% of its metadata. pve1 has 6 disks. SMART wasn't read: health=true does that, and may wake disks.",
+        "Also, thin pool pve/data on pve1 has used 96% of its metadata. Found 6 disks on pve1. SMART wasn't read: health=true does that, and may wake disks.",
       ]
     `,
     );
@@ -62,7 +62,7 @@ describe('list_node_disks', () => {
       `
       [
         "ZFS pool tank on pve1 is degraded. pve3 is offline.",
-        "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. 2 nodes have 8 disks. The health of 1 disk is unknown.",
+        "Also, /dev/sdb on pve1 is failing and /dev/sdd on pve1 is 96% worn. Found 8 disks on 2 nodes. The health of 1 disk is unknown.",
       ]
     `,
     );
@@ -86,7 +86,7 @@ describe('list_node_disks', () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['disks'], health: true });
     expect(text.split('\n').slice(0, 2)).toEqual([
       '/dev/sdb on pve1 is failing.',
-      'Also, /dev/sdd on pve1 is 96% worn. pve1 has 6 disks. The health of 1 disk is unknown.',
+      'Also, /dev/sdd on pve1 is 96% worn. Found 6 disks on pve1. The health of 1 disk is unknown.',
     ]);
   });
 
@@ -125,7 +125,7 @@ describe('list_node_disks', () => {
 
   test('without the disks section, the second line counts the other sections', async () => {
     const { text } = await h.call('list_node_disks', { node: 'pve1', sections: ['lvm', 'directories'] });
-    expect(text.split('\n')[1]).toMatch(/^pve1 has \d+ volume groups?, \d+ mounted director(?:y|ies)\.$/);
+    expect(text.split('\n')[1]).toMatch(/^Found \d+ volume groups?, \d+ mounted director(?:y|ies) on pve1\.$/);
   });
 
   test('a failed request affects only one section', async () => {

@@ -10,9 +10,9 @@ import { labelOf } from '../../pve/inventory/guest-names.ts';
 import { HALTED } from '../../pve/inventory/guest-state.ts';
 import { stateText } from '../../pve/inventory/node-state.ts';
 import type { Inventory, Node } from '../../pve/inventory/read-inventory.ts';
-import { downCoreServices, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
+import { downCoreServices, isNeeded, type Service, serviceVerdict } from '../../pve/inventory/read-services.ts';
 import type { NodeStatus } from '../../pve/nodes/read-node-status.ts';
-import { asSentences, type Clauses, firstLine, only } from '../common/first-line.ts';
+import { asSentences, type Clauses, firstLines, firstToSay, only } from '../common/first-lines.ts';
 import { allClear, findingClauses, otherProblems } from '../common/show-findings.ts';
 import { loadText } from './node-load.ts';
 import { clockText } from './node-records.ts';
@@ -43,12 +43,15 @@ export function nodeHeadline(facts: NodeFacts, summaries: readonly string[], now
     state === undefined
       ? [ofClock, only(failedServices(services)), only(summaries[0])]
       : [...inOrderOfImportance(state, [only(halted), ofClock], nowMs), [allClear(state.examination, gaps)]];
-  const { headline, said, rest } = firstLine(opening(facts), [ofOutsider, only(silence), ...candidates]);
+  const lead = firstToSay([ofOutsider, only(silence), ...candidates]);
   const { examination } = state ?? {};
-  const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === said);
-  const others = examination === undefined ? [] : otherProblems(examination, [told]);
-  const second = [rest, silence, halted, ...others, ...summaries, usageText(facts)];
-  return { headline, subline: asSentences(second.filter((clause) => clause !== said)) };
+  const told = examination?.findings.find((found) => findingClauses(found, examination)[0] === lead[0]);
+  return firstLines(
+    [opening(facts), lead],
+    asSentences([silence, halted], lead),
+    examination && otherProblems(examination, [told]),
+    asSentences([wantsStatus ? absentServices(services, inventory) : undefined, ...summaries, usageText(facts)], lead),
+  );
 }
 
 function silenceOf({ status, reports }: Node): string | undefined {
@@ -118,4 +121,13 @@ function stoppedServices(services: readonly Service[]): string | undefined {
 function failedServices(services: readonly Service[]): string | undefined {
   const failed = services.filter((one) => serviceVerdict(one) === 'failed').map(({ service }) => service);
   return failed.length === 0 ? undefined : `service ${shortList(failed)} failed`;
+}
+
+/** Every node lists some optional services that it lacks, so only those that it needs are named. */
+function absentServices(services: readonly Service[], { nodes }: Inventory): string | undefined {
+  const isClustered = nodes.length > 1;
+  const absent = services.filter(
+    (one) => serviceVerdict(one) === 'absent' && isNeeded(one, { isClustered, usesHa: isClustered }),
+  );
+  return absent.length === 0 ? undefined : `not installed: ${shortList(absent.map(({ service }) => service))}`;
 }

@@ -11,7 +11,7 @@ import { stateText } from '../../pve/inventory/node-state.ts';
 import { membershipOutages } from '../../pve/inventory/outage.ts';
 import { guestCoverage, type Inventory, type Node, offlineGaps, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { see } from '../../util/words/phrase.ts';
-import { asSentences, firstLine } from '../common/first-line.ts';
+import { asSentences, firstLines } from '../common/first-lines.ts';
 import { type LostGuest, readLostGuests } from './read-lost-guests.ts';
 import { historyText } from './read-node-past.ts';
 
@@ -47,7 +47,7 @@ export async function readOfflineAnswer(call: Call, inventory: Inventory, name: 
   return {
     broken: outagesBeside(inventory, name, gaps),
     notes: lostSourceNotes(jobs, inventory.nodes),
-    headline: firstLine(opening, [lost.length === 0 ? [] : [guests]]).headline,
+    headline: firstLines([opening, lost.length === 0 ? [] : [guests]]).headline,
     subline: asSentences([
       gone.length === 0 ? undefined : `no backup or ${copy} of ${vmidsOf(gone)} was found ${searched}`,
       unsure.length === 0 ? undefined : `${vmidsOf(unsure)} may have a replica, but no backup was found`,

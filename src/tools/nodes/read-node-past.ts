@@ -14,7 +14,7 @@ import { isOutsider } from '../../pve/inventory/node-state.ts';
 import type { Inventory } from '../../pve/inventory/read-inventory.ts';
 import { readLastDayDigests } from '../../pve/logs/read-digest.ts';
 import { DAY } from '../../util/time/durations.ts';
-import { type Clauses, only, withQuote } from '../common/first-line.ts';
+import { type Clauses, only, withQuote } from '../common/first-lines.ts';
 
 export interface NodePast {
   readonly history: readonly Explained[];

@@ -26,7 +26,7 @@ import { mergeStorages, storagesOf } from '../../pve/storage/read-storage.ts';
 import { readClusterTasks, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
-import { asSentence } from '../common/first-line.ts';
+import { asSentence } from '../common/first-lines.ts';
 import { deadManagerOf, SET_NOOUT, UNSET_NOOUT, vmidsOf } from './reboot-headline.ts';
 
 const POLICIES: Readonly<Record<ShutdownPolicy, string>> = {

@@ -9,7 +9,7 @@ import { STOP_WORDS } from '../../models/storage/write-stop.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { unique } from '../../util/collections/unique.ts';
-import { asSentence } from '../common/first-line.ts';
+import { asSentence } from '../common/first-lines.ts';
 
 export const SET_NOOUT = 'run `ceph osd set noout`';
 export const UNSET_NOOUT = 'afterwards run `ceph osd unset noout`: until then, Ceph replaces no lost copies';

@@ -9,7 +9,7 @@ import { readSdn, SDN_SECTIONS, type Sdn, type SdnObject, type SdnSection, zoneN
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { namesThat, type Sentence, twoLines } from '../common/two-lines.ts';
+import { firstLines, namesThat, type Sentence } from '../common/first-lines.ts';
 
 /** There can be many addresses, so they are read only on request. */
 const SECTIONS = [...SDN_SECTIONS, 'addresses'] as const;
@@ -67,7 +67,7 @@ export const getSdn = defineTool({
     if (problem !== undefined && parts.every((p) => p === undefined)) throw errorOf(problem, 'SDN');
     const allHidden = read.hidden.length > 0 && parts.every((p) => (p?.length ?? 0) === 0);
     return {
-      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : firstLines(sdn, complete, inventory?.data, leases?.length)),
+      ...(allHidden ? { headline: 'Nothing of SDN is visible.' } : sdnLines(sdn, complete, inventory?.data, leases?.length)),
       asked: args.sections === undefined ? undefined : read,
       sections: {
         zones: sdn.zones === undefined ? undefined : pendingFirst(sdn.zones).map((zone) => zoneRow(zone, inventory?.data)),
@@ -192,7 +192,7 @@ function objectsOf(sdn: Sdn): readonly SdnObject[] {
   return [...zones, ...vnets, ...subnets, ...controllers, ...fabrics.map((f) => f.fabric)];
 }
 
-function firstLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
+function sdnLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefined, addresses: number | undefined) {
   const counts: string[] = [];
   const add = (count: number | undefined, one: string, many: string) => {
     if (count) counts.push(counted(count, one, many));
@@ -211,7 +211,7 @@ function firstLines(sdn: Sdn, complete: boolean, inventory: Inventory | undefine
     return { headline: 'SDN is not in use.' };
   const hasStatus = inventory !== undefined && sdn.zones?.some((zone) => statusOn(zone, inventory).length > 0);
   const faults = sdn.zones === undefined || inventory === undefined ? [] : faultSentences(inventory).filter(Boolean);
-  return twoLines([
+  return firstLines([
     ...faults,
     pending.length > 0 && `Changes to ${inSentence(pending, 'and', 3)} are not applied yet`,
     hasStatus && faults.length === 0 && 'No zone reports an error',

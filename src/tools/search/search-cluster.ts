@@ -23,7 +23,7 @@ import { groupBy } from '../../util/collections/group-by.ts';
 import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import type { PageRequest } from '../common/define-tool.ts';
-import { namesThat, twoLines } from '../common/two-lines.ts';
+import { firstLines, namesThat } from '../common/first-lines.ts';
 import {
   type AddressEntry,
   type AddressQuery,
@@ -149,7 +149,7 @@ export async function searchCluster(call: Call, text: string, deep: boolean, pag
   const repeated = duplicates.map(({ value }) => value);
   const noun = `${further ? 'further ' : ''}${visiblePrefix(mergeGaps(guests, storages))}result`;
   return {
-    ...twoLines(
+    ...firstLines(
       [foundSentence(text, noun, rows), repeated.length > 0 && `${namesThat(repeated, 'is', 'are')} used more than once`],
       scan && `Checked ${counted(scan.configs.length, 'guest configuration')}`,
       asked && `Queried ${counted(asked.answers.filter((a) => a.asked).length, 'running guest')}`,

@@ -69,7 +69,7 @@ describe('list_storage_content', () => {
         .map((b) => b.volid)
         .sort(),
     );
-    expect(text).toMatch(/^Not checked: .*backup size/m);
+    expect(text).toMatch(/^Not checked\b.*backup size/m);
     expect(headlineOf(text)).toMatchInlineSnapshot(`"Found 44 backups on nas-backup."`);
   });
 

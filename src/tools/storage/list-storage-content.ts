@@ -16,7 +16,7 @@ import type { PageRequest } from '../../toolkit/define-tool.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { onlyWith, phrase, see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentences, firstLine, only } from '../common/first-line.ts';
+import { asSentences, firstLines, only } from '../common/first-lines.ts';
 import { node, storage, vmid } from '../common/params.ts';
 import { totalsTable } from '../guest-list/disk-rows.ts';
 import { backupsByGuestNote, readRetentionNote } from './backup-notes.ts';
@@ -122,7 +122,7 @@ async function listVolumes(
     largest.length > 0 &&
     reading.data.every(({ backup, size }) => backup !== undefined && size === undefined && backup.protected !== true);
   return {
-    headline: firstLine(`${describe(reading, where)}${orphansClause(orphans)}`, [only(doubt?.text)]).headline,
+    ...firstLines([`${describe(reading, where)}${orphansClause(orphans)}`, only(doubt?.text)]),
     doubt: doubt?.text,
     subline: largest[0] ?? largestText(reading.data),
     sections: { volumes },

@@ -33,11 +33,12 @@ import {
   findingSections,
   findingsTable,
   infoNotes,
+  isNotable,
   stepToAdvice,
   stepToFacts,
   worstFinding,
 } from '../common/show-findings.ts';
-import { countByName, storageHeadline } from './storage-headline.ts';
+import { countByName, isStorageOutage, storageHeadline } from './storage-headline.ts';
 import { copiesNotes } from './storage-on-ceph.ts';
 
 const WRITE_STOPS = [STOPPED_STATES.all, STOPPED_STATES.some] as const;
@@ -155,6 +156,8 @@ export const listStorage = defineTool({
       gaps,
       next: [
         ...stepToFacts(worst, 'list_storage'),
+        // The outage of an unused storage has no row, but its finding says what is missing.
+        ...stepToAdvice(examined.findings.find((one) => isStorageOutage(one) && !isNotable(one))),
         ...outageStep(lost),
         ...stepToAdvice(worst),
         ...optionalSteps(examined.findings),

@@ -2,13 +2,14 @@
 
 import { counted, formatBytes, inSentence, shareOf, wholePercent } from '../../answer/units.ts';
 import { type Gaps, visiblePrefix } from '../../api/reading.ts';
+import type { Judged } from '../../findings/check.ts';
 import type { Examined } from '../../health/subject/examine-subject.ts';
 import type { PickedLine } from '../../models/related-lines/read-lines-about.ts';
 import { STOPPED_STATES } from '../../models/storage/write-stop.ts';
 import { byFileSystem } from '../../pve/storage/file-systems.ts';
 import { type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { asSentences, FIRST_LINE_CHARS, firstLine, only } from '../common/first-line.ts';
+import { asSentences, firstLines, firstToSay, only } from '../common/first-lines.ts';
 import { findingClauses, otherProblems, worstFinding } from '../common/show-findings.ts';
 
 interface StorageFacts {
@@ -35,24 +36,23 @@ export function storageHeadline(facts: StorageFacts) {
     ),
   ];
   // These only repeat the outages.
-  const findings = examined.findings.filter(({ check }) => check.id !== 'PVE-S01' && check.id !== 'PVE-S02');
+  const findings = examined.findings.filter((found) => !isStorageOutage(found));
   const worst = worstFinding({ ...examined, findings });
   const ofWorst = findingClauses(worst, examined);
   const [opening = stateText(facts), ...rest] = outages;
   const isFindingFirst = outages.length === 0 && worst !== undefined;
   const doubt = isConfirmed ? undefined : "some states couldn't be confirmed";
-  const { headline, said } = isFindingFirst
-    ? firstLine(ofWorst.find(({ length }) => length < FIRST_LINE_CHARS) ?? ofWorst.at(-1) ?? opening, [])
-    : firstLine(capitalise(opening), [ofWorst, only(doubt), only(fullestText(facts))]);
-  const second = [
-    error?.group.example && `node ${error.node} logged: ${error.group.example}`,
-    ...rest,
-    doubt,
-    ...otherProblems({ ...examined, findings }, [worst]),
-    ...['unknown', 'disabled'].flatMap((state) => inState(state, facts)),
-    roomText(facts),
-  ];
-  return { headline, subline: asSentences(second.filter((clause) => clause !== said)) };
+  const lead = firstToSay([ofWorst, only(doubt), only(fullestText(facts))]);
+  return firstLines(
+    [!isFindingFirst && capitalise(opening), lead],
+    asSentences([error?.group.example && `node ${error.node} logged: ${error.group.example}`, ...rest, doubt], lead),
+    otherProblems({ ...examined, findings }, [worst]),
+    asSentences([...inState('unknown', facts), ...inState('disabled', facts), roomText(facts)]),
+  );
+}
+
+export function isStorageOutage({ check }: Judged): boolean {
+  return check.id === 'PVE-S01' || check.id === 'PVE-S02';
 }
 
 /** Local storages with the same name on several nodes are one storage in the configuration, so they count once. */

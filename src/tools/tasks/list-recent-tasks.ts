@@ -36,7 +36,7 @@ import { DAY, HOUR } from '../../util/time/durations.ts';
 import { type MissingTools, phrase, see, textFor, type Words } from '../../util/words/phrase.ts';
 import { shellWord } from '../../util/words/shell-word.ts';
 import { defineTool } from '../common/define-tool.ts';
-import { asSentences, firstLine, only } from '../common/first-line.ts';
+import { asSentences, firstLines, firstToSay, only } from '../common/first-lines.ts';
 import { node, since, until, vmid } from '../common/params.ts';
 import { dependencyColumns, faultRows, stepToFacts, urgentFault } from '../common/show-findings.ts';
 import { successesFor, withBackupRecoveries } from './backup-streaks.ts';
@@ -54,14 +54,20 @@ const LOG_KEPT = 7 * DAY;
 const REASON_CHARS = 140;
 const STATES = ['running', 'ok', 'warning', 'failed', 'unknown', 'problem'] as const;
 
-/** The words before and after "tasks" in the headline. */
-const STATE_WORDS: Readonly<Record<(typeof STATES)[number], readonly [string, string]>> = {
-  running: ['running ', ''],
-  ok: ['successful ', ''],
-  warning: ['', ' with warnings'],
-  failed: ['failed ', ''],
-  unknown: ['', ' with an unknown result'],
-  problem: ['', ' with problems'],
+interface StateWords {
+  /** Follows "Found no". */
+  readonly none: string;
+  readonly one: string;
+  readonly many?: string;
+}
+
+const STATE_WORDS: Readonly<Record<(typeof STATES)[number], StateWords>> = {
+  running: { none: 'running tasks', one: 'is running', many: 'are running' },
+  ok: { none: 'successful tasks', one: 'succeeded' },
+  warning: { none: 'tasks with warnings', one: 'had warnings' },
+  failed: { none: 'failed tasks', one: 'failed' },
+  unknown: { none: 'tasks with an unknown result', one: 'ended without a result' },
+  problem: { none: 'tasks with problems', one: 'had a problem', many: 'had problems' },
 };
 
 export const listRecentTasks = defineTool({
@@ -156,9 +162,7 @@ export const listRecentTasks = defineTool({
       isOfOneKind && (toOpen ?? quote) === undefined ? shown.find((task) => ranSince(task, page.asked - LOG_KEPT)) : undefined;
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
-    const [adjective, rest] = state === undefined ? ['', ''] : STATE_WORDS[state];
-    const noun = `${visiblePrefix(reading)}${adjective}task`;
-    const total = tasks.length === 0 ? `no ${noun}s` : counted(tasks.length, noun);
+    const total = countText(tasks, visiblePrefix(reading), state, to ?? page.asked);
     const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
     const hasDropped =
       state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
@@ -191,18 +195,17 @@ export const listRecentTasks = defineTool({
       named && hasProblem(named) && after === undefined
         ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
         : undefined;
-    const oldest = newestFirst.slice(1).at(-1)?.start;
-    const span = oldest === undefined ? undefined : `the oldest task began ${formatAge(oldest, call.now())}`;
+    const lead = firstToSay([only(latest), only(stuck)]);
+    const details = [
+      reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
+      named && recoveries.get(named) && 'a later run succeeded',
+      lockHolder.data,
+      stuck,
+      args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
+      rows.length < tasks.length ? 'repeats share a row' : undefined,
+    ];
     return {
-      headline: firstLine(`Found ${total}${rest}${caveat}${byState}${nearMiss}${reach}`, [only(latest), only(stuck)]).headline,
-      subline: asSentences([
-        reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
-        named && recoveries.get(named) && 'a later run succeeded',
-        lockHolder.data,
-        latest && stuck,
-        reason && span,
-        args.user === undefined ? undefined : "most changes of settings are not tasks, so they aren't listed",
-      ]),
+      ...firstLines([`${total}${caveat}${byState}${nearMiss}${reach}`, lead], asSentences(details, lead)),
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: examined.data && faultRows(examined.data, args.node),
@@ -255,6 +258,18 @@ export const listRecentTasks = defineTool({
     };
   },
 });
+
+/** For example, `34 tasks had problems in 11 d`, counted from the oldest to the `end` of the period. */
+function countText(tasks: readonly Task[], visible: string, state: Filters['state'], end: number): string {
+  const words = state && STATE_WORDS[state];
+  if (tasks.length === 0) return `Found no ${visible}${words?.none ?? 'tasks'}`;
+  const count = counted(tasks.length, `${visible}task`);
+  const oldest = tasks.toSorted(newestTaskFirst).slice(1).at(-1)?.start;
+  const span = state === 'running' || oldest === undefined ? '' : ` in ${formatDuration(Math.max(1, end - oldest))}`;
+  if (words === undefined) return `Found ${count}${span}`;
+  const { one, many = one } = words;
+  return `${count} ${tasks.length === 1 ? one : many}${span}`;
+}
 
 function latestText(task: Task, { guests }: Inventory, nowMs: number): string {
   const when = task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`;
@@ -355,7 +370,7 @@ function summary(tasks: readonly Task[]): string {
     return length === 0 ? [] : [`${length} ${words}`];
   });
   if (parts.length > 0) return `: ${inSentence(parts)}`;
-  return tasks.length === 0 ? '' : ', and no failure';
+  return tasks.length === 0 ? '' : ', with no failures';
 }
 
 /** Names the task that held the lock which a failed one met. */

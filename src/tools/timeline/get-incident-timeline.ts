@@ -18,6 +18,7 @@ import { type Inventory, offlineGaps, readInventory } from '../../pve/inventory/
 import { readPeriod } from '../../pve/inventory/read-zone.ts';
 import { requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
 import { lateStartText } from '../../pve/logs/read-digest.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { ownWord } from '../../util/words/own-command.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
@@ -38,7 +39,7 @@ import { deathEvents, hangEvent } from './outage-events.ts';
 import { readTimelineSources, type TimelineQuery, type TimelineSources } from './read-sources.ts';
 import { searchAnswer } from './search-answer.ts';
 import { replicationEvents, taskEvents } from './task-events.ts';
-import { type OtherProblems, timelineLines } from './timeline-headline.ts';
+import { leadingIncidents, type OtherProblems, timelineLines } from './timeline-headline.ts';
 import { output, type Timeline, tablesOf } from './timeline-tables.ts';
 import { updateEvent } from './update-events.ts';
 import { whatWasRead } from './what-was-read.ts';
@@ -88,7 +89,9 @@ export const getIncidentTimeline = defineTool({
     const ofOtherProblems = otherProblems && [
       see('get_incident_timeline', `node=${otherProblems.node} ${periodText(args)} shows the node's other lines.`),
     ];
-    const incidents = incidentsIn(all);
+    const ranked = incidentsIn(all);
+    const leading = leadingIncidents(ranked, guest?.vmid);
+    const incidents = unique([...leading, ...ranked]);
     const hasJournal = data.digests.length > 0;
     const lacksHistory = data.metrics.every(({ points }) => points.every(({ values }) => values.size === 0));
     const tables = tablesOf(all, incidents, args.severity ?? 'info', inventory.guests);
@@ -100,8 +103,8 @@ export const getIncidentTimeline = defineTool({
     );
     const nextFor = (shown: readonly TimelineEvent[]): readonly Words[] => [
       ...(ofOtherProblems ?? []),
-      ...leadStep(leadOf(incidents) ?? all.find(({ outage }) => outage !== undefined), data, query),
-      ...taskStep(worstIncident(incidents) ?? incidents[0]),
+      ...leadStep(leadOf(leading) ?? all.find(({ outage }) => outage !== undefined), data, query),
+      ...taskStep(worstIncident(leading) ?? incidents[0]),
       ...toServer,
       ...wholeLinesStep(shown, data),
       ...peakStep(data, query),
@@ -110,6 +113,7 @@ export const getIncidentTimeline = defineTool({
     const young = data.digests.filter((digest) => digest.isWhole && digest.from > from);
     const { title, ...lines } = timelineLines(all, query, {
       incidents,
+      leading,
       gaps: without(gaps, { ...NO_GAPS, why: young.map((digest) => lateStartText(digest.node, digest.from)) }),
       journalStart: young.length === 0 ? undefined : Math.max(...young.map((digest) => digest.from)),
       hasJournal,

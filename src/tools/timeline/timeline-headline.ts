@@ -13,7 +13,7 @@ import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import type { Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
-import { LINE_CHARS, type Sentence } from '../common/two-lines.ts';
+import { LINE_CHARS, type Sentence } from '../common/first-lines.ts';
 import { type Repeats, timesText } from '../tasks/repeats.ts';
 import { crashIn } from './daemon-crash.ts';
 import { incidentTitle, OUTAGE_VERBS } from './incident-words.ts';
@@ -37,6 +37,8 @@ export interface OtherProblems {
 interface Context {
   /** Most telling first. */
   readonly incidents: readonly Incident[];
+  /** Those of them that may lead: see `leadingIncidents`. */
+  readonly leading?: readonly Incident[];
   /** Without those that `journalStart` stands for. */
   readonly gaps: Gaps;
   /** Set if a node's journal begins within the period: the latest such time. */
@@ -60,10 +62,11 @@ type At = (time: number) => string;
  * @param events in time order
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
-  const { incidents, otherProblems, journalStart, ofEnds = [] } = context;
+  const { incidents, leading = incidents, otherProblems, journalStart, ofEnds = [] } = context;
   const at: At = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
   const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
-  const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(incidents);
+  const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(leading);
+  const ofNode = worstIncident(incidents.filter((one) => !leading.includes(one)));
   const besides = [...outageSentences(events, worst?.lead), bootSentence(events, worst, at), restartSentence(context)];
   const counts = countsText(events, period, context);
   const since = journalStart === undefined ? '' : ` since ${at(journalStart)}, when the journal begins`;
@@ -74,7 +77,7 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
     return {
       title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
       headline: sentences([isMild && `No errors found${since}`, story, unreadSentence(context)]),
-      subline: sentences([reason, ...ofEnds, ...besides, counts, !isMild && ofStart]),
+      subline: sentences([reason, ofNode && storyOf(ofNode, at)[0], ...ofEnds, ...besides, counts, !isMild && ofStart]),
     };
   }
   const [first, ...others] = [unusualSentence(events, at), ...besides].filter(Boolean);
@@ -86,6 +89,15 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
   const headline = sentences([first, ...verdict]);
   const quote = otherProblems && `Above all, ${shortenError(groupText(otherProblems.lines[0]), QUOTE_CHARS)}`;
   return { title: headline, headline, subline: sentences([quote, ...others, counts, otherProblems && ofStart]) };
+}
+
+/** A guest's own problems lead its timeline, and those of its node only if it has none. Going down with its node is its own. */
+export function leadingIncidents(incidents: readonly Incident[], vmid: number | undefined): readonly Incident[] {
+  if (vmid === undefined) return incidents;
+  const isOwn = (event: TimelineEvent): boolean =>
+    (event.vmid === vmid && !showsNoHarm(event)) || event.after === 'abrupt' || event.fencing !== undefined;
+  const own = incidents.filter(({ events }) => events.some(isOwn));
+  return worstIncident(own) === undefined ? incidents : own;
 }
 
 /** Of such warnings, nothing is known but that a node booted, or that a program logged more than usual. */

@@ -66,13 +66,13 @@ test('a long reason moves to the second line, whole', async () => {
 
 test.each([
   ['get_guest', { vmid: 109 }, /is running\. It has a stale lock/, barn],
-  ['get_guest', { vmid: 532 }, /It can't start.*\n.*and 1 more finding/, office],
+  ['get_guest', { vmid: 532 }, /It can't start.*\n.*1 more finding/, office],
   ['get_guest', { vmid: 560 }, /is running\. It has no backup.*\nNo other problems/, office],
   ['get_guest', { vmid: 104, sections: ['migration'] }, /can't migrate: HA has frozen it\.\n(?!In the way)/, mill],
   ['get_guest_status', { vmid: 100 }, /7% of its CPUs\.\n.*100% is the host's view/, shed],
   ['get_node_status', { node: 'hv2' }, /in maintenance mode\. .*out of quorum\.\n(?!.*mon\.hv2)/, barn],
   ['get_node_status', { node: 'mill3' }, /pve-ha-lrm is down on mill3\.\n(?!.*LRM)/, mill],
-  ['list_recent_tasks', {}, /443\]\. The oldest task began [^(]+ ago \(tasks: /, office],
+  ['list_recent_tasks', {}, /^Found 275 tasks in \d+ d: .*\n.*443\] \(tasks: /, office],
   ['list_node_disks', { node: 'mill1' }, /^Proxmox VE lists no disks on mill1\./, mill],
   ['list_storage_content', { content: 'images' }, /^Going by.*\n## /, barn],
 ])('%s %j says each thing once, and takes nothing back', async (tool, args, lines, from) => {

@@ -31,7 +31,7 @@ describe('search_inventory depends_on', () => {
     expect(lostOf(rows, '205')).toMatchInlineSnapshot(`"would fail to start"`);
     expect(text).toMatch(/^6 guests \(3 running\) depend on storage tank.*\nChecked 23 guest configurations/);
     // Auditors can't read guest 200, and the answer says so.
-    expect(text).toMatch(/^Not checked: configurations .*\(200\)/m);
+    expect(text).toMatch(/^Not checked\b.*container settings \(200\)/m);
     // tank is on pve1 only, so no other node is queried.
     expect(requests.filter((r) => /^\/nodes\/pve[23]\//.test(r.path))).toEqual([]);
     expect(requests.length).toBeLessThanOrEqual([...worldOf(h.demo).guests.values()].filter((g) => g.node === 'pve1').length + 8);

@@ -191,9 +191,11 @@ function bundle({ constraints, resource }: SituationOnTarget): string | undefine
   return ifAny(partners, () => `HA would also move ${shortList(partners)}`);
 }
 
-function tooLittleMemory({ guest: { maxMem }, host: { freeMemory, node } }: SituationOnTarget): string | undefined {
+function tooLittleMemory({ model, guest: { maxMem }, host: { freeMemory, node } }: SituationOnTarget): string | undefined {
   if (maxMem === undefined || freeMemory === undefined || maxMem <= freeMemory) return undefined;
-  return `it has ${formatBytes(maxMem)} of memory, but ${node} has only ${formatBytes(freeMemory)} free`;
+  const isAfterMoves = freeMemory < (model.hosts.get(node)?.freeMemory ?? 0);
+  const free = `only ${formatBytes(freeMemory)} free`;
+  return `it has ${formatBytes(maxMem)} of memory, but ${node} ${isAfterMoves ? `would have ${free} after the other moves` : `has ${free}`}`;
 }
 
 /** HA starts a guest whether or not it fits, after the guests that come before it. */
