@@ -121,8 +121,8 @@ export function absolute(path: string): string {
   return /^~[/\\]/.test(path) ? path : resolve(path);
 }
 
-/** Claude Code's file counts in one folder only, which after `npm run setup` is the clone. */
-export function allProjectsHint(client: ClientDefinition, { name, entry }: ClientSnippet): readonly string[] {
+/** Claude Code's file applies to one folder only. */
+function allProjectsHint(client: ClientDefinition, { name, entry }: ClientSnippet): readonly string[] {
   if (client.id !== 'claude-code' || entry.env !== undefined) return [];
   return [`or, for all your projects: claude mcp add --scope user ${name} -- ${commandLine(entry, [])}`];
 }
@@ -163,6 +163,6 @@ async function writeClientFile(
   }
   const backup = await change.write();
   printLine(backup === undefined ? 'Written.' : `Written. Backup: ${backup}`);
-  printLine(client.after);
+  for (const line of [client.after, ...allProjectsHint(client, snippet)]) printLine(line);
   return EXIT.ok;
 }

@@ -19,7 +19,7 @@ export class UnusableFile extends Error {
 
 export interface ReplaceOptions {
   /** The mode of a file that doesn't exist yet, before the umask. */
-  readonly newMode?: number;
+  readonly newMode?: number | undefined;
 }
 
 const ANY_WRITE_BIT = 0o222;

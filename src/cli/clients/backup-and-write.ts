@@ -4,7 +4,7 @@ import { chmod, constants, copyFile, mkdir, readFile, realpath, rename, rm, stat
 import { dirname } from 'node:path';
 import { codeOf, whyUnreadable } from '../../config/read-file.ts';
 import { systemClock } from '../../util/time/clock.ts';
-import { UnusableFile } from '../replace-file.ts';
+import { type ReplaceOptions, UnusableFile } from '../replace-file.ts';
 
 /** Reads a file, or returns undefined if it doesn't exist. @throws UnusableFile */
 export async function readIfExists(path: string): Promise<Buffer | undefined> {
@@ -19,8 +19,8 @@ export async function readIfExists(path: string): Promise<Buffer | undefined> {
   return undefined;
 }
 
-export interface WriteOptions {
-  /** File mode. Defaults to the existing file's mode, or the system default for a new file. */
+export interface WriteOptions extends ReplaceOptions {
+  /** File mode. Defaults to the existing file's mode, or `newMode` for a new file. */
   readonly mode?: number;
   /**
    * Applies access restrictions that can't be set with `mode`. Called for the backup, and for the new file before it is renamed
@@ -48,7 +48,7 @@ export async function backupAndWrite(path: string, text: string, options: WriteO
 }
 
 async function replace(path: string, text: string, options: WriteOptions): Promise<string | undefined> {
-  const { mode, protect, now = new Date(systemClock.now()) } = options;
+  const { mode, newMode = 0o666, protect, now = new Date(systemClock.now()) } = options;
   await mkdir(dirname(path), { recursive: true });
   const target = await realpath(path).catch((thrown: unknown) => {
     if (codeOf(thrown) === 'ENOENT') return path;
@@ -63,7 +63,7 @@ async function replace(path: string, text: string, options: WriteOptions): Promi
   }
   const draft = `${target}.${randomBytes(6).toString('hex')}.tmp`;
   try {
-    await writeFile(draft, text, { flag: 'wx', mode: mode ?? (old === undefined ? 0o666 : old.mode & 0o777) });
+    await writeFile(draft, text, { flag: 'wx', mode: mode ?? (old === undefined ? newMode : old.mode & 0o777) });
     await protect?.(draft);
     await rename(draft, target);
   } catch (thrown) {

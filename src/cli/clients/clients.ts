@@ -39,6 +39,10 @@ export interface ClientDefinition {
   readonly file: (place: HostEnvironment) => string;
   /** Tells the user what to do for the change to take effect. */
   readonly after: string;
+  /** The mode of a file that doesn't exist yet. */
+  readonly newMode?: number;
+  /** If `file` applies to one folder only: the file for all folders, which setup writes. Scripts rely on `client-config`'s. */
+  readonly userScope?: Pick<ClientDefinition, 'file' | 'after' | 'newMode'>;
 }
 
 /** Returns the platform's per-user application settings folder. */
@@ -60,6 +64,17 @@ function claudeDesktopFile(place: HostEnvironment): string {
     .filter((folder) => folder.startsWith('Claude_'))
     .map((folder) => below(place, packages, folder, 'LocalCache', 'Roaming', ...name));
   return packaged.find(place.exists) ?? below(place, applicationFolder(place), ...name);
+}
+
+export function claudeCodeFolder(place: HostEnvironment): string {
+  return place.env['CLAUDE_CONFIG_DIR'] || below(place, place.home, '.claude');
+}
+
+/** Claude Code prefers the file of its early releases, if that exists. */
+function claudeCodeUserFile(place: HostEnvironment): string {
+  const early = below(place, claudeCodeFolder(place), '.config.json');
+  if (place.exists(early)) return early;
+  return below(place, place.env['CLAUDE_CONFIG_DIR'] || place.home, '.claude.json');
 }
 
 /** In the order in which LM Studio looks. */
@@ -101,6 +116,8 @@ export const CLIENTS: readonly ClientDefinition[] = [
     reference: (variable) => `\${${variable}}`,
     file: (place) => below(place, place.cwd, '.mcp.json'),
     after: 'Start claude in this folder and approve the server when prompted; /mcp shows its status.',
+    // Claude Code later saves the user's account in this file, and keeps its mode.
+    userScope: { file: claudeCodeUserFile, newMode: 0o600, after: "Start claude in any folder; /mcp shows the server's status." },
   },
   {
     id: 'cursor',

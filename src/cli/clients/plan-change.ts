@@ -1,10 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
 import { encodingOf } from '../../config/decode-text.ts';
 import { UnusableFile } from '../replace-file.ts';
 import { backupAndWrite, readIfExists } from './backup-and-write.ts';
 import type { ClientDefinition } from './clients.ts';
 import type { ClientSnippet } from './entry.ts';
-import { mergeClientFile } from './merge.ts';
+import { type Merged, mergeClientFile } from './merge.ts';
 import { renderFile } from './render.ts';
 
 /** The planned change to a client's file. */
@@ -23,16 +22,7 @@ export type ClientChange =
 
 /** Plans the change to a client's file. Nothing is written until `write` is called. */
 export async function planChange(client: ClientDefinition, snippet: ClientSnippet, file: string): Promise<ClientChange> {
-  let before: Buffer | undefined;
-  try {
-    before = await readIfExists(file);
-  } catch (thrown) {
-    if (thrown instanceof UnusableFile) return { kind: 'refused', why: `it ${thrown.why}` };
-    throw thrown;
-  }
-  const encoding = before === undefined ? 'utf-8' : encodingOf(before);
-  if (encoding !== 'utf-8') return { kind: 'refused', why: `it is saved as ${encoding.toUpperCase()}; save it as UTF-8` };
-  const merged = mergeClientFile(client, snippet, before?.toString());
+  const merged = await readAndMerge(client, snippet, file);
   if (!merged.ok) return { kind: 'refused', why: merged.why };
   if (merged.change === 'none') return { kind: 'none' };
   return {
@@ -40,9 +30,24 @@ export async function planChange(client: ClientDefinition, snippet: ClientSnippe
     what: merged.change,
     lines: renderFile(client, snippet).trimEnd().split('\n'),
     write: async () => {
-      if (!isDeepStrictEqual(await readIfExists(file), before))
-        throw new UnusableFile(file, 'was changed by another program in the meantime; nothing was written');
-      return backupAndWrite(file, merged.text);
+      // A running client may have saved its own state in the file while the user was deciding.
+      const latest = await readAndMerge(client, snippet, file);
+      const isAsAgreed = latest.ok && [merged.change, 'added', 'none'].includes(latest.change);
+      if (!isAsAgreed) throw new UnusableFile(file, 'was changed by another program in the meantime; nothing was written');
+      return backupAndWrite(file, latest.text, { newMode: client.newMode });
     },
   };
+}
+
+async function readAndMerge(client: ClientDefinition, snippet: ClientSnippet, file: string): Promise<Merged> {
+  let before: Buffer | undefined;
+  try {
+    before = await readIfExists(file);
+  } catch (thrown) {
+    if (thrown instanceof UnusableFile) return { ok: false, why: `it ${thrown.why}` };
+    throw thrown;
+  }
+  const encoding = before === undefined ? 'utf-8' : encodingOf(before);
+  if (encoding !== 'utf-8') return { ok: false, why: `it is saved as ${encoding.toUpperCase()}; save it as UTF-8` };
+  return mergeClientFile(client, snippet, before?.toString());
 }

@@ -1,11 +1,10 @@
-import { dirname, join } from 'node:path';
-import { CLIENTS, type ClientDefinition, clientOf, type HostEnvironment } from '../clients/clients.ts';
+import { dirname } from 'node:path';
+import { CLIENTS, type ClientDefinition, claudeCodeFolder, clientOf, type HostEnvironment } from '../clients/clients.ts';
 import { clientSnippet } from '../clients/entry.ts';
 import { hostEnvironment } from '../clients/host.ts';
 import { planChange } from '../clients/plan-change.ts';
 import { renderFile } from '../clients/render.ts';
-import { allProjectsHint } from '../configure-client.ts';
-import { ownLaunch } from '../installation.ts';
+import { linksOnPath, ownLaunch } from '../installation.ts';
 import type { Dialog } from './dialog.ts';
 
 /**
@@ -24,16 +23,19 @@ export async function configureClients(ui: Dialog, envFile: string): Promise<rea
   const left = new Map<ClientDefinition, string>();
   let id = await ui.choose('Configure a client?', [...choices, { value: 'none', label: 'Not now' }], installed[0]?.id ?? 'none');
   for (let client = clientOf(id); client !== undefined; client = clientOf(id)) {
-    const step = await configure(ui, client, client.file(host), envFile);
+    const forAllFolders = { ...client, ...client.userScope };
+    const step = await configure(ui, forAllFolders, forAllFolders.file(host), envFile);
     if (step !== undefined) left.set(client, `${client.title}: ${step}`);
     id = await ui.choose('Another one?', [...choices, { value: 'none', label: 'No, done' }], 'none');
   }
   return left.size === 0 ? undefined : [...left.values()];
 }
 
-/** A client makes the folder of its file when it first runs. Claude Code's file is in the project's folder, which proves nothing. */
+/** A client makes the folder of its file when it first runs. Claude Code's file is in the home folder, which proves nothing. */
 function isInstalled(client: ClientDefinition, host: HostEnvironment): boolean {
-  return host.exists(client.id === 'claude-code' ? join(host.home, '.claude') : dirname(client.file(host)));
+  if (client.userScope === undefined) return host.exists(dirname(client.file(host)));
+  const commands = linksOnPath('claude', host.env['PATH'] ?? '');
+  return [claudeCodeFolder(host), client.userScope.file(host), ...commands].some(host.exists);
 }
 
 /** Returns what is left to do, or undefined if the user left the client alone. */
@@ -51,8 +53,6 @@ async function configure(ui: Dialog, client: ClientDefinition, file: string, env
     process.stdout.write(`\n${renderFile(client, snippet)}\n`);
     return `Add the entry above to ${file}. ${client.after}`;
   };
-  const hint = allProjectsHint(client, snippet);
-  if (hint.length > 0) ui.show(`${client.title} reads ${file} only in that folder. Add the entry there,`, hint);
   const how = await ui.choose(`${client.title}: ${file}`, [
     { value: 'merge', label: 'Add it', hint: 'shows the change and asks first; keeps a backup and everything else in the file' },
     { value: 'print', label: 'Print the entry' },

@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ import type { DemoRole } from 'fake-proxmox/types.ts';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { parseJsonc } from '../../../src/cli/clients/jsonc-edit.ts';
+import { linksOnPath } from '../../../src/cli/installation.ts';
 import { DIST, runCli } from '../../support/run-cli.ts';
 import { CTRL_C, DOWN, ENTER, hasTerminal, openTerminal, type TerminalSession } from '../../support/terminal-session.ts';
 import { talkTo } from '../packaging/talk.ts';
@@ -38,8 +39,15 @@ afterEach(async () => {
   await rm(home, { recursive: true, force: true });
 });
 
-function start(): TerminalSession {
-  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup'], { HOME: home }, home);
+/** A client on the developer's own PATH would change what is preselected. */
+const PATH = await mkdtemp(join(tmpdir(), 'mcp-proxmox-path-'));
+for (const name of ['script', 'stty', 'curl']) {
+  const [program] = linksOnPath(name, process.env['PATH'] ?? '');
+  if (program !== undefined) symlinkSync(program, join(PATH, name));
+}
+
+function start(...flags: readonly string[]): TerminalSession {
+  session = openTerminal([process.execPath, `${DIST}mcp-proxmox.mjs`, 'setup', ...flags], { HOME: home, PATH }, home);
   return session;
 }
 
@@ -224,7 +232,7 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     t.type(ENTER);
     await t.expect('Configure a client?');
     t.type(DOWN.repeat(2) + ENTER);
-    await t.expect('claude mcp add --scope user proxmox -- ');
+    await t.expect(`Claude Code: ${join(home, '.claude.json')}`);
     await t.expect('Leave it');
     t.type(DOWN.repeat(2) + ENTER);
     await t.expect('Another one?');

@@ -1,0 +1,70 @@
+import { mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { configureClients } from './configure-clients.ts';
+
+let home: string;
+
+beforeEach(() => {
+  home = mkdtempSync(join(tmpdir(), 'clients-'));
+  for (const name of ['HOME', 'USERPROFILE', 'APPDATA', 'LOCALAPPDATA', 'XDG_CONFIG_HOME', 'PATH']) vi.stubEnv(name, home);
+  vi.stubEnv('CLAUDE_CONFIG_DIR', '');
+  vi.spyOn(process, 'cwd').mockReturnValue(join(home, 'clone'));
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+  vi.restoreAllMocks();
+});
+
+function save(name: string, state: object): void {
+  mkdirSync(dirname(join(home, name)), { recursive: true });
+  writeFileSync(join(home, name), JSON.stringify(state));
+}
+
+const read = (name: string): unknown => JSON.parse(readFileSync(join(home, name), 'utf8'));
+
+/** Presses Enter at every question, and returns what was shown. */
+async function takeDefaults(whileAsked?: () => void): Promise<string> {
+  const show = vi.fn();
+  const choose = async (_: string, choices: readonly { value: string }[], first?: string) => first ?? choices[0]?.value;
+  const confirm = async (): Promise<boolean> => {
+    whileAsked?.();
+    return true;
+  };
+  await configureClients({ show, success: show, error: show, choose, confirm }, '~/lab.env');
+  return JSON.stringify(show.mock.calls);
+}
+
+const OURS = { mcpServers: { proxmox: expect.objectContaining({ args: expect.arrayContaining(['~/lab.env']) }) } };
+
+test.each([
+  ['.claude.json', ''],
+  ['work/.claude.json', 'work'],
+  ['.claude/.config.json', ''],
+])('Claude Code gets the server in %s, whose other state is kept and not shown', async (file, folder) => {
+  vi.stubEnv('CLAUDE_CONFIG_DIR', folder && join(home, folder));
+  save(file, { account: 'open-sesame' });
+  expect(await takeDefaults()).not.toContain('open-sesame');
+  expect(read(file)).toEqual({ account: 'open-sesame', ...OURS });
+  await takeDefaults(() => expect.unreachable('a second run has nothing to write'));
+});
+
+test.skipIf(process.platform === 'win32')('a Claude Code that has never run is found, and gets a private file', async () => {
+  save('claude', {});
+  await takeDefaults();
+  expect([read('.claude.json'), statSync(join(home, '.claude.json')).mode & 0o777]).toEqual([OURS, 0o600]);
+});
+
+test('what the client saves during the question is kept', async () => {
+  save('.claude.json', { starts: 1 });
+  await takeDefaults(() => save('.claude.json', { starts: 2 }));
+  expect(read('.claude.json')).toEqual({ starts: 2, ...OURS });
+});
+
+test('an entry of the same name that appears during the question is not replaced', async () => {
+  const theirs = { mcpServers: { proxmox: { command: 'other' } } };
+  save('.claude.json', {});
+  await expect(takeDefaults(() => save('.claude.json', theirs))).rejects.toMatchObject({ name: 'UnusableFile' });
+  expect(read('.claude.json')).toEqual(theirs);
+});
