@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { runCliInProcess } from '../../test/support/run-cli.ts';
-import { JOURNAL_NOTICE } from '../tools/access/token-text.ts';
+import { JOURNAL_NOTICE } from './check/cluster-report.ts';
 // The command loads this when it runs, which would count against the test's time.
 import './check.ts';
 

@@ -7,10 +7,10 @@ import { knownSecrets } from '../redact/fields/known-secrets.ts';
 import { type ClusterReport, checkCluster } from './check/check-cluster.ts';
 import { checkServer, type ServerReport } from './check/check-server.ts';
 import { renderClusterReport } from './check/cluster-report.ts';
-import { optionsForStdout } from './check/report-blocks.ts';
+import { optionsForStdout, UNVERIFIED_RISK } from './check/report-blocks.ts';
 import { reportJson } from './check/report-json.ts';
 import { renderServerReport } from './check/server-report.ts';
-import { clusterVerdictOf, exitOf, type Reports, serverVerdictOf } from './check/verdict.ts';
+import { clusterVerdictOf, exitOf, serverVerdictOf, type Verdict } from './check/verdict.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { openSettings } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';
@@ -76,37 +76,43 @@ async function checkAll(
   // It goes over the whole report, because strings from the API could contain a secret.
   const scrub = knownSecrets(configuredSecrets(settings));
   const reports: { clusters: ClusterReport[]; servers: ServerReport[] } = { clusters: [], servers: [] };
-  let separator = '';
-  const print = (text: string): void => {
-    if (flags.json !== true) process.stdout.write(separator + scrub.text(text).text);
-    separator = '\n';
-  };
+  const options = { ...optionsForStdout(), showsOptional: flags.optional, quotesLogs: settings.logExcerpts };
+  const outcomes: Outcome[] = [];
   for (const cluster of clusters) {
     const progress = (what: string): void => printLine(`${cluster.name}: ${what}`);
     const report = await checkCluster(cluster, { writeProbe: flags.checkWriteDenied === true, progress });
     reports.clusters.push(report);
-    print(
-      renderClusterReport(report, { ...optionsForStdout(), showsOptional: flags.optional, quotesLogs: settings.logExcerpts }),
-    );
+    outcomes.push({ ...clusterVerdictOf(report), name: `cluster ${cluster.name}`, text: renderClusterReport(report, options) });
   }
   for (const server of servers) {
     const progress = (what: string): void => printLine(`backup server ${server.name}: ${what}`);
     if (flags.checkWriteDenied === true) progress('no write probe is sent to a backup server; its privileges are read instead');
     const report = await checkServer(server, progress);
     reports.servers.push(report);
-    print(renderServerReport(report, optionsForStdout()));
+    outcomes.push({
+      ...serverVerdictOf(report),
+      name: `backup server ${server.name}`,
+      text: renderServerReport(report, options),
+    });
   }
-  // Otherwise the last report's "All good." would end a check that failed.
-  const withProblems = namesWithProblems(reports);
-  if (withProblems.length > 0 && clusters.length + servers.length > 1)
-    print(`Problems were found on: ${withProblems.join(', ')}.\n`);
   if (flags.json === true) process.stdout.write(`${JSON.stringify(scrub.value(reportJson(reports)).value, undefined, 2)}\n`);
+  else process.stdout.write(scrub.text(wholeText(outcomes)).text);
   return exitOf(reports);
 }
 
-function namesWithProblems({ clusters, servers }: Reports): readonly string[] {
-  return [
-    ...clusters.filter((report) => clusterVerdictOf(report).exit !== EXIT.ok).map(({ name }) => `cluster ${name}`),
-    ...servers.filter((report) => serverVerdictOf(report).exit !== EXIT.ok).map(({ name }) => `backup server ${name}`),
-  ];
+interface Outcome extends Verdict {
+  readonly name: string;
+  readonly text: string;
+}
+
+/** Only the end stays on the screen, so what the user must act on comes after any report's "All good.". */
+function wholeText(outcomes: readonly Outcome[]): string {
+  const first = outcomes.filter(({ hasNoPermissions }) => !hasNoPermissions);
+  const last = outcomes.filter(({ hasNoPermissions }) => hasNoPermissions);
+  const texts = [...first, ...last].map(({ text }) => text);
+  const failed = outcomes.filter(({ exit }) => exit !== EXIT.ok).map(({ name }) => name);
+  if (failed.length > 0 && outcomes.length > 1) texts.push(`Problems were found on: ${failed.join(', ')}.\n`);
+  const unverified = outcomes.filter(({ isUnverified }) => isUnverified).map(({ name }) => name);
+  if (unverified.length > 0) texts.push(`Warning: TLS is NOT verified for ${unverified.join(', ')}: ${UNVERIFIED_RISK}.\n`);
+  return texts.join('\n');
 }

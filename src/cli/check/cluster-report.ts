@@ -3,7 +3,7 @@ import type { Excess, TokenAccess } from '../../models/access/token-access.ts';
 import { LOG_AREA, type OwnerFacts } from '../../models/access/token-areas.ts';
 import type { Grant } from '../../models/access/token-grants.ts';
 import { pve } from '../../pve/api/product.ts';
-import { expiryText, JOURNAL_NOTICE, missingText, pathsText, reachText } from '../../tools/access/token-text.ts';
+import { expiryText, missingText, pathsText, reachText } from '../../tools/access/token-text.ts';
 import { alignColumns, hangingColumns, wrapWords } from '../terminal.ts';
 import type { ProbeResult } from '../write-probe.ts';
 import type { ClusterReport } from './check-cluster.ts';
@@ -11,6 +11,7 @@ import {
   type Block,
   connectionBlock,
   INDENT,
+  noPermissionsBlock,
   paragraph,
   type ReportOptions,
   releaseText,
@@ -22,20 +23,32 @@ import {
 } from './report-blocks.ts';
 import { clusterVerdictOf } from './verdict.ts';
 
+export const JOURNAL_NOTICE =
+  "With it, answers quote unusual lines of the nodes' journals, from the kernel and a fixed list of system services. They can name " +
+  'users, addresses and files, and go to your assistant and its AI provider. The report and its mail never quote them.';
+
 /** Renders the report for a terminal, with a trailing newline. */
 export function renderClusterReport(report: ClusterReport, options: ReportOptions): string {
   const { access, writes } = report;
+  const verdict = clusterVerdictOf(report);
+  const title = [options.paint.strong(`${report.name}: ${report.tokenId}`)];
+  const probe = writes === undefined ? [] : [titled('Write probe', writeLines(writes, options), options)];
+  if (verdict.hasNoPermissions === true) {
+    const commands = access?.grants.find(({ everything }) => everything)?.lines ?? [];
+    const cure = { where: 'any node', commands, readsSystemLog: access?.holdsAny };
+    return renderBlocks([title, ...probe, noPermissionsBlock(cure, verdict, options)]);
+  }
   const problems = report.problems.map((p) => String(p.message));
   return renderBlocks([
-    [options.paint.strong(`${report.name}: ${report.tokenId}`)],
+    title,
     connectionBlock(report, { help: pve.help, trustAdvice: trustAdvice(options) }, options),
     ...(report.failure === undefined
       ? [titled('Cluster', clusterLines(report, options), options), timingBlock(report, options)]
       : []),
     ...(access === undefined ? [] : accessBlocks(access, options)),
     ...(problems.length === 0 ? [] : [titled('Could not be read', problems, options)]),
-    ...(writes === undefined ? [] : [titled('Write probe', writeLines(writes, options), options)]),
-    verdictBlock('The cluster', clusterVerdictOf(report), options),
+    ...probe,
+    verdictBlock('The cluster', verdict, options),
   ]);
 }
 
@@ -134,7 +147,6 @@ function areaLines(access: TokenAccess, options: ReportOptions): readonly string
 
 function excessLines(access: TokenAccess, options: ReportOptions): readonly string[] {
   const { paint } = options;
-  if (!access.holdsAny) return ['No: it has no privileges.'];
   if (access.excess.length === 0) return [paint.good('No: it holds audit privileges only.')];
   const head = access.canWrite
     ? paint.bad('Yes. This program never does, but someone who steals the token could. Beyond reading, it holds:')

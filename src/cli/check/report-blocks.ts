@@ -22,6 +22,7 @@ export interface ReportOptions {
 }
 
 export const INDENT = '  ';
+export const UNVERIFIED_RISK = 'anyone intercepting the connection can steal the token';
 /** The smallest measurable clock skew, given network latency and the Date header's one-second resolution. */
 const SKEW_MS = 2_500;
 
@@ -50,8 +51,9 @@ export function paragraph(text: string, { width }: ReportOptions): Block {
 }
 
 export function connectionBlock({ targets }: ConnectionReport, words: ProductWords, options: ReportOptions): Block {
-  const lines = targets.flatMap((target) => targetLines(target, words, options));
-  return titled('Connection', lines, options);
+  const lines = targets.flatMap((target) => targetLines(target, words.help, options));
+  const needsTrust = targets.some(({ tls }) => tls.state === 'untrusted' || tls.state === 'unchecked');
+  return titled('Connection', needsTrust ? [...lines, ...words.trustAdvice] : lines, options);
 }
 
 const FAILURE_LABELS: Readonly<Record<string, string>> = {
@@ -60,29 +62,29 @@ const FAILURE_LABELS: Readonly<Record<string, string>> = {
   'malformed-answer': 'not the API',
 };
 
-function targetLines(target: TargetReport, words: ProductWords, options: ReportOptions): Block {
+function targetLines(target: TargetReport, help: ConnectionHelp, options: ReportOptions): Block {
   const { paint } = options;
   const { failure, ms } = target;
   const head =
     failure === undefined
       ? `${target.url}  ${paint.good(`answered in ${ms ?? 0} ms`)}`
       : `${target.url}  ${paint.bad(FAILURE_LABELS[failure.kind] ?? 'no answer')}`;
-  return [
-    head,
-    ...(failure === undefined ? [] : failureLines(failure, options).map((line) => INDENT + line)),
-    ...tlsLines(target, words, options).map((line) => INDENT + line),
-  ];
+  const details = [...failureLines(target, options), ...tlsLines(target, help, options)];
+  return [head, ...details.map((line) => INDENT + line)];
 }
 
-function failureLines({ message, hint }: Failure, options: ReportOptions): Block {
+function failureLines({ failure, tls }: TargetReport, options: ReportOptions): Block {
+  // The lines on an untrusted certificate give the reason and the advice.
+  if (failure === undefined || tls.state === 'untrusted') return [];
+  const { message, hint } = failure;
   return [...paragraph(message, options), ...(hint === undefined ? [] : paragraph(hint, options))];
 }
 
-function whyUntrusted({ why = '', by }: TlsState, { prefix, host }: ConnectionHelp): string {
+function whyUntrusted({ why = '', by }: TlsState, { prefix, host, howToRenew }: ConnectionHelp): string {
   const reasons: Readonly<Record<string, string>> = {
-    pin: `it does not match ${prefix}_TLS_FINGERPRINT`,
+    pin: `it does not match ${prefix}_TLS_FINGERPRINT; a renewed certificate has a new fingerprint`,
     ERR_TLS_CERT_ALTNAME_INVALID: `it was issued for a different host name; use one of its names in ${prefix}_URL or ${prefix}_TLS_SERVERNAME`,
-    CERT_HAS_EXPIRED: `it has expired; renew it on the ${host}`,
+    CERT_HAS_EXPIRED: `it has expired. ${howToRenew}`,
     CERT_NOT_YET_VALID: `it is not valid yet; compare the clocks of the ${host} and of this machine`,
   };
   const authority = by === 'ca' ? `in ${prefix}_CA_FILE` : 'that this machine trusts';
@@ -101,7 +103,7 @@ function trustText(tls: TlsState, help: ConnectionHelp): string {
     case 'pinned':
       return `pinned by ${prefix}_TLS_FINGERPRINT${tls.by === 'ca' ? ` and verified by ${prefix}_CA_FILE` : ''}`;
     case 'unchecked':
-      return `NOT verified (${prefix}_VERIFY_TLS=false): anyone intercepting the connection can steal the token`;
+      return `NOT verified (${prefix}_VERIFY_TLS=false): ${UNVERIFIED_RISK}`;
     case 'untrusted':
       return `not trusted: ${whyUntrusted(tls, help)}`;
   }
@@ -114,11 +116,11 @@ const TRUST_COLOURS: Partial<Record<TlsState['state'], keyof Paint>> = {
   untrusted: 'bad',
 };
 
-function tlsLines({ tls, failure }: TargetReport, words: ProductWords, { paint, now, width }: ReportOptions): Block {
+function tlsLines({ tls, failure }: TargetReport, help: ConnectionHelp, { paint, now, width }: ReportOptions): Block {
   // The failure has already said that there was no connection.
   if (tls.state === 'failed' && failure?.kind === 'unreachable') return [];
   const colour = TRUST_COLOURS[tls.state];
-  const trust = wrapWords(`TLS: ${trustText(tls, words.help)}`, width - 6).map(colour === undefined ? String : paint[colour]);
+  const trust = wrapWords(`TLS: ${trustText(tls, help)}`, width - 6).map(colour === undefined ? String : paint[colour]);
   const { leaf } = tls;
   if (leaf === undefined) return trust;
   return [
@@ -127,7 +129,6 @@ function tlsLines({ tls, failure }: TargetReport, words: ProductWords, { paint, 
     `names        ${leaf.names.join(', ') || '-'}`,
     ...(leaf.validUntil === undefined ? [] : [`valid until  ${formatTime(leaf.validUntil, now)}`]),
     `SHA-256      ${leaf.fingerprint}`,
-    ...(tls.state === 'untrusted' || tls.state === 'unchecked' ? words.trustAdvice : []),
   ];
 }
 
@@ -164,8 +165,31 @@ function outcome(failure: Failure | undefined, needs: Requirement | undefined): 
 }
 
 /** @param subject starts a sentence: `The cluster` */
-export function verdictBlock(subject: string, { exit, reasons }: Verdict, { paint, width }: ReportOptions): Block {
-  if (exit === EXIT.ok) return [paint.good('All good.')];
+export function verdictBlock(subject: string, { exit, reasons, isUnverified }: Verdict, options: ReportOptions): Block {
+  const { paint, width } = options;
+  if (exit === EXIT.ok) return [paint.good(isUnverified === true ? 'The token is set up correctly.' : 'All good.')];
   if (exit === EXIT.unreachable) return wrapWords(`${subject} could not be checked: ${reasons.join('; ')}`, width).map(paint.bad);
+  return problemLines(reasons, options);
+}
+
+function problemLines(reasons: Verdict['reasons'], { paint, width }: ReportOptions): Block {
   return wrapWords(`Problems found: ${reasons.join('; ')}.`, width).map(paint.warn);
+}
+
+interface Cure {
+  /** The machine to run the commands on. */
+  readonly where: string;
+  readonly commands: Block;
+  readonly readsSystemLog?: boolean | undefined;
+}
+
+/** Stands in for the details, which would all have this one cause, and would push its cure off the screen. */
+export function noPermissionsBlock(cure: Cure, { reasons }: Verdict, options: ReportOptions): Block {
+  const except = cure.readsSystemLog === true ? ', except for the system log' : '';
+  const advice = `This token has no permissions${except}. Both the token and its user need them, so run these commands in a root shell on ${cure.where}:`;
+  return [
+    ...paragraph(advice, options).map(options.paint.bad),
+    ...cure.commands.map((line) => INDENT + options.paint.strong(line)),
+    ...(reasons.length > 1 ? problemLines(reasons, options) : []),
+  ];
 }

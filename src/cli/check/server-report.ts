@@ -9,6 +9,7 @@ import {
   type Block,
   connectionBlock,
   INDENT,
+  noPermissionsBlock,
   paragraph,
   type ReportOptions,
   releaseText,
@@ -23,14 +24,20 @@ import { serverVerdictOf } from './verdict.ts';
 /** Renders the report for a terminal, with a trailing newline. */
 export function renderServerReport(report: ServerReport, options: ReportOptions): string {
   const { access } = report;
+  const verdict = serverVerdictOf(report);
+  const title = [options.paint.strong(`backup server ${report.name}: ${report.tokenId}`)];
+  if (verdict.hasNoPermissions === true) {
+    const commands = access?.remedies.flatMap(({ lines }) => lines) ?? [];
+    return renderBlocks([title, noPermissionsBlock({ where: 'the backup server', commands }, verdict, options)]);
+  }
   return renderBlocks([
-    [options.paint.strong(`backup server ${report.name}: ${report.tokenId}`)],
+    title,
     connectionBlock(report, { help: pbs.help, trustAdvice: trustAdvice(options) }, options),
     ...(report.failure === undefined
       ? [titled('Server', serverLines(report, options), options), timingBlock(report, options)]
       : []),
     ...(access === undefined ? [] : accessBlocks(access, options)),
-    verdictBlock('The backup server', serverVerdictOf(report), options),
+    verdictBlock('The backup server', verdict, options),
   ]);
 }
 
@@ -83,9 +90,8 @@ function areaLines(areas: readonly Area[], { paint, width }: ReportOptions): rea
   );
 }
 
-function excessLines({ holdsAny, excess }: ServerAccess, options: ReportOptions): readonly string[] {
+function excessLines({ excess }: ServerAccess, options: ReportOptions): readonly string[] {
   const { paint, width } = options;
-  if (!holdsAny) return paragraph('No: it has no privileges. A token has only what both it and its user are granted.', options);
   if (excess.length === 0) return [paint.good('No: it holds audit privileges only.')];
   const rows = [...groupBy(excess, ({ paths }) => paths.join(', '))].flatMap(([paths, held]) => {
     const others = held.filter(({ allows }) => allows === undefined).map(({ privilege }) => privilege);

@@ -1,3 +1,4 @@
+import type { TokenAccess } from '../../models/access/token-access.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import type { ServerReport } from './check-server.ts';
@@ -7,6 +8,10 @@ export interface Verdict {
   readonly exit: ExitCode;
   /** A short description of each problem; empty if there are none. */
   readonly reasons: readonly string[];
+  /** The token was accepted, but has no privilege anywhere, or only that for the system log. */
+  readonly hasNoPermissions?: boolean;
+  /** The settings switch certificate verification off. That is the user's choice, so it leaves the exit code alone. */
+  readonly isUnverified?: boolean;
 }
 
 export interface Reports {
@@ -15,6 +20,7 @@ export interface Reports {
 }
 
 interface TokenSummary {
+  readonly hasNoPermissions: boolean;
   readonly areas: readonly { readonly area: string; readonly lacks: readonly unknown[] }[];
   /** How many of its privileges no tool needs. */
   readonly unneeded: number;
@@ -25,16 +31,25 @@ export function clusterVerdictOf(report: ClusterReport): Verdict {
   const unneeded = access?.excess.filter((e) => e.effect === 'write' && !e.justified).length ?? 0;
   const holes = writes.filter((w) => w.outcome === 'allowed').length;
   const open = writes.filter((w) => w.outcome === 'inconclusive').length;
-  return verdictOf(report, access && { areas: access.areas, unneeded }, [
+  const token = access && { areas: access.areas, unneeded, hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access) };
+  return verdictOf(report, token, [
     ...heldBack.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
     ...(holes === 0 ? [] : [`${holes} ${holes === 1 ? 'write' : 'writes'} would be allowed`]),
     ...(open === 0 ? [] : [`${open} write ${open === 1 ? 'probe' : 'probes'} gave no clear answer`]),
   ]);
 }
 
+/** Setup shows the commands for two roles, so someone who misses one for PVEAuditor is left with such a token. */
+function readsOnlySystemLog({ areas, excess }: TokenAccess): boolean {
+  if (excess.length !== 1 || excess[0]?.privilege !== 'Sys.Syslog') return false;
+  const coreReads = areas.flatMap(({ reads }) => reads).filter(({ read }) => read.kind === 'core');
+  return coreReads.every(({ held }) => held === 'none');
+}
+
 export function serverVerdictOf(report: ServerReport): Verdict {
   const { access } = report;
-  return verdictOf(report, access && { areas: access.areas, unneeded: access.excess.length }, []);
+  const token = access && { areas: access.areas, unneeded: access.excess.length, hasNoPermissions: !access.holdsAny };
+  return verdictOf(report, token, []);
 }
 
 /**
@@ -57,11 +72,14 @@ function verdictOf(report: ConnectionReport, token: TokenSummary | undefined, mo
   if (failed.length > 0) reasons.push(`${failed.map((t) => t.path).join(', ')} failed`);
   if (token === undefined) reasons.push("the token's privileges could not be read");
   const lacking = token?.areas.filter((a) => a.lacks.length > 0).map((a) => a.area) ?? [];
-  if (lacking.length > 0) reasons.push(`the token can't see all of: ${lacking.join(', ')}`);
+  const hasNoPermissions = token?.hasNoPermissions === true;
+  if (hasNoPermissions) reasons.push('the token has no audit permissions');
+  else if (lacking.length > 0) reasons.push(`the token can't see all of: ${lacking.join(', ')}`);
   const unneeded = token?.unneeded ?? 0;
   if (unneeded > 0) reasons.push(`the token holds ${unneeded} ${unneeded === 1 ? 'privilege' : 'privileges'} that no tool needs`);
   reasons.push(...more);
-  return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons };
+  const isUnverified = report.targets.some(({ tls }) => tls.state === 'unchecked');
+  return { exit: reasons.length === 0 ? EXIT.ok : EXIT.failed, reasons, hasNoPermissions, isUnverified };
 }
 
 /** The worst exit code. Beside a cluster, a backup server that can't be checked gives 1: many are switched off by day. */

@@ -50,3 +50,9 @@ test('suggests another secret only if the token was refused', async () => {
   expect(await tryOut(demo.url, { ...token, secret: crypto.randomUUID() })).toMatchObject({ cure: 'secret' });
   expect(await tryOut(demo.url.replace('https', 'http'), token)).toMatchObject({ cure: 'connection' });
 });
+
+test('suggests checking again if the token has no permissions, but going on if it is only limited', async () => {
+  const checked = await tryOut(demo.url, demo.token('noacl'));
+  expect([checked.cure, checked.readsSystemLog]).toEqual(['again', undefined]);
+  expect(await tryOut(demo.url, demo.token('scoped'))).toMatchObject({ cure: 'go' });
+});

@@ -12,7 +12,7 @@ import { hasUrls, keptIn, type SettingsFile } from './settings-file.ts';
 import type { Subject } from './subjects.ts';
 import { askAboutSystemLog, tellIfNotAsChosen } from './system-log.ts';
 import { SYSTEM_LOG_WEB_STEPS } from './token-steps.ts';
-import { type Checked, verify } from './verify.ts';
+import { type Checked, isWorking, verify } from './verify.ts';
 
 interface ConnectOptions {
   /** An earlier setup, whose proxy settings the test may need. */
@@ -71,9 +71,15 @@ async function test(ui: Dialog, { product }: Subject, variables: Environment, { 
 
 type Next = 'again' | 'go' | 'secret' | 'token' | 'connection' | 'other' | 'skip';
 
-function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, { exit, isRefused }: Checked): Promise<Next> {
-  const works = exit === EXIT.failed;
-  const likelyCure = isRefused === true ? 'secret' : 'connection';
+function likelyCure({ exit, isRefused, hasNoPermissions }: Checked): Next {
+  if (hasNoPermissions === true) return 'again';
+  if (exit === EXIT.failed) return 'go';
+  return isRefused === true ? 'secret' : 'connection';
+}
+
+function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, checked: Checked): Promise<Next> {
+  const works = isWorking(checked);
+  const isIdentified = checked.exit === EXIT.failed;
   return ui.choose<Next>(
     works ? 'It works, but the check found problems. What next?' : 'The check failed. What next?',
     [
@@ -83,10 +89,10 @@ function askNext(ui: Dialog, { host, isOptional, orElse }: Subject, { exit, isRe
       { value: 'token', label: 'Enter another token' },
       { value: 'connection', label: 'Enter another URL' },
       // Behind a proxy, nothing but the user can tell.
-      ...(orElse === undefined || works ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
+      ...(orElse === undefined || isIdentified ? [] : [{ value: 'other', label: 'It is a Backup Server' } as const]),
       ...(isOptional ? [SKIP] : []),
     ],
-    works ? 'go' : likelyCure,
+    likelyCure(checked),
   );
 }
 

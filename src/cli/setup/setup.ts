@@ -11,6 +11,7 @@ import { offerMessages } from './offer-messages.ts';
 import { reportJob, scheduleSteps, testLine, thisMachine } from './schedule.ts';
 import { readSettingsFile } from './settings-file.ts';
 import { CLUSTER } from './subjects.ts';
+import { isWorking } from './verify.ts';
 import { askAndWriteSettings } from './write-settings.ts';
 
 /**
@@ -60,9 +61,8 @@ async function runWizard(ui: Dialog): Promise<ExitCode> {
   const flag = file === DEFAULT_ENV_FILE ? '' : ` --settings ${ownWord(resolvePath(file, process.cwd()))}`;
   const check = ownCommand(`check${flag}`);
   ui.show('To see the cluster in your browser, or to test the connection and the token:', [ownCommand(`view${flag}`), check]);
-  const isWorking = checked !== undefined && checked.exit !== EXIT.unreachable && checked.exit !== EXIT.usage;
   const steps = [
-    ...(isWorking ? [] : [`The connection doesn't work yet. Test it with: ${check}`]),
+    ...(isWorking(checked) ? [] : [`The connection doesn't work yet. Test it with: ${check}`]),
     ...(left ?? [`No client is configured yet. Add one with: ${ownCommand(`client-config CLIENT --write${flag}`)}`]),
   ];
   ui.show('Left to do:', steps);

@@ -1,5 +1,5 @@
 import { logGrantLines } from '../../models/access/token-grants.ts';
-import { JOURNAL_NOTICE } from '../../tools/access/token-text.ts';
+import { JOURNAL_NOTICE } from '../check/cluster-report.ts';
 import type { Dialog } from './dialog.ts';
 
 export function askAboutSystemLog(ui: Dialog): Promise<boolean> {

@@ -12,10 +12,15 @@ import { EXIT } from '../exit-codes.ts';
 import type { Dialog } from './dialog.ts';
 
 export interface Checked extends Verdict, Pick<ClusterReport, 'nodes' | 'storages' | 'networks'> {
-  /** Undefined for a backup server, and if the token's privileges couldn't be read. */
+  /** Undefined for a backup server, and if the token has no privileges or they couldn't be read. */
   readonly readsSystemLog?: boolean | undefined;
   /** The server answered, and turned the token down. */
   readonly isRefused?: boolean;
+}
+
+export function isWorking(checked: Checked | undefined): boolean {
+  if (checked === undefined || checked.hasNoPermissions === true) return false;
+  return checked.exit === EXIT.ok || checked.exit === EXIT.failed;
 }
 
 /** Runs `check` on the one connection in the settings, and shows the report only if something is wrong. */
@@ -28,6 +33,7 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   const report = await checkCluster(cluster, { writeProbe: false, progress: ui.info });
   const verdict = clusterVerdictOf(report);
   if (verdict.exit !== EXIT.ok) show(renderClusterReport(report, optionsForStdout()), settings);
+  if (verdict.hasNoPermissions === true) return { ...verdict, nodes: report.nodes };
   const readsSystemLog = report.access?.excess.some(({ privilege }) => privilege === 'Sys.Syslog');
   if (report.access?.areas.some(({ isByLogs }) => isByLogs)) ui.info(`With this token, ${BACKUPS_BY_LOGS}.`);
   const { nodes, storages, networks } = report;

@@ -110,16 +110,16 @@ describe("check, with each of the embedded cluster's tokens", () => {
   it('noacl: nothing is visible, and both commands that grant access are shown', async () => {
     const { code, stdout } = await check(envOf('noacl'));
     expect(code).toBe(1);
-    expect(area(stdout, 'guests')).toBe('guests none needs VM.Audit on /vms');
-    expect(area(stdout, 'nodes')).toBe('nodes none needs Sys.Audit on /nodes, Sys.Audit on /');
-    expect(area(stdout, 'pools')).toBe('pools none needs Pool.Audit on /pool');
-    expect(stdout).toMatch(/\/cluster\/status +not permitted: needs Sys\.Audit on \//);
-    expect(stdout).toContain('No: it has no privileges.');
     expect(stdout).toContain(
-      "pveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor\n    pveum acl modify / --users 'mcp@pve' --roles PVEAuditor",
+      "pveum acl modify / --tokens 'mcp@pve!noacl' --roles PVEAuditor\n  pveum acl modify / --users 'mcp@pve' --roles PVEAuditor",
     );
-    expect(stdout).toMatch(/privsep +hidden: needs/);
-    expect(stdout).toContain("Problems found: the token can't see all of: guests, ");
+    const [{ areas, reasons }] = JSON.parse((await check(envOf('noacl'), '--json')).stdout).clusters;
+    expect(reasons).toEqual(['the token has no audit permissions']);
+    expect(areas.filter(({ area }) => ['guests', 'nodes', 'pools'].includes(area))).toMatchObject([
+      { sees: 'none', missing: ['VM.Audit on /vms'] },
+      { sees: 'none', missing: ['Sys.Audit on /nodes', 'Sys.Audit on /'] },
+      { sees: 'none', missing: ['Pool.Audit on /pool'] },
+    ]);
   });
 
   it('scoped: partly visible areas are marked "some"', async () => {
@@ -127,7 +127,10 @@ describe("check, with each of the embedded cluster's tokens", () => {
     expect(code).toBe(1);
     expect(area(stdout, 'guests')).toMatch(/^guests some only \/vms\/\d+.* needs VM\.Audit on \/vms$/);
     expect(area(stdout, 'storage')).toMatch(/^storage some only \/storage\/.* needs Datastore\.Audit on \/storage/);
-    expect(area(stdout, 'nodes')).toMatch(/^nodes none/);
+    expect(area(stdout, 'nodes')).toBe('nodes none needs Sys.Audit on /nodes, Sys.Audit on /');
+    expect(stdout).toMatch(/\/cluster\/status +not permitted: needs Sys\.Audit on \//);
+    expect(stdout).toMatch(/privsep +hidden: needs/);
+    expect(stdout).toContain("Problems found: the token can't see all of: guests, ");
   });
 
   it('full: lists every privilege beyond read access', async () => {
