@@ -1,6 +1,7 @@
 // Builds dist/. tsdown's own command would warn that its later releases need a newer Node.js than this project does.
 import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { hashOfSources, recordBuild } from './last-build.mjs';
 
 /** Schedulers and clients run dist/, so only a finished build replaces it. */
 const DRAFT = 'dist/.draft';
@@ -16,11 +17,15 @@ function moveDraftIntoPlace() {
 }
 
 try {
+  const sources = hashOfSources();
   // Loading fails if this platform's part of the bundler isn't installed.
   const { build } = await import('tsdown');
   await build({ logLevel: 'warn', failOnWarn: true, outDir: DRAFT });
   // After a warning, tsdown only sets the exit code.
-  if (!process.exitCode) moveDraftIntoPlace();
+  if (!process.exitCode) {
+    moveDraftIntoPlace();
+    recordBuild(sources);
+  }
 } catch (thrown) {
   process.stderr.write(`${thrown.message}\n`);
   process.exitCode = 1;

@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, mkdirSync, readFileSync, realpathSync, unlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isBuilt } from './last-build.mjs';
 
 const { env } = process;
 const folder = realpathSync('.');
@@ -77,7 +78,21 @@ function install(command) {
   runOrExit(`${command} ${INSTALL_FLAGS}`, "The dependencies couldn't be installed. Fix the error above, and try again.");
 }
 
+/** npm only warns. Its engine-strict would also refuse versions that only the test tools exclude. */
+function requireNode() {
+  const needed = JSON.parse(readFileSync('package.json', 'utf8')).engines.node.replace('>=', '');
+  if (process.versions.node.localeCompare(needed, 'en', { numeric: true }) >= 0) return;
+  say(`Node.js ${needed} or newer is needed; this is ${process.versions.node}. Get it from https://nodejs.org`);
+  process.exit(1);
+}
+
+function build() {
+  say('Building...');
+  runOrExit('node dev/build/build.mjs', 'The build failed. To reinstall the dependencies and build again, run: npm ci');
+}
+
 if (isTemporaryClone) undoGlobalLink();
+requireNode();
 // npm 10 runs this script despite --ignore-scripts, and every npm runs it twice in its temporary clone.
 const isIgnored = env.npm_lifecycle_event === 'prepare' && env.npm_config_ignore_scripts === 'true';
 const isWanted = !isIgnored && !(isTemporaryClone && existsSync('dist/mcp-proxmox.mjs'));
@@ -85,5 +100,5 @@ if (isWanted) {
   if (!existsSync('node_modules/tsdown')) install('npm ci');
   // This follows the lock file too, but doesn't begin by emptying node_modules.
   else if (!hasJustInstalled() && !matchesLockFile()) install('npm install --no-save --package-lock');
-  runOrExit('node dev/build/build.mjs', 'The build failed. To reinstall the dependencies and build again, run: npm ci');
+  if (!isBuilt()) build();
 }

@@ -64,3 +64,8 @@ export async function runCliInProcess(args: readonly string[], env: Readonly<Rec
     }
   }
 }
+
+/** An environment in which Node.js reports another version. */
+export function asNodeVersion(version: string): Record<string, string> {
+  return { NODE_OPTIONS: `--import=data:text/javascript,Object.defineProperty(process.versions,'node',{value:'${version}'})` };
+}

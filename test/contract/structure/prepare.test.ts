@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { asNodeVersion } from '../../support/run-cli.ts';
 
 const NPM = `#!/bin/sh
 echo "$1" >> npm.log
@@ -29,6 +30,8 @@ function prepare(locked: object, env = {}) {
     'node_modules/half-written/package.json': '{',
     'dist/chunk.mjs': 'old',
     'dist/mcp-proxmox.mjs': 'old',
+    'package.json': readFileSync('package.json', 'utf8'),
+    'src/main.ts': 'old',
     'npm.log': '',
     npm: NPM,
   };
@@ -37,6 +40,10 @@ function prepare(locked: object, env = {}) {
     writeFileSync(join(cwd, name), text, { mode: 0o755 });
   }
   cpSync('dev/build', join(cwd, 'dev/build'), { recursive: true });
+  return prepareIn(cwd, env);
+}
+
+function prepareIn(cwd: string, env = {}) {
   const { status, stderr } = spawnSync(process.execPath, ['dev/build/prepare.mjs'], {
     cwd,
     encoding: 'utf8',
@@ -44,7 +51,7 @@ function prepare(locked: object, env = {}) {
   });
   const read = (name: string) => readFileSync(join(cwd, name), 'utf8');
   const dist = Object.fromEntries(readdirSync(join(cwd, 'dist')).map((name) => [name, read(`dist/${name}`)]));
-  return { status, stderr, dist, npm: read('npm.log').trim() };
+  return { cwd, status, stderr, dist, npm: read('npm.log').trim() };
 }
 
 describe.skipIf(process.platform === 'win32')('before a build', () => {
@@ -60,6 +67,22 @@ describe.skipIf(process.platform === 'win32')('before a build', () => {
   ])('%s', (_, locked, env, expected) => {
     const { status, npm, dist } = prepare(locked, env);
     expect([status, npm, dist]).toEqual([0, expected, { 'mcp-proxmox.mjs': 'new' }]);
+  });
+
+  it.each(['18.20.5', '20.9.0'])('Node.js %s is refused in one line, and nothing is installed', (version) => {
+    const { status, stderr, npm, dist } = prepare(ADDED, asNodeVersion(version));
+    expect([status, npm, dist]).toEqual([1, '', OLD]);
+    expect(stderr.trimEnd().split('\n')).toEqual([expect.stringContaining(`20.19 or newer is needed; this is ${version}`)]);
+  });
+
+  it('only a change to the sources or to dist/ causes another build, which is announced', () => {
+    const { cwd } = prepare({});
+    expect(prepareIn(cwd, { BUILD: 'throws' })).toMatchObject({ status: 0, stderr: '' });
+    for (const file of ['src/main.ts', 'dist/mcp-proxmox.mjs']) {
+      writeFileSync(join(cwd, file), 'changed');
+      expect(prepareIn(cwd, { BUILD: 'warns' }).status).toBe(1);
+      expect(prepareIn(cwd)).toMatchObject({ status: 0, stderr: 'Building...\n', dist: { 'mcp-proxmox.mjs': 'new' } });
+    }
   });
 
   it.each([
