@@ -33,3 +33,23 @@ test.each([
   expect([code, stdout + stderr]).toEqual([exitCode, expect.stringContaining(meant)]);
   expect(stderr).not.toContain('mean help');
 });
+
+test.each(['setup', 'demo', 'tools', 'unblock', 'http-token', 'completion'])('%s takes --settings', async (command) => {
+  // Only the first unknown flag is reported, and it keeps the command from running.
+  const { stderr } = await runCliInProcess([command, '--settings', 'lab.env', '--unknown']);
+  expect(/unknown option '(.*)'/.exec(stderr)?.[1]).toBe('--unknown');
+});
+
+test('tools lists those of the file that --settings names, which must exist', async () => {
+  const file = join(mkdtempSync(join(tmpdir(), 'tools-')), 'lab.env');
+  const words = ['tools', '--json', '--settings', file];
+  expect(await runCliInProcess(words)).toMatchObject({ code: 2, stdout: '' });
+  const token = `PROXMOX_TOKEN_ID=a@b2!c1\nPROXMOX_TOKEN_SECRET=${crypto.randomUUID()}`;
+  writeFileSync(file, `PROXMOX_URL=https://127.0.0.1:1\n${token}\nPROXMOX_TOOLSETS=default,ceph\n`, { mode: 0o600 });
+  expect(JSON.parse((await runCliInProcess(words)).stdout).map(({ toolset }) => toolset)).toContain('ceph');
+});
+
+test.each(['--windows', '--no-windows'])('client-config takes %s, but does not offer it', async (flag) => {
+  expect((await runCliInProcess(['client-config', 'cursor', flag])).code).toBe(0);
+  expect((await runCliInProcess(['client-config', '--help'])).stdout).not.toContain(flag);
+});

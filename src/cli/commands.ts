@@ -18,6 +18,9 @@ const ROLES = ['auditor', 'noacl', 'scoped', 'full', 'backup-one', 'blind-one', 
 
 const ORDER_OF_USE = ['setup', 'demo', 'view', 'report', 'accept', 'check', 'call', 'tools', 'client-config', 'serve'];
 
+/** These do the same for any settings. They still take --settings, so that an alias or a script can give it to every command. */
+const NEED_NO_SETTINGS = ['demo', 'http-token', 'unblock', 'completion'];
+
 /** Runs the command given in `argv`. A command's code is only loaded when it runs. */
 export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   let code: ExitCode = EXIT.ok;
@@ -105,6 +108,8 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
   addViewCommands(program, done);
   addAcceptCommand(program, done);
   addShellCommands(program, done);
+  for (const command of program.commands)
+    if (NEED_NO_SETTINGS.includes(command.name())) command.addOption(new Option('--settings <path>').hideHelp());
   program.on('command:*', ([word = '']: string[]) => program.error(unknownCommand(word, program)));
 
   try {

@@ -31,6 +31,7 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .description('List the tools.')
     .option('--json', 'print them with their schemas, as MCP lists them')
     .option('--toolsets <list>', 'default, all, or names separated by commas')
+    .option('--settings <path>', 'read the settings from this file')
     .action(async (flags: ToolsFlags) => {
       const { runTools } = await import('./shell/tools.ts');
       done(await runTools(flags));
@@ -40,9 +41,10 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .command('setup')
     .summary('Connect a cluster and a client, step by step.')
     .description('Connect a cluster and a client, step by step. Asks before it writes anything.')
-    .action(async () => {
+    .option('--settings <path>', 'the settings file to create or update (default: ~/.config/mcp-proxmox.env)')
+    .action(async (flags: { readonly settings?: string }) => {
       const { runSetup } = await import('./setup/setup.ts');
-      done(await runSetup());
+      done(await runSetup(flags.settings));
     });
 
   program
@@ -70,8 +72,9 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--pbs-fingerprint <sha256>', 'its pinned certificate')
     .option('--toolsets <list>', 'default, all, or names separated by commas')
     .option('--name <name>', 'name of the server in the client')
-    .option('--windows', 'no effect: the entry is the same on every system')
-    .option('--no-windows', 'no effect')
+    // These have no effect, but scripts may still give them.
+    .addOption(new Option('--windows').hideHelp())
+    .addOption(new Option('--no-windows').hideHelp())
     .option('--link', 'print only the link that opens the client')
     .option('--write', "add it to the client's file, and keep a backup")
     .option('--dry-run', 'show what --write would change')

@@ -18,7 +18,7 @@ import { askAndWriteSettings } from './write-settings.ts';
  * `mcp-proxmox setup`: an interactive wizard that takes the user from a URL to a configured client. It shows every change and asks
  * before writing, and never changes anything on the cluster.
  */
-export async function runSetup(): Promise<ExitCode> {
+export async function runSetup(settingsFile: string = DEFAULT_ENV_FILE): Promise<ExitCode> {
   if (process.stdin.isTTY !== true || process.stdout.isTTY !== true) {
     process.stderr.write(
       'mcp-proxmox setup: this command is interactive and needs a terminal. Without one, write the settings file yourself (see .env.example), then:\n' +
@@ -28,7 +28,7 @@ export async function runSetup(): Promise<ExitCode> {
   }
   const ui = terminalDialog();
   try {
-    return await runWizard(ui);
+    return await runWizard(ui, settingsFile);
   } catch (thrown) {
     if (!(thrown instanceof Cancelled)) throw thrown;
     ui.outro('Stopped. Nothing more was written.');
@@ -36,16 +36,16 @@ export async function runSetup(): Promise<ExitCode> {
   }
 }
 
-async function runWizard(ui: Dialog): Promise<ExitCode> {
+async function runWizard(ui: Dialog, suggestedFile: string): Promise<ExitCode> {
   ui.intro('mcp-proxmox setup: you see every change before it is written, and nothing on the cluster is changed');
-  // Which file to write is asked later. If the usual one can't be read, that is reported there, should the user choose it.
-  const saved = await readSettingsFile(DEFAULT_ENV_FILE).catch((thrown: unknown) => {
+  // Which file to write is asked later. If the suggested one can't be read, that is reported there, should the user choose it.
+  const saved = await readSettingsFile(suggestedFile).catch((thrown: unknown) => {
     if (!(thrown instanceof UnusableFile)) throw thrown;
     return undefined;
   });
   const { subject, variables, checked } = await connect(ui, CLUSTER, { saved });
   // The cluster is saved first, so that nothing that happens with the backup server can lose it.
-  const file = await askAndWriteSettings(ui, subject.product, variables, checked);
+  const file = await askAndWriteSettings(ui, suggestedFile, subject.product, variables, checked);
   if (file === undefined) {
     ui.outro('Nothing was written.');
     return EXIT.ok;

@@ -1,7 +1,6 @@
 import type { ProductSettings } from '../../config/products.ts';
 import type { Environment } from '../../config/variables.ts';
 import { backupAndWrite } from '../clients/backup-and-write.ts';
-import { DEFAULT_ENV_FILE } from '../clients/entry.ts';
 import { absolute } from '../configure-client.ts';
 import { UnusableFile } from '../replace-file.ts';
 import type { Dialog } from './dialog.ts';
@@ -21,6 +20,7 @@ const MODE = 0o600;
  */
 export async function askAndWriteSettings(
   ui: Dialog,
+  suggestedFile: string,
   product: ProductSettings,
   variables: Environment,
   checked: Checked | undefined,
@@ -28,7 +28,7 @@ export async function askAndWriteSettings(
   for (;;) {
     const typed = await ui.text({
       message: 'Where should the settings be saved?',
-      initial: DEFAULT_ENV_FILE,
+      initial: suggestedFile,
       fault: (text) => (text === '' ? 'enter the path of a file' : undefined),
     });
     try {

@@ -60,7 +60,7 @@ function after(command: string, words: readonly string[], program: Command): rea
   if (option !== undefined && (option.required || option.optional)) return valuesAfter(previous) ?? [];
   const [argument] = found.registeredArguments;
   const positional = words.some((word) => !word.startsWith('-')) ? [] : (argument?.argChoices ?? []);
-  return [...positional, ...found.options.flatMap((o) => o.long ?? [])];
+  return [...positional, ...found.options.filter((o) => !o.hidden).flatMap((o) => o.long ?? [])];
 }
 
 function valuesAfter(flag: string): readonly string[] | undefined {

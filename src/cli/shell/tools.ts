@@ -12,6 +12,7 @@ import { hangingColumns, paintFor, widthOf } from '../terminal.ts';
 
 export interface ToolsFlags {
   readonly json?: boolean | undefined;
+  readonly settings?: string | undefined;
   readonly toolsets?: string | undefined;
 }
 
@@ -45,8 +46,8 @@ export async function runTools(flags: ToolsFlags): Promise<ExitCode> {
 }
 
 /** The server's own settings, if a file holds them and the flag doesn't ask for other tools. */
-async function settingsToList({ toolsets: asked }: ToolsFlags): Promise<Settings> {
-  const saved = await readSavedSettings();
+async function settingsToList({ toolsets: asked, settings: envFile }: ToolsFlags): Promise<Settings> {
+  const saved = await readSavedSettings(envFile);
   if (saved !== undefined && asked === undefined) return saved;
   const settings = await loadSettings({ env: process.env, flags: { toolsets: asked }, clusters: new Map() });
   const hasServer = isSet(process.env['PBS_URL']) || (saved?.backupServers.size ?? 0) > 0;
@@ -54,14 +55,14 @@ async function settingsToList({ toolsets: asked }: ToolsFlags): Promise<Settings
   return { ...settings, toolsets: settings.toolsets.filter((name) => wantsServer || name !== BACKUP_SERVER_TOOLSET) };
 }
 
-async function readSavedSettings(): Promise<Settings | undefined> {
+async function readSavedSettings(envFile: string | undefined): Promise<Settings | undefined> {
   const printLine = linePrinter('tools');
-  const flags = await withUsualFile({}, printLine);
+  const flags = await withUsualFile({ envFile }, printLine);
   if (flags.envFile === undefined && !isSet(process.env['PROXMOX_CONFIG'])) return undefined;
   try {
     return await loadSettings({ env: process.env, flags });
   } catch (thrown) {
-    if (!(thrown instanceof ConfigErrors)) throw thrown;
+    if (envFile !== undefined || !(thrown instanceof ConfigErrors)) throw thrown;
     printLine(`listing the tools without your settings: ${thrown.message}`);
     return undefined;
   }

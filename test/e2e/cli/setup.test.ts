@@ -201,6 +201,14 @@ describe.runIf(hasTerminal)('setup in a terminal', () => {
     expect(JSON.parse(health.stdout).findings).toContainEqual(expect.objectContaining({ id: 'PBS-V01' }));
   });
 
+  it('saves to the file that --settings names', async () => {
+    const t = start('--settings', 'lab.env');
+    await setUpBackupServer(t);
+    t.type(ENTER);
+    await t.expect(`report --settings ${join(home, 'lab.env')}`);
+    expect([await t.ended, readdirSync(home)]).toEqual([0, ['lab.env']]);
+  });
+
   it('accepts a CA file, reports a token with missing privileges, and keeps other lines of the env file', async () => {
     writeFileSync(join(home, 'ca.pem'), demo.ca);
     const file = join(home, ENV_FILE);
