@@ -9,3 +9,12 @@ test.each([
   const { entries } = parseAccepted(JSON.stringify({ accepted: [{ id: 'PVE-B13', reason: 'a test VM', until }] }));
   expect(entries.get(0)?.until).toBe(day);
 });
+
+test.each([
+  ['B13', 'PVE-B13'],
+  ['b13', 'PVE-B13'],
+  ['pbs-v01', 'PBS-V01'],
+  ['13', undefined],
+])('an entry for %s is one for %s', (id, full) => {
+  expect(parseAccepted(JSON.stringify({ accepted: [{ id, reason: 'a test VM' }] })).entries.get(0)?.id).toBe(full);
+});

@@ -75,7 +75,7 @@ describe('the callers file', () => {
     ['an unknown key', [{ name: 'a', sha256: alice.sha256, expiry: '2030-01-01' }], /use only name, sha256/],
     ['an expiry that is not a time', [{ name: 'a', sha256: alice.sha256, expires: 'soon' }], /expires is not a time/],
     ['an ambiguous time', [{ name: 'a', sha256: alice.sha256, expires: '31' }], /expires is not a time/],
-    ['a date in another format', [{ name: 'a', sha256: alice.sha256, expires: '31.01.2027' }], /expires is not a time/],
+    ['a date that can mean two days', [{ name: 'a', sha256: alice.sha256, expires: '01/02/2027' }], /expires is not a time/],
     ['no callers', [], /callers/],
   ])('refuses to start with %s', (_what, callers, message) => {
     const open = () => openAuthFile({ path: authFile(callers), clusters: ['lab'], tokens: true, printLine: () => {} });

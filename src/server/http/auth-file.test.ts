@@ -27,3 +27,10 @@ test('the same mistake in many entries is listed 50 times, and counted', () => {
 test('thousands of wrong entries give a message, not a crash', () => {
   expect(open(Array(8_000).fill({ name: 'a', toolsets: Array(20).fill(0) }))).toThrow(/callers\[0\]\.toolsets/);
 });
+
+test('a date is read as in the file of accepted findings', () => {
+  const file = open([{ ...alice, expires: '26.03.2027' }])();
+  file.close();
+  expect(file.byName('alice')?.expiresAt).toBe(Date.UTC(2027, 2, 26));
+  expect(open([{ ...alice, expires: '01/02/2027' }])).toThrow(/callers\[0\]\.expires/);
+});

@@ -4,6 +4,7 @@ import { timingSafeEqual } from 'node:crypto';
 import { unwatchFile, watchFile } from 'node:fs';
 import { z } from 'zod';
 import { checkListFile } from '../../config/check-list-file.ts';
+import { asIsoDay } from '../../config/config-schema.ts';
 import { parseJsonFile } from '../../config/json-file.ts';
 import type { ValueProblem } from '../../config/parsed.ts';
 import { Problems } from '../../config/problems.ts';
@@ -216,7 +217,7 @@ function parseCallers(text: string, options: AuthFileOptions): readonly Register
     const unknown = (entry.clusters ?? []).filter((name) => !options.clusters.includes(name));
     if (unknown.length > 0) add(at('clusters'), 'names a cluster that is not configured', options.clusters.join(', '));
     const toolsets = entry.toolsets && problems.take(nameOf(at('toolsets')), selectToolsets(entry.toolsets));
-    const expiresAt = entry.expires === undefined ? undefined : timeOf(entry.expires);
+    const expiresAt = entry.expires === undefined ? undefined : timeOf(asIsoDay(entry.expires));
     if (Number.isNaN(expiresAt)) add(at('expires'), 'is not a time', 'a date such as 2027-01-31, or an ISO time');
     return {
       caller: {
