@@ -25,6 +25,10 @@ export function answerOf(reply: Reply): Answer | undefined {
   return reply !== undefined && 'answer' in reply ? reply.answer : undefined;
 }
 
+export function isFailed(reply: Reply): reply is Failure {
+  return reply !== undefined && 'error' in reply;
+}
+
 /** The cluster's name if the answer has it, otherwise an empty string. */
 export function clusterOf(reply: Reply): string {
   return text(record(answerOf(reply)?.['verdict']), 'cluster') ?? '';

@@ -1,6 +1,18 @@
 /** Building blocks shared by all views. */
 import type { Level } from './alarms.ts';
-import { type Answer, answerOf, answersIn, number, type Replies, type Reply, type Row, text, texts, time } from './answers.ts';
+import {
+  type Answer,
+  answerOf,
+  answersIn,
+  isFailed,
+  number,
+  type Replies,
+  type Reply,
+  type Row,
+  text,
+  texts,
+  time,
+} from './answers.ts';
 import { capital } from './format.ts';
 import { timeElement } from './local-time.ts';
 import { type Child, type Element, HIDDEN, h, isBlank } from './tree.ts';
@@ -42,7 +54,7 @@ export function partOf(place: ViewContext, name: string, reply: Reply, draw: (an
 
 /** Draws a placeholder for a section without data: a hatched bar while loading, otherwise the error. */
 export function missing(place: ViewContext, name: string, reply: Reply): Element {
-  if (reply !== undefined && 'error' in reply) return part(place, name, "can't be read", h('p.m.er', reply.error));
+  if (isFailed(reply)) return part(place, name, "can't be read", h('p.m.er', reply.error));
   return part(place, name, '…', waiting(name));
 }
 

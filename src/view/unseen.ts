@@ -5,7 +5,19 @@ import { dataOn, placeName } from '../answer/unread-words.ts';
 import { isFailure } from '../api/errors.ts';
 import type { Where } from '../api/reading.ts';
 import { groupBy } from '../util/collections/group-by.ts';
-import { type Answer, answerOf, answersIn, items, type Replies, type Row, record, rows, text, texts } from './answers.ts';
+import {
+  type Answer,
+  answerOf,
+  answersIn,
+  isFailed,
+  items,
+  type Replies,
+  type Row,
+  record,
+  rows,
+  text,
+  texts,
+} from './answers.ts';
 import { byName } from './format.ts';
 
 const MAX_NAMED = 3;
@@ -171,9 +183,7 @@ function listedIn(replies: Replies, key: string): readonly Row[] {
 }
 
 function failedIn({ Rights: _, ...replies }: Replies): readonly { readonly name: string; readonly why: string }[] {
-  return Object.entries(replies).flatMap(([key, reply]) =>
-    reply !== undefined && 'error' in reply ? [{ name: subjectOf(key), why: reply.error }] : [],
-  );
+  return Object.entries(replies).flatMap(([key, reply]) => (isFailed(reply) ? [{ name: subjectOf(key), why: reply.error }] : []));
 }
 
 function subjectOf(key: string): string {

@@ -1,4 +1,4 @@
-import { clusterOf, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
+import { clusterOf, type Failure, isFailed, NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
 import { drawCard, type Result } from '../card.ts';
 import { link, type ViewContext } from '../parts.ts';
 import { type Child, h } from '../tree.ts';
@@ -9,6 +9,7 @@ import { createStore, noticeAfter, REFRESHING } from './store.ts';
 
 /** The route of the answer that the model got. */
 const HOME = 'answer';
+const DROPPED: Failure = { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
 
 /** Shows the result of a tool call in a chat. Other views are read only when the user follows a link. */
 export function runCard(tool: string | undefined): void {
@@ -29,7 +30,7 @@ export function runCard(tool: string | undefined): void {
 
   async function ask(question: Question): Promise<Reply> {
     const reply = await host.call(question);
-    return 'answer' in reply || 'error' in reply ? reply : { error: "The chat didn't pass on the data.", kind: NOT_DELIVERED };
+    return 'answer' in reply || 'error' in reply ? reply : DROPPED;
   }
 
   function keep(latest: Result): void {
@@ -43,12 +44,12 @@ export function runCard(tool: string | undefined): void {
   }
 
   /** Repeats the opening call. A failure never replaces an answer, whether that is data or text. */
-  async function repeat(question: Question): Promise<string | undefined> {
+  async function repeat(question: Question): Promise<Failure | undefined> {
     const latest = await host.call(question);
     const hasAnswer = result !== undefined && ('answer' in result || 'lines' in result);
     if ('answer' in latest || !hasAnswer) keep(latest);
-    else if ('error' in latest) return latest.error;
-    else if (result !== undefined && 'answer' in result) return "The chat didn't pass on the data.";
+    else if ('error' in latest) return latest;
+    else if (result !== undefined && 'answer' in result) return DROPPED;
     return undefined;
   }
 
@@ -74,7 +75,7 @@ export function runCard(tool: string | undefined): void {
     }
     const view = viewAt(route);
     const replies = store.repliesTo(view.questions);
-    const hasFailed = Object.values(replies).some((reply) => reply !== undefined && 'error' in reply);
+    const hasFailed = Object.values(replies).some(isFailed);
     // Chat clients have no back button.
     paint(h('p.m', link(place, HOME, '‹ Back to the answer')), view.draw(place, replies), footer(hasFailed));
   }

@@ -1,9 +1,9 @@
-import { NOT_DELIVERED, type Question, type Reply } from '../answers.ts';
+import { NOT_DELIVERED, type Question, type Reply, record } from '../answers.ts';
 
 /** Makes a tool call on behalf of a view. */
 export type Ask = (question: Question) => Promise<Reply>;
 
-const ENDED = 'The server for this page has stopped: run the view command again.';
+const ENDED: Reply = { error: 'The server for this page has stopped: run the view command again.', kind: NOT_DELIVERED };
 
 /** Sends the tool call to the server that served the page. */
 export const askServer: Ask = async ({ tool, args }) => {
@@ -13,10 +13,12 @@ export const askServer: Ask = async ({ tool, args }) => {
       headers: { 'content-type': 'application/json' },
       body: JSON.stringify({ tool, args }),
     });
-    const reply: unknown = await response.json();
-    if (typeof reply === 'object' && reply !== null && 'answer' in reply) return { answer: { ...Object(reply.answer) } };
-    return { error: String(Object(reply).error ?? ENDED) };
+    const { answer, error, kind } = record(await response.json());
+    if (answer !== undefined) return { answer: record(answer) };
+    // The tool's own text tells a model which tool to call next.
+    if (kind === 'timeout') return { error: 'No answer came in time.' };
+    return error === undefined ? ENDED : { error: String(error) };
   } catch {
-    return { error: ENDED, kind: NOT_DELIVERED };
+    return ENDED;
   }
 };
