@@ -122,7 +122,7 @@ function textOf(result: CallToolResult): string {
 
 function nextStepsText(paint: Paint): string {
   const steps = [
-    ['demo --full', "the whole answers, with what couldn't be seen"],
+    ['demo --full', "the whole answers, with what wasn't checked"],
     ['view --demo', 'this cluster in your browser'],
     ['client-config CLIENT --demo', 'this cluster in your own AI client'],
     ['setup', 'connect your own cluster or backup server'],

@@ -45,7 +45,7 @@ export function addViewCommands(program: Command, done: (code: ExitCode) => void
     .option('--send <command>', 'give the news to this command on standard input; if it fails, it is tried again')
     .option('--brief', 'keep each message under 4,000 bytes, for a phone')
     .option('--test', 'with --send: send a test message, and change nothing')
-    .option('--heartbeat <age>', 'with --previous: give a sign of life after this long without a message, e.g. 7d')
+    .option('--heartbeat <age>', 'with --previous: send a heartbeat after this long without a message, e.g. 7d')
     .option('--json', 'print the summary and its changes as JSON')
     .addOption(
       new Option('--fail-on <what>', 'what gives exit code 4; by default critical, if a summary is printed').choices([

@@ -49,7 +49,7 @@ export function metricsQuestions({ kind, name, frame, node }: MetricsSubject): R
 
 const NAMES: Readonly<Record<string, string>> = {
   cpu: 'CPU',
-  iowait: 'Waiting for disks',
+  iowait: 'IO delay',
   memused: 'Memory',
   mem: 'Memory',
   swapused: 'Swap',

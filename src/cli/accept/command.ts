@@ -21,7 +21,7 @@ export function addAcceptCommand(program: Command, done: (code: ExitCode) => voi
     .addOption(
       new Option(
         '--all-warnings',
-        `accept each warning that is present now; one that passes, for ${TRANSIENT_DAYS} days`,
+        `accept each warning that is present now; temporary ones for ${TRANSIENT_DAYS} days`,
       ).conflicts('tag'),
     )
     .addOption(

@@ -25,7 +25,7 @@ export async function narrow(context: AcceptContext): Promise<ExitCode> {
   const code = ready.length === 0 ? EXIT.failed : await replace(ready, verdict, stored, context);
   if (ready.length === all.length) return code;
   context.show([
-    "These stay broad, because their findings can't be seen now. Run this again later, or take them out with --remove:",
+    "These stay broad, because their findings can't be checked now. Run this again later, or take them out with --remove:",
     ...all.flatMap(({ entry, silence }) => (silence === undefined ? [] : `  ${entryText(entry)}: ${silence.why}`)),
   ]);
   return EXIT.failed;

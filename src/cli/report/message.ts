@@ -12,7 +12,7 @@ export interface Message extends Label {
   readonly text: string;
 }
 
-/** Pages save these titles, so they must stay as they are. */
+/** Pages save these titles, so `savedLabel` must still know one that has been renamed. */
 const LABELS = {
   critical: { title: 'Critical alarm', priority: 5 },
   unreadable: { title: 'Cannot be read', priority: 5 },
@@ -26,7 +26,7 @@ const LABELS = {
   notice: { title: 'Notice', priority: 3 },
   test: { title: 'Test message', priority: 3 },
   status: { title: 'Status report', priority: 2 },
-  heartbeat: { title: 'Sign of life', priority: 2 },
+  heartbeat: { title: 'Heartbeat', priority: 2 },
 } satisfies Record<string, Label>;
 
 const PLAIN_WORD = /^\w[\w.-]{0,63}$/;
@@ -47,6 +47,7 @@ function named(cluster: string | undefined, { title, priority }: Label): Label {
 /** A saved title is made anew, because someone who can edit the page mustn't get words into the command. */
 export function savedLabel(title: string): Label {
   const [cluster, words] = title.split(': ');
+  if (words === 'Sign of life') return named(cluster, LABELS.heartbeat);
   const label = Object.values(LABELS).find((known) => known.title === words);
   return named(cluster, label ?? LABELS.unlabelled);
 }

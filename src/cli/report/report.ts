@@ -110,7 +110,7 @@ async function outcomeOf({ settings, others }: OneCluster, run: Run): Promise<Ou
   const previous = earlier?.run;
   const outbox = series === undefined || earlier === undefined ? EMPTY_OUTBOX : earlier.outbox;
   const hasWaitingMessage = run.send !== undefined && outbox.unsent.length > 0;
-  // A clock that was set back mustn't put off the sign of life.
+  // A clock that was set back mustn't put off the heartbeat.
   const silence = Math.abs(now() - (outbox.silentSince ?? now()));
   const { name } = subjectOf(settings);
   const options = {

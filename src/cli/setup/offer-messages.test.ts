@@ -92,3 +92,10 @@ test('without curl, the address is saved and no test is run', async () => {
   await run();
   expect([Object.keys(files()), ui.warn.mock.calls.length]).toEqual([['address'], 1]);
 });
+
+test('the question says how often the cluster is checked', async () => {
+  const { run, ui } = dialogue([false]);
+  const confirm = vi.spyOn(ui, 'confirm');
+  await run();
+  expect(confirm).toHaveBeenCalledWith(expect.stringMatching(/daily.*6:00/), false);
+});

@@ -8,7 +8,7 @@ import { UnusableFile } from '../replace-file.ts';
 import { Cancelled, type Dialog, Skipped } from './dialog.ts';
 import { parseNtfyAddress } from './ntfy-address.ts';
 import { ownerOnly } from './protect-file.ts';
-import type { ReportJob } from './schedule.ts';
+import { HOUR, type ReportJob } from './schedule.ts';
 
 const PUBLIC_SERVER = 'https://ntfy.sh';
 /** By default, curl takes a redirect to HTTPS or to a login page for a delivery. */
@@ -40,7 +40,8 @@ export async function offerMessages(ui: Dialog, job: ReportJob): Promise<boolean
 }
 
 async function offerToSaveAddress(ui: Dialog, file: string, topic: string): Promise<void> {
-  const isWanted = await ui.confirm('Do you want a message on your phone when something changes? It uses the ntfy app.', false);
+  const question = `Do you want a daily check at ${HOUR}:00, with a message on your phone if something has changed? It uses the ntfy app.`;
+  const isWanted = await ui.confirm(question, false);
   if (!isWanted) throw new Skipped();
   const suggested = `${PUBLIC_SERVER}/${topic}`;
   ui.info(`Messages name your nodes and guests, and anyone who knows the address can read them. It will be saved in ${file}.`);

@@ -30,7 +30,7 @@ interface Step {
 
 /** For `curl -K`. Anyone who knows a topic's address can read it, so the address stays out of the command line. */
 const ADDRESS_FILE = 'mcp-proxmox.curl';
-const HOUR = 6;
+export const HOUR = 6;
 /** Cron refuses a longer command, or cuts it short. */
 const CRON_BYTES = 998;
 

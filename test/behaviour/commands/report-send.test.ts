@@ -178,10 +178,10 @@ test('--heartbeat breaks a silent week once, and names the worst that is open', 
   expect([subjects(), outboxIn(readFileSync(home.page, 'utf8'))]).toEqual([[], before]);
   silentFor(6.999);
   expect([await morning(['--heartbeat', '7d']), await morning(['--heartbeat', '7d'])]).toEqual([SILENCE, SILENCE]);
-  expect(arrived()).toMatchObject([{ text: expect.stringMatching(/^demo: Sign of life.*\n\nThe worst that is still open: /) }]);
+  expect(arrived()).toMatchObject([{ text: expect.stringMatching(/^demo: Heartbeat.*\n\nThe worst that is still open: /) }]);
 });
 
-test('no sign of life says that nothing is new while an alarm waits', async () => {
+test('no heartbeat says that nothing is new while an alarm waits', async () => {
   writeFileSync(home.page, withOutbox(firstPage, { unsent: [saved('alarm\n')], silentSince: 1 }));
   await morning(['--heartbeat', '7d']);
   expect(subjects()).toEqual(['alarm']);
