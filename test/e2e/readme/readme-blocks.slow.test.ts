@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -25,11 +25,12 @@ let env: Record<string, string>;
 
 const IN_CLONE = 'node dist/mcp-proxmox.mjs';
 
-/** The shell code blocks in these pages. */
+/** The shell code blocks in these pages. A block whose lines have comments is a list of separate steps. */
 const blocks = ['README.md', 'docs/clients.md', 'docs/reading-answers.md', 'docs/shell.md']
   .map((page) => readFileSync(page, 'utf8'))
   .flatMap((page) => [...page.matchAll(/^```sh\n([\s\S]*?)^```$/gm)])
-  .map(([, text = '']) => text.trim());
+  .map(([, text = '']) => text.trim())
+  .flatMap((block) => (block.includes('  # ') ? block.replace(/ +# .*/g, '').split('\n') : [block]));
 
 beforeAll(async () => {
   demo = await startDemoCluster({ authDelayMs: 20 });
@@ -129,6 +130,21 @@ async function checkout(): Promise<string> {
   return folder;
 }
 
+it("the README's client entry works once its placeholders are filled in", async () => {
+  const ca = join(home, 'pve-root-ca.pem');
+  await writeFile(ca, demo.ca);
+  const [, pasted = ''] = /```json\n(.*?)```/s.exec(readFileSync('README.md', 'utf8')) ?? [];
+  const filled = pasted
+    .replace('/usr/bin/node', process.execPath)
+    .replace('/path/to/mcp-proxmox', project)
+    .replace('/path/to/pve-root-ca.pem', ca)
+    .replace('https://pve1.example.com:8006', demo.url)
+    .replace('mcp@pve!assistant', demo.token('auditor').id)
+    .replace('the secret from step 2', demo.token('auditor').secret);
+  const entry: { command: string; args: string[]; env: Record<string, string> } = JSON.parse(filled).mcpServers.proxmox;
+  expect(await talkTo(entry.command, entry.args, { ...env, ...entry.env })).toContain('2 of 3 nodes are online');
+});
+
 describe.runIf(hasTerminal)('every command block', () => {
   it('is found', () => {
     expect(blocks.length).toBeGreaterThanOrEqual(7);
@@ -149,8 +165,6 @@ describe.runIf(hasTerminal)('every command block', () => {
       } else if (block === 'npm run setup') {
         // Without the script's build, which would delete files that other tests are using.
         await answerSetup(manifest.scripts.setup.split(' && ').at(-1) ?? '');
-      } else if (block === `${IN_CLONE} view`) {
-        await openView(block);
       } else if (block.startsWith(`${IN_CLONE} accept`)) {
         await confirm(block);
       } else {
@@ -158,6 +172,11 @@ describe.runIf(hasTerminal)('every command block', () => {
       }
     },
   );
+
+  it("opens the README's view", { timeout: 120_000 }, async () => {
+    expect(readFileSync('README.md', 'utf8')).toContain(`\`${IN_CLONE} view\``);
+    await openView(`${IN_CLONE} view`);
+  });
 
   it('ends with a configured, working client', async () => {
     const file: { mcpServers: Record<string, { command: string; args: string[] }> } = JSON.parse(
