@@ -37,8 +37,6 @@ export function settingsPage(envExample: string): string {
     '| --- | --- |',
     ...fields(JsonSchema.parse(configJsonSchema()), ''),
     '',
-    'Next: [all tools](tools/README.md).',
-    '',
   ].join('\n');
 }
 

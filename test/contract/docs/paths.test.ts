@@ -42,13 +42,7 @@ it('every link between pages works', () => {
   expect(missing).toEqual([]);
 });
 
-it('the guides are linked in sequence from SETUP.md, and the index lists every page', () => {
-  const way = ['SETUP.md', 'docs/clients.md', 'docs/recipes.md', 'docs/reading-answers.md', 'docs/troubleshooting.md'];
-  const ends = way.slice(1).map((page) => `](${posix.basename(page)})`);
-  const wayOn = way.slice(0, -1).map((page) => /^Next: .*$/m.exec(readFileSync(page, 'utf8'))?.[0].replace('(docs/', '('));
-  ends.forEach((end, i) => {
-    expect(wayOn[i]).toContain(end);
-  });
+it('the index lists every page', () => {
   const index = readFileSync('docs/README.md', 'utf8');
   for (const file of files.filter((name) => /^docs\/[\w-]+\.md$/.test(name) && name !== 'docs/README.md'))
     expect(index).toContain(`](${posix.basename(file)})`);

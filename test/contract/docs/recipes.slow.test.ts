@@ -27,7 +27,6 @@ it('docs/recipes.md shows questions, with calls that work', async () => {
     page.push('', `## ${chapter}`, '', '| question | call |', '| --- | --- |');
     for (const recipe of list) page.push(await row(recipe));
   }
-  page.push('', 'Next: [understand the answers](reading-answers.md).');
   keepFile('docs/recipes.md', `${page.join('\n')}\n`);
 });
 
