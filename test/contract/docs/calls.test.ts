@@ -7,8 +7,8 @@ import { catalog } from '../../../src/tools/catalog.ts';
 import { listRepoFiles } from '../../support/tree.ts';
 
 const PAGE = /^(?:README|SETUP|SECURITY|docs\/[\w-]+)\.md$/;
-/** One lists prompts, whose names look like those of tools. The other has a test that runs its calls. */
-const SKIPPED = ['docs/protocol.md', 'docs/recipes.md'];
+/** It lists prompts, whose names look like those of tools. */
+const SKIPPED = ['docs/protocol.md'];
 const CALL = /(?<=`|\bcall (?:--demo )?)(?:get|list|check|search|review|explain)_[a-z_]+[^`\n]*/g;
 
 const Choices = z.object({ enum: z.array(z.string()).optional() });
@@ -27,7 +27,8 @@ function mistakesIn(text: string): string[] {
     const [name] = call.split(' ');
     const tool = catalog.find((each) => each.name === name);
     if (tool === undefined) return [`${name} is not a tool`];
-    const args = [...call.matchAll(/ (\w+)=(\S*)/g)];
+    // A flag's value can contain "=", as in `--query cpu=host`.
+    const args = [...call.matchAll(/(?<!--query) (\w+)=(\S*)/g)];
     return args.flatMap(([, key = '', value = '']) => mistakesInArgument(tool, key, value.split(',').filter(Boolean)));
   });
 }

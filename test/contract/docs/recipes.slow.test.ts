@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Recipe, recipes } from '../../../dev/docs/recipe-list.ts';
 import { flagOf } from '../../../src/cli/shell/tool-words.ts';
 import { type Harness, openHarness } from '../../support/harness.ts';
-import { keepFile } from './keep.ts';
+import { keepPart } from './keep.ts';
 
 let auditor: Harness;
 let failed: string;
@@ -14,20 +14,12 @@ beforeAll(async () => {
 afterAll(() => auditor.close());
 
 it('docs/recipes.md shows questions, with calls that work', async () => {
-  const page = [
-    '<!-- Generated: `npm run docs` writes this page, and a test runs its calls on the demo cluster. -->',
-    '# Questions',
-    '',
-    'Ask as you would ask a colleague, and name guests by name or VMID. The assistant picks the call. All tools only read, so you can allow them permanently.',
-    'Optional toolsets are off until you add them to `PROXMOX_TOOLSETS` in [your settings](settings.md).',
-    '',
-    "To try a call yourself, put `mcp-proxmox call` before it and `--demo --toolsets all` after it. Each tool's page has a real answer.",
-  ];
+  const page: string[] = [];
   for (const [chapter, list] of Object.entries(recipes(failed))) {
     page.push('', `## ${chapter}`, '', '| question | call |', '| --- | --- |');
     for (const recipe of list) page.push(await row(recipe));
   }
-  keepFile('docs/recipes.md', `${page.join('\n')}\n`);
+  keepPart('docs/recipes.md', 'questions', page.join('\n'));
 });
 
 async function row({ ask, note, calls, as = 'auditor' }: Recipe): Promise<string> {
