@@ -49,16 +49,18 @@ function measure(file: string): {
 }
 
 const SECURITY = readFileSync(new URL('../../../SECURITY.md', import.meta.url), 'utf8').replace(/\s+/g, ' ');
+const PERFORMANCE = readFileSync(new URL('../../../dev/performance.md', import.meta.url), 'utf8');
 
-it('matches the redaction rate in SECURITY.md on the tuning corpus', () => {
+it('matches the redaction rate in dev/performance.md on the tuning corpus', () => {
   const { figures, inexact, faults } = measure('tuned.txt');
-  expect(SECURITY, `${figures}\n${faults.join('\n')}`).toContain(figures);
+  expect(PERFORMANCE, `${figures}\n${faults.join('\n')}`).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(7);
 });
 
 it('matches the redaction rate in SECURITY.md on the held-out corpus', () => {
   const { figures, inexact } = measure('held-out.txt');
   expect(SECURITY, figures).toContain(figures);
+  expect(PERFORMANCE, figures).toContain(figures);
   expect(inexact).toBeLessThanOrEqual(8);
 });
 
@@ -79,7 +81,7 @@ function measureLog(file: string): { readonly figures: string; readonly faults: 
   };
 }
 
-it.each(['logs-tuned.txt', 'logs-held-out.txt'])('matches the redaction rate in SECURITY.md on %s', (file) => {
+it.each(['logs-tuned.txt', 'logs-held-out.txt'])('matches the redaction rate in dev/performance.md on %s', (file) => {
   const { figures, faults } = measureLog(file);
-  expect(SECURITY, `${figures}\n${faults.join('\n')}`).toContain(figures);
+  expect(PERFORMANCE, `${figures}\n${faults.join('\n')}`).toContain(figures);
 });
