@@ -4,6 +4,8 @@
  * - `undelivered.html`: the second run of `report --send`, after a restore had failed, with a command that failed too.
  * - `undelivered.txt`: what its third run sent, with a command that worked.
  * - `state/`: pve1's proxy gave up on a request for LVM, and the datastore `main` hung during a request.
+ *
+ * 0.7.0's `state/` has the same two accidents, and the retry of the request for LVM, which was lost too.
  */
 import { cpSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -22,6 +24,7 @@ import { NAMESPACES, readerOn, serverWithNas } from '../../support/server-with-n
 import { letWeeklyBackupsSucceed } from './earlier-demo.ts';
 
 const SAVED = 'test/contract/releases/saved/3fd7657e';
+const WITH_RETRY = 'test/contract/releases/saved/be346135/state';
 const NODE_FILE = 'node-request-25876ca6.json';
 const SERVER_FILE = 'pbs-request-131c5987.json';
 /** The cluster behind `undelivered.html`. */
@@ -70,9 +73,23 @@ test('its undelivered message gets a loud priority, and the heartbeat keeps its 
   });
 });
 
-test.each([NODE_FILE, SERVER_FILE])('all that it stored in %s is read', (file) => {
-  const { name, urls, certificates, state, sentAt, ...detail } = JSON.parse(readFileSync(`${SAVED}/state/${file}`, 'utf8'));
-  expect(readRequestFile(`${SAVED}/state`, file, systemClock)).toMatchObject({ name, urls, certificates, state, sentAt, detail });
+test.each([`${SAVED}/state`, WITH_RETRY])('all that is stored in %s is read', (folder) => {
+  expect.hasAssertions();
+  for (const file of readdirSync(folder)) {
+    const { name, urls, certificates, state, sentAt, ...detail } = JSON.parse(readFileSync(`${folder}/${file}`, 'utf8'));
+    expect(readRequestFile(folder, file, systemClock)).toMatchObject({ name, urls, certificates, state, sentAt, detail });
+  }
+});
+
+test("after 0.7.0's lost retry, the node gets no third request until it is unblocked", async () => {
+  const lab = await openWorkers();
+  cpSync(WITH_RETRY, lab.stateFolder, { recursive: true });
+  lab.skip(86_400);
+  const ask = () => lab.start({ url: 'https://127.0.0.1:18006' }).ask('disks/zfs');
+  expect(await ask()).toBeInstanceOf(Error);
+  expect(lab.count(/disks/)).toBe(0);
+  await runCliInProcess(['unblock', 'pve1'], { STATE_DIRECTORY: lab.stateFolder });
+  expect(await ask()).toBe('read');
 });
 
 test("its lost request to a node holds back that node's LVM until a retry is answered", async () => {
