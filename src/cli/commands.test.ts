@@ -51,5 +51,5 @@ test('tools lists those of the file that --settings names, which must exist', as
 
 test.each(['--windows', '--no-windows'])('client-config takes %s, but does not offer it', async (flag) => {
   expect((await runCliInProcess(['client-config', 'cursor', flag])).code).toBe(0);
-  expect((await runCliInProcess(['client-config', '--help'])).stdout).not.toContain(flag);
+  expect((await runCliInProcess(['client-config', '--help'])).stdout).not.toContain(`\n  ${flag}`);
 });

@@ -8,14 +8,14 @@ export interface Question {
   readonly shown: Excerpt;
 }
 
-export const RESTORE_QUESTION: Question = {
+const RESTORE_QUESTION: Question = {
   ask: 'Can I restore VM 101?',
   tool: 'check_backup_coverage',
   args: { vmid: 101, fields: ['name', 'state', 'issues'] },
   shown: { sections: [], columns: ['name', 'state', 'issues'] },
 };
 
-export const REBOOT_QUESTION: Question = {
+const REBOOT_QUESTION: Question = {
   ask: 'Why did pve1 reboot?',
   tool: 'get_incident_timeline',
   args: { node: 'pve1', since: '74h', until: '73h' },

@@ -6,8 +6,9 @@ import { invocationOf, thisInstallation } from './installation.ts';
 /** Runs the program as this process. The commands are loaded last, because their texts name the program. */
 export async function run(argv: readonly string[]): Promise<void> {
   // A client or cron may use another Node.js than the build did. An old one would start, and then fail in the middle of a call.
+  // Only the major version counts, so that an upgrade stops no scheduled report that works.
   const needed = manifest.engines.node.replace('>=', '');
-  if (rankOf(process.versions.node) < rankOf(needed)) {
+  if (Number.parseInt(process.versions.node, 10) < Number.parseInt(needed, 10)) {
     process.stderr.write(`mcp-proxmox: Node.js ${needed} or newer is needed; ${process.execPath} is ${process.versions.node}.\n`);
     process.exitCode = EXIT.failed;
     return;
@@ -15,9 +16,4 @@ export async function run(argv: readonly string[]): Promise<void> {
   setInvocation(invocationOf(thisInstallation(), argv));
   const { runCommand } = await import('./commands.ts');
   process.exitCode = await runCommand(argv);
-}
-
-function rankOf(version: string): number {
-  const [major = 0, minor = 0] = version.split('.').map(Number);
-  return major * 1000 + minor;
 }

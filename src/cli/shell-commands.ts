@@ -72,9 +72,9 @@ export function addShellCommands(program: Command, done: (code: ExitCode) => voi
     .option('--pbs-fingerprint <sha256>', 'its pinned certificate')
     .option('--toolsets <list>', 'default, all, or names separated by commas')
     .option('--name <name>', 'name of the server in the client')
-    // These have no effect, but scripts may still give them.
     .addOption(new Option('--windows').hideHelp())
     .addOption(new Option('--no-windows').hideHelp())
+    .addHelpText('after', '\nOlder scripts can still pass --windows and --no-windows.')
     .option('--link', 'print only the link that opens the client')
     .option('--write', "add it to the client's file, and keep a backup")
     .option('--dry-run', 'show what --write would change')

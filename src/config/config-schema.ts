@@ -55,12 +55,15 @@ export type ConnectionEntry = z.infer<typeof clusterSchema>;
 
 const label = z.string().trim().min(1).max(200);
 
-const checkId = z.preprocess(asFullId, z.string().regex(/^(?:PVE|PBS)-[A-Z]{1,3}[0-9]{2,3}$/));
+const checkId = z.preprocess(
+  (id) => (typeof id === 'string' ? fullCheckId(id) : id),
+  z.string().regex(/^(?:PVE|PBS)-[A-Z]{1,3}[0-9]{2,3}$/),
+);
 const fault = z.string().max(1000);
 
-/** An id is taken as `accept` takes it: `b13` is PVE-B13. */
-function asFullId(id: unknown): unknown {
-  return typeof id === 'string' ? id.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-') : id;
+/** `b13` is PVE-B13, in files as in commands. */
+export function fullCheckId(id: string): string {
+  return id.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
 }
 
 /** A date that can mean only one day is taken as `--until` takes it. */

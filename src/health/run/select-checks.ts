@@ -1,5 +1,6 @@
 import { counted } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
+import { fullCheckId } from '../../config/config-schema.ts';
 import { closest } from '../../config/suggest.ts';
 import { type Area, type CheckInfo, shortId } from '../../findings/check.ts';
 import { healthChecks, knownChecks } from '../all-checks.ts';
@@ -51,7 +52,7 @@ export function checkOf(given: string): Check {
 
 /** Finds a check by id, with or without the `PVE-` prefix. */
 export function knownCheckOf(given: string): CheckInfo {
-  const id = given.toUpperCase().replace(/^(?!PVE-|PBS-)/, 'PVE-');
+  const id = fullCheckId(given);
   const found = knownChecks.find((c) => c.id === id);
   if (found !== undefined) return found;
   const ids = healthChecks.map((c) => c.id);

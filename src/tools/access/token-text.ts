@@ -66,9 +66,3 @@ function writeText(access: TokenAccess): string {
   if (changing > 0) return `is not read-only: ${changing} of its privileges ${changing === 1 ? 'allows' : 'allow'} changes`;
   return access.holdsAny ? 'is read-only' : 'has no privileges';
 }
-
-/** What Sys.Syslog shows, and to whom, for someone who has granted it or is about to. */
-export const JOURNAL_NOTICE =
-  "With it, answers quote unusual lines of the nodes' journals, from the kernel and a fixed list of system services. They can name " +
-  'users, addresses and files, and go to your assistant and its AI provider. Over HTTP, a caller with a list of toolsets gets ' +
-  'them only with logs. The report and its mail never quote them.';
