@@ -3,7 +3,8 @@
  * a request, so each request that opens a dead mount on a worker takes that worker for good.
  *
  * Such a request needs its turn (worker-turn.ts), so that we never hold more than one. A probe comes first (probe.ts), so that we
- * rarely hold any.
+ * rarely hold any. One risk stays: after a restart or a change to datastore.cfg, any client's first request reopens all datastores
+ * under a lock.
  */
 
 import { formatDuration } from '../../answer/units.ts';

@@ -80,7 +80,7 @@ describe('get_cluster_overview', () => {
   test('reports the same number of failed tasks as list_recent_tasks', async () => {
     const [, second = ''] = (await h.call('get_cluster_overview')).text.split('\n');
     const { text } = await h.call('list_recent_tasks', { state: 'failed', since: '24h' });
-    expect(/(\d+) failed tasks/.exec(second)?.[1]).toBe(/^Found (\d+) failed tasks/.exec(text)?.[1]);
+    expect(/(\d+) failed tasks/.exec(second)?.[1]).toBe(/^(\d+) tasks failed/.exec(text)?.[1]);
   });
 
   test('T7 reports no quorum problem on a standalone node', async () => {

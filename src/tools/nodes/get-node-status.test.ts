@@ -162,13 +162,13 @@ describe('get_node_status', () => {
     const blind = await openHarness({ demo: h.demo, role: 'noacl' });
     const { text } = await blind.call('get_node_status', { node: 'pve1' });
     expect(text.split('\n')[0]).toMatchInlineSnapshot(
-      `"Node pve1 is online, but this token can't read its status. This token has a limited view of guests and details (the status, services, the clock)."`,
+      `"Node pve1 is online, but this token can't read its status. This token has no permissions, so it can't see guests or details (the status, services, the clock)."`,
     );
     expect(text).toContain('needs Sys.Audit on /nodes/pve1');
     expect(text).not.toContain('## status');
     // As with an online node, no guest count is shown if the token can't see the guests.
     expect(headlineOf((await blind.call('get_node_status', { node: 'pve3' })).text)).toMatchInlineSnapshot(
-      `"Node pve3 is offline. This token has a limited view of guests and storages."`,
+      `"Node pve3 is offline. This token has no permissions, so it can't see guests or storages."`,
     );
     await blind.close();
   });

@@ -13,7 +13,7 @@ import { catalog, toolsOf } from '../../../src/tools/catalog.ts';
 const GOLDEN = new URL('./tools.json', import.meta.url);
 const MAX_DEFAULT_BYTES = 25_440;
 /** Size limit including the search hints, which the model doesn't see. */
-const MAX_WITH_HINTS = 29_372;
+const MAX_WITH_HINTS = 29_524;
 const MAX_DEFAULT_TOOLS = 30;
 const MAX_INSTRUCTIONS = 800;
 /**

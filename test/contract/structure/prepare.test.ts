@@ -31,7 +31,7 @@ function prepare(locked: object, env = {}) {
     'dist/chunk.mjs': 'old',
     'dist/mcp-proxmox.mjs': 'old',
     'package.json': readFileSync('package.json', 'utf8'),
-    'src/main.ts': 'old',
+    'src/cli/main.ts': 'old',
     'npm.log': '',
     npm: NPM,
   };
@@ -78,7 +78,7 @@ describe.skipIf(process.platform === 'win32')('before a build', () => {
   it('only a change to the sources or to dist/ causes another build, which is announced', () => {
     const { cwd } = prepare({});
     expect(prepareIn(cwd, { BUILD: 'throws' })).toMatchObject({ status: 0, stderr: '' });
-    for (const file of ['src/main.ts', 'dist/mcp-proxmox.mjs']) {
+    for (const file of ['src/cli/main.ts', 'dist/mcp-proxmox.mjs']) {
       writeFileSync(join(cwd, file), 'changed');
       expect(prepareIn(cwd, { BUILD: 'warns' }).status).toBe(1);
       expect(prepareIn(cwd)).toMatchObject({ status: 0, stderr: 'Building...\n', dist: { 'mcp-proxmox.mjs': 'new' } });

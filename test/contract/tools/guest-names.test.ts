@@ -9,7 +9,7 @@ import { toolNamed } from '../../support/tool-named.ts';
 const h = await openHarness({ role: 'logs', frozenClock: true, backupServer: {} });
 afterAll(() => h.close());
 
-const NAME = 'db-primary.demo.example';
+const NAME = 'web-01';
 const dataOf = async (tool, args) => (await h.call(tool, args, { form: 'structured', maxChars: 100_000 })).structured;
 
 test('every tool that takes a VMID takes a name', () => {
@@ -25,7 +25,7 @@ test.each([
   ['list_storage_content', { content: 'backup' }, 'volumes'],
   ['list_backup_server_tasks', {}, 'tasks'],
 ])('%s gives the same for a name as for its VMID, and refuses an unknown one', async (tool, args, table) => {
-  const rows = (await dataOf(tool, { ...args, vmid: 101 }))[table];
+  const rows = (await dataOf(tool, { ...args, vmid: 100 }))[table];
   expect(rows.length).toBeGreaterThan(0);
   expect((await dataOf(tool, { ...args, name: NAME }))[table]).toEqual(rows);
   expect((await dataOf(tool, { ...args, vmid: NAME }))[table]).toEqual(rows);
@@ -33,7 +33,7 @@ test.each([
 });
 
 test('a name that contradicts the VMID is refused', async () => {
-  expect((await h.call('list_recent_tasks', { vmid: 100, name: NAME })).isError).toBe(true);
+  expect((await h.call('list_recent_tasks', { vmid: 102, name: NAME })).isError).toBe(true);
 });
 
 test("list_storage_content still takes a storage's name", async () => {

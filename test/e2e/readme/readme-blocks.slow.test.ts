@@ -180,14 +180,14 @@ describe.runIf(hasTerminal)('every command block', () => {
 
   it('ends with a configured, working client', async () => {
     const file: { mcpServers: Record<string, { command: string; args: string[] }> } = JSON.parse(
-      readFileSync(join(project, '.mcp.json'), 'utf8'),
+      readFileSync(join(home, '.claude.json'), 'utf8'),
     );
     const entry = file.mcpServers['proxmox'];
     expect(entry?.command).toMatch(/^\/.*node$/);
     expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toEqual(['pve1', 'pve2']);
     // Nothing else was written.
-    expect(readdirSync(project)).toEqual(['.mcp.json', 'dist']);
+    expect(readdirSync(project)).toEqual(['dist']);
     expect(readdirSync(join(home, '.config'))).toEqual(['mcp-proxmox.accepted.json', 'mcp-proxmox.env']);
-    expect(readFileSync(join(project, '.mcp.json'), 'utf8')).not.toContain(demo.token('auditor').secret);
+    expect(readFileSync(join(home, '.claude.json'), 'utf8')).not.toContain(demo.token('auditor').secret);
   });
 });
