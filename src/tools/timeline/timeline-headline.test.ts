@@ -5,7 +5,7 @@ import { capGaps, type Gaps, NO_GAPS } from '../../api/reading.ts';
 import { fencingEvent } from '../../models/incidents/fencing-events.ts';
 import { incidentsIn } from '../../models/incidents/incidents.ts';
 import type { TimelineEvent } from '../../models/incidents/timeline.ts';
-import { timelineLines } from './timeline-headline.ts';
+import { leadingIncidents, timelineLines } from './timeline-headline.ts';
 
 const SPAN = { from: 0, to: 100_000 };
 const ROUTINE: TimelineEvent = { time: 5, source: 'task', grade: 'info', node: 'n1', vmid: undefined, what: 'backup ran' };
@@ -43,4 +43,14 @@ test("lines that aren't quoted count as no errors only if their priority says so
     return timelineLines(events, SPAN, { incidents: incidentsIn(events), gaps: NO_GAPS, hasJournal: true }).headline;
   }
   expect([6, 3, undefined].map((priority) => headlineOf(priority).startsWith('No errors'))).toEqual([true, false, false]);
+});
+
+test("a node's crash counts among its guest's own incidents, unlike its other errors", () => {
+  const events: TimelineEvent[] = [
+    { ...ROUTINE, time: 1_000, grade: 'error', after: 'abrupt' },
+    { ...ROUTINE, time: 40_000, grade: 'error', vmid: 100 },
+    { ...ROUTINE, time: 80_000, grade: 'error' },
+  ];
+  const times = leadingIncidents(incidentsIn(events), 100).map(({ lead }) => lead.time);
+  expect(new Set(times)).toEqual(new Set([1_000, 40_000]));
 });

@@ -79,3 +79,10 @@ test.each([
   );
   expect(matchers[0].when.includes('32 levels')).toBe(isUnknown);
 });
+
+test("lists count towards a matcher's depth too", async () => {
+  const expression = `${'{"any-of":['.repeat(10_000)}{"constant":true}${']}'.repeat(10_000)}`;
+  const responses = { '/cluster/notifications/matchers': [{ name: 'deep', target: ['relay'], expression }] };
+  const { matchers } = await dataOf({}, 'get_cluster_config', { sections: ['notifications'] }, responses);
+  expect(matchers[0].when).toContain('32 levels');
+});
