@@ -6,7 +6,7 @@ body:
       value: |
         Issues are public, so never paste a token's secret. If an answer showed a secret, report it privately, as SECURITY.md describes.
 
-        In a clone, type `node dist/mcp-proxmox.mjs` for `mcp-proxmox`.
+        In a clone, type `node dist/mcp-proxmox.mjs` instead of `mcp-proxmox`.
   - type: textarea
     id: versions
     attributes:
