@@ -17,7 +17,7 @@ import { describeStartObstacles, type StartObstacle, startObstacles } from '../.
 import { isSymptom } from '../../models/related-lines/guest-journal.ts';
 import { HALTED, isActive } from '../../pve/inventory/guest-state.ts';
 import { isAtWork } from '../../pve/tasks/read-guest-tasks.ts';
-import { FAILURES, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import type { Task } from '../../pve/tasks/read-tasks.ts';
 import { actionName, isBackupJob } from '../../pve/tasks/task-types.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { shorten } from '../../util/words/cut.ts';
@@ -28,6 +28,7 @@ import { allClear, findingClauses, isNotable, otherProblems } from '../common/sh
 import { isOffline } from './get-guest-status.ts';
 import { endOfLastRun, lastChangeText, loopText, settingChangeText } from './guest-events.ts';
 import { recoveryClauses, strandedClauses } from './guest-moves-text.ts';
+import { hasWorkedSince, openFailureLines, openFailureTasks } from './open-failures.ts';
 import type { GuestReview } from './read-guest-review.ts';
 import { describeLogged, isSerious } from './read-logged-problems.ts';
 import { sectionSummaries } from './section-summaries.ts';
@@ -95,6 +96,7 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   const causes = allOwn.filter((found) => !own.includes(found)).flatMap((found) => found.causes);
   const severe = history.filter(({ isOfHost, recurs, observation }) => !isOfHost && !recurs && observation.isSevere);
   const ongoing = severe.find(({ observation }) => observation.isOngoing);
+  const ownLine = journal?.own.find((group) => isSymptom(group) && !hasWorkedSince(group, review));
   return [
     startClauses(review),
     endClauses(review),
@@ -107,7 +109,7 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
     finding(hindrance(review)),
     only(figures.find(({ isSlight }) => isSlight !== true)?.text),
     only(ongoing && observationText(ongoing.observation)),
-    quoting('its node logged a problem', journal?.own.find(isSymptom)),
+    quoting('its node logged a problem', ownLine),
     finding(own.find(({ check }) => check.bearsOnRunning)),
     finding(own.find(isNotable)),
     only(figures.find(({ symptom }) => symptom !== 'clock')?.text),
@@ -117,24 +119,14 @@ function inOrderOfImportance(review: GuestReview): readonly Clauses[] {
   ];
 }
 
-/** The last day's failures that raise no alarm, such as a nightly one. The answer quotes them, so it can't give an all-clear. */
+/** Failures that raise no alarm, such as a nightly one. The answer quotes them, so it can't give an all-clear. */
 function minorFailures(review: GuestReview): readonly Clauses[] {
-  const { journal, open, nowMs } = review;
-  const lines = journal?.own.filter((group) => isOpenFailure(group, review)) ?? [];
-  const tasks = open.filter((task) => FAILURES.includes(task.state) && ranSince(task, nowMs / 1000 - DAY));
   return [
-    ...lines.map((group) =>
-      quoting(`its node logged ${faultTypeOf(group)?.name ?? 'a problem'} ${formatAge(group.last, nowMs)}`, group),
+    ...openFailureLines(review).map((group) =>
+      quoting(`its node logged ${faultTypeOf(group)?.name ?? 'a problem'} ${formatAge(group.last, review.nowMs)}`, group),
     ),
-    ...tasks.map((task) => failureClauses(task, review)),
+    ...openFailureTasks(review).map((task) => failureClauses(task, review)),
   ];
-}
-
-/** A task's lines don't count, because its own result and its later runs say whether the failure is over. */
-function isOpenFailure({ level, isOfTask, vmids, fault }: LineGroup, { guest, examination }: GuestReview): boolean {
-  if (level === 'info' || isOfTask || !vmids.includes(guest.vmid)) return false;
-  if (fault === undefined) return true;
-  return !examination?.accepted.some(({ finding }) => finding.on.vmid === guest.vmid && finding.reason === fault);
 }
 
 function clausesOf(found: Judged | undefined, { examination, isBrief }: GuestReview): Clauses {
@@ -242,7 +234,8 @@ function taskClauses(review: GuestReview): readonly Clauses[] {
 
 function failureClauses(task: Task, { guest, causes, nowMs }: GuestReview): Clauses {
   const where = task.node === guest.node ? '' : ` on ${task.node}`;
-  const lead = `${nameOf(task)} failed${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
+  const outcome = task.state === 'warning' ? 'ended with a warning' : 'failed';
+  const lead = `${nameOf(task)} ${outcome}${where}${task.start === undefined ? '' : ` ${formatAge(task.start, nowMs)}`}`;
   return withQuote(lead, 'reason', causes.get(task.upid) ?? task.status ?? 'no reason given');
 }
 

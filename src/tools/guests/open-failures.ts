@@ -1,0 +1,54 @@
+/** A guest's failures of the last day that no later success has ended. Many raise no alarm, but each rules out an all-clear. */
+
+import type { LineGroup } from '../../logs/digest.ts';
+import { kindOf, wordsOf } from '../../logs/error-line.ts';
+import { migrationBehind } from '../../pve/tasks/guest-moves.ts';
+import { FAILURES, hasSucceeded, ranSince, type Task, timeOfTask } from '../../pve/tasks/read-tasks.ts';
+import { DAY } from '../../util/time/durations.ts';
+import type { GuestReview } from './read-guest-review.ts';
+
+/** Most of a task's warnings are advice, such as on a missing EFI disk. */
+const FAILED_STEP = /\b(?:failed|error|unable)\b/i;
+const REPLICATION_ERROR = /^(\d+-\d+): got unexpected replication job error/;
+
+export function openFailureTasks({ open, causes, details, nowMs }: GuestReview): readonly Task[] {
+  return open.filter((task) => {
+    if (!ranSince(task, nowMs / 1000 - DAY)) return false;
+    if (task.state === 'warning') return FAILED_STEP.test(wordsOf(causes.get(task.upid) ?? ''));
+    // A start that fails on a migration's target is that migration's failure.
+    return FAILURES.includes(task.state) && migrationBehind(task, details.tasks ?? []) === undefined;
+  });
+}
+
+export function openFailureLines(review: GuestReview): readonly LineGroup[] {
+  const { guest, journal, examination } = review;
+  const accepted = examination?.accepted.filter(({ finding }) => finding.on.vmid === guest.vmid) ?? [];
+  const isAccepted = ({ fault }: LineGroup): boolean =>
+    fault !== undefined && accepted.some(({ finding }) => finding.reason === fault);
+  const failures = journal?.own.filter((group) => isAbout(guest.vmid, group) && isFailure(group)) ?? [];
+  return failures.filter((group) => !isAccepted(group) && !hasWorkedSince(group, review));
+}
+
+/** A backup job's closing lines are filed under its last guest, so a task's line must name the guest. */
+function isAbout(vmid: number, { vmids, isOfTask, example = '' }: LineGroup): boolean {
+  if (!vmids.includes(vmid)) return false;
+  return !isOfTask || example.split(/\D+/).includes(String(vmid));
+}
+
+function isFailure({ level, fault, example = '' }: LineGroup): boolean {
+  if (level !== 'warning') return level === 'error';
+  return fault !== undefined || ['specific', 'vague'].includes(kindOf(example));
+}
+
+/** Whether the replication job or the kind of task that logged these lines has had a later, successful run. */
+export function hasWorkedSince({ example = '', isOfTask, last }: LineGroup, { details }: GuestReview): boolean {
+  const { replication = [], tasks = [], backups } = details;
+  const jobId = REPLICATION_ERROR.exec(example)?.[1];
+  if (jobId !== undefined) return replication.some(({ job, state }) => job.id === jobId && (state.lastSync ?? 0) > last);
+  if (!isOfTask) return false;
+  const atTheTime = tasks.filter((task) => timeOfTask(task).from <= last && last <= timeOfTask(task).to);
+  // A backup job's runs aren't among the guest's own tasks.
+  if (atTheTime.length === 0) return (backups?.storages[0]?.newest?.time ?? 0) > last;
+  const later = tasks.filter((task) => hasSucceeded(task) && (task.start ?? 0) > last && !atTheTime.includes(task));
+  return later.some(({ type }) => atTheTime.some((task) => task.type === type));
+}
