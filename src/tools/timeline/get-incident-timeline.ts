@@ -113,7 +113,7 @@ export const getIncidentTimeline = defineTool({
     const young = data.digests.filter((digest) => digest.isWhole && digest.from > from);
     const { title, ...lines } = timelineLines(all, query, {
       incidents,
-      leading,
+      vmid: guest?.vmid,
       gaps: without(gaps, { ...NO_GAPS, why: young.map((digest) => lateStartText(digest.node, digest.from)) }),
       journalStart: young.length === 0 ? undefined : Math.max(...young.map((digest) => digest.from)),
       hasJournal,

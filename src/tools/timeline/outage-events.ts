@@ -41,7 +41,7 @@ export function hangEvent({ guest, found, since, storages }: Hang, span: Period,
     const share = shareOf(used, total);
     return share === undefined || guest.status !== 'io-error' ? [] : [`storage ${storage} is ${wholePercent(share)} used`];
   });
-  const when = since === undefined ? "it isn't known since when" : `its last sign of life was at ${minuteOf(since)}`;
+  const when = since === undefined ? "it isn't known since when" : `it was last active at ${minuteOf(since)}`;
   const reason = [finding.evidence, ...usage, when].join('; ');
   return {
     time: Math.max(since ?? Math.floor(inventory.readAt), span.from),

@@ -50,6 +50,7 @@ test("a node's crash counts among its guest's own incidents, unlike its other er
     { ...ROUTINE, time: 1_000, grade: 'error', after: 'abrupt' },
     { ...ROUTINE, time: 40_000, grade: 'error', vmid: 100 },
     { ...ROUTINE, time: 80_000, grade: 'error' },
+    { ...ROUTINE, time: 120_000, vmid: 100, outage: 'down' },
   ];
   const times = leadingIncidents(incidentsIn(events), 100).map(({ lead }) => lead.time);
   expect(new Set(times)).toEqual(new Set([1_000, 40_000]));

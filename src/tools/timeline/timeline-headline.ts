@@ -6,7 +6,7 @@ import { groupText } from '../../logs/digest-lines.ts';
 import { shortenError } from '../../logs/error-line.ts';
 import { PRIORITIES } from '../../logs/journal-entry.ts';
 import { fencingStory } from '../../models/incidents/fencings.ts';
-import { type Incident, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
+import { type Incident, incidentsIn, leadOf, worstIncident } from '../../models/incidents/incidents.ts';
 import { type Grade, isStriking, type TimelineEvent } from '../../models/incidents/timeline.ts';
 import { minuteOf } from '../../models/metrics/observation-text.ts';
 import { unique } from '../../util/collections/unique.ts';
@@ -37,8 +37,8 @@ export interface OtherProblems {
 interface Context {
   /** Most telling first. */
   readonly incidents: readonly Incident[];
-  /** Those of them that may lead: see `leadingIncidents`. */
-  readonly leading?: readonly Incident[];
+  /** Set in a guest's timeline. */
+  readonly vmid?: number | undefined;
   /** Without those that `journalStart` stands for. */
   readonly gaps: Gaps;
   /** Set if a node's journal begins within the period: the latest such time. */
@@ -62,17 +62,23 @@ type At = (time: number) => string;
  * @param events in time order
  */
 export function timelineLines(events: readonly TimelineEvent[], period: Period, context: Context) {
-  const { incidents, leading = incidents, otherProblems, journalStart, ofEnds = [] } = context;
+  const { incidents, vmid, otherProblems, journalStart, ofEnds = [] } = context;
+  const leading = leadingIncidents(incidents, vmid);
   const at: At = (time) => minuteOf(time).slice(period.to - period.from > DAY ? 0 : 11);
   const fenced = incidents.filter((one) => one.events.some(({ fencing }) => fencing !== undefined));
   const worst = fenced.toSorted((a, b) => b.from - a.from)[0] ?? worstIncident(leading);
-  const ofNode = worstIncident(incidents.filter((one) => !leading.includes(one)));
-  const besides = [...outageSentences(events, worst?.lead), bootSentence(events, worst, at), restartSentence(context)];
+  const ownPart = worst && ownPartOf(worst, vmid);
+  const ofNode = ownPart ? worst : worstIncident(incidents.filter((one) => !leading.includes(one)));
+  const besides = [
+    ...outageSentences(events, (ownPart ?? worst)?.lead),
+    bootSentence(events, worst, at),
+    restartSentence(context),
+  ];
   const counts = countsText(events, period, context);
   const since = journalStart === undefined ? '' : ` since ${at(journalStart)}, when the journal begins`;
   const ofStart = journalStart !== undefined && `The journal begins at ${at(journalStart)}`;
   if (worst !== undefined) {
-    const [story, reason] = storyOf(worst, at);
+    const [story, reason] = storyOf(ownPart ?? worst, at);
     const isMild = otherProblems === undefined && events.every(showsNoHarm);
     return {
       title: sentences([incidentTitle(worst), incidents.length > 1 && `${incidents.length} incidents in all`]),
@@ -94,10 +100,23 @@ export function timelineLines(events: readonly TimelineEvent[], period: Period, 
 /** A guest's own problems lead its timeline, and those of its node only if it has none. Going down with its node is its own. */
 export function leadingIncidents(incidents: readonly Incident[], vmid: number | undefined): readonly Incident[] {
   if (vmid === undefined) return incidents;
-  const isOwn = (event: TimelineEvent): boolean =>
-    (event.vmid === vmid && !showsNoHarm(event)) || event.after === 'abrupt' || event.fencing !== undefined;
-  const own = incidents.filter(({ events }) => events.some(isOwn));
+  const own = incidents.filter(({ events }) => events.some((event) => isProblemOf(vmid, event) || endsNode(event)));
   return worstIncident(own) === undefined ? incidents : own;
+}
+
+/** The guest's share of an incident that its node's fault leads. */
+function ownPartOf({ lead, events }: Incident, vmid: number | undefined): Incident | undefined {
+  if (vmid === undefined || lead.vmid === vmid || events.some(endsNode)) return undefined;
+  const own = events.filter((event) => isProblemOf(vmid, event));
+  return worstIncident(incidentsIn(own.toSorted((a, b) => a.time - b.time)));
+}
+
+function isProblemOf(vmid: number, event: TimelineEvent): boolean {
+  return event.vmid === vmid && !showsNoHarm(event);
+}
+
+function endsNode({ after, fencing }: TimelineEvent): boolean {
+  return after === 'abrupt' || fencing !== undefined;
 }
 
 /** Of such warnings, nothing is known but that a node booted, or that a program logged more than usual. */

@@ -19,7 +19,7 @@ const kills = [5, 29, 53, 77, 101].flatMap((hours) => [
 const DISK_ERROR = [2 * HOUR, 'kernel: I/O error, dev sdz, sector 2048 op 0x0:(READ) flags 0x0 phys_seg 2 prio class 0', 3];
 
 /** The demo's other faults are accepted. */
-async function ask(tool, lines, isAccepted = false) {
+async function ask(tool, lines, isAccepted = false, args = { vmid }) {
   const ignore = healthChecks.filter(({ id }) => isAccepted || id !== 'PVE-N18').map(({ id }) => ({ id, reason: 'known' }));
   const h = await openHarness({ role: 'logs', frozenClock: true, settings: { health: { ignore, thresholds: {} } } });
   onTestFinished(() => h.close());
@@ -28,7 +28,7 @@ async function ask(tool, lines, isAccepted = false) {
     'pve1',
     [...hourly, ...lines].sort(([a], [b]) => b - a),
   );
-  return (await h.call(tool, { vmid })).text;
+  return (await h.call(tool, args)).text;
 }
 
 test.each(['get_guest', 'check_health'])('%s leads with it, unless it is accepted', async (tool) => {
@@ -43,4 +43,13 @@ test("the guest's timeline leads with it, and then names its node's fault", asyn
   const text = await ask('get_incident_timeline', [...kills, DISK_ERROR]);
   expect([headlineOf(text), sublineOf(text)]).toEqual([expect.stringContaining('(ftl)'), expect.stringContaining('sdz')]);
   expect(headlineOf(await ask('get_incident_timeline', [DISK_ERROR]))).toContain('sdz');
+});
+
+test("it leads even if its node's fault came at the same time", async () => {
+  const text = await ask('get_incident_timeline', [...kills.slice(0, 2), DISK_ERROR.with(0, 5 * HOUR + 60)]);
+  expect([headlineOf(text), sublineOf(text)]).toEqual([expect.stringContaining('(ftl)'), expect.stringContaining('sdz')]);
+});
+
+test("it doesn't lead its node's health", async () => {
+  expect(headlineOf(await ask('check_health', kills, false, { node: 'pve1' }))).toMatch(/No problems/);
 });
