@@ -153,6 +153,14 @@ describe('a multi-cluster answer', () => {
     });
   });
 
+  it("doesn't call a cluster unread that only lacks the guest", () => {
+    const { headline } = mergeAnswers(output, [
+      { cluster: 'alpha', answer: answerOf([]) },
+      { cluster: 'beta', answer: new ApiError('not-found', 'There is no guest named "web".') },
+    ]);
+    expect(headline).toBe('2 clusters: alpha: h. Not found on beta.');
+  });
+
   it('reports a dead cluster as a problem and marks coverage as partial', () => {
     const { headline, gaps } = mergeAnswers(output, [
       { cluster: 'alpha', answer: answerOf([]) },

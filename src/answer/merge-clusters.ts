@@ -82,10 +82,7 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
       ...Object.fromEntries(merged((answer) => ({ ...answer.sections, ...answer[form] }))),
     };
   };
-  const { notes, ...opening } = openingOf(
-    answered,
-    failed.map(({ cluster }) => cluster),
-  );
+  const { notes, ...opening } = openingOf(answered, failed);
   const gapsIn = (key: 'gaps' | 'asked' | 'aside'): Gaps =>
     mergeGaps(...answered.map(({ cluster, answer }) => gapsOf(cluster, answer[key] ?? NO_GAPS)));
   return {
@@ -105,10 +102,19 @@ export function mergeAnswers(output: OutputSpec, parts: readonly ClusterAnswer[]
   };
 }
 
+interface Failure {
+  readonly cluster: string;
+  readonly error: ApiError;
+}
+
 /** Each cluster's own first lines if they fit. Otherwise the worst one's, and the names of those with problems or news. */
-function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly string[]) {
-  const named = (clusters: readonly string[]): string => inSentence(clusters, 'and', MAX_NAMED);
-  const namesOf = (those: typeof answered): string => named(those.map(({ cluster }) => cluster));
+function openingOf(answered: readonly { readonly cluster: string; readonly answer: Answer }[], failed: readonly Failure[]) {
+  const namesOf = (those: readonly { readonly cluster: string }[]): string =>
+    inSentence(
+      those.map(({ cluster }) => cluster),
+      'and',
+      MAX_NAMED,
+    );
   const withProblems = answered
     .filter(({ answer }) => answer.priority !== undefined)
     .sort((a, b) => compareSortKeys(a.answer.priority ?? [], b.answer.priority ?? []));
@@ -116,8 +122,14 @@ function openingOf(answered: readonly { readonly cluster: string; readonly answe
   const each = (lineOf: (answer: Answer) => string | undefined): readonly string[] =>
     worstFirst.flatMap(({ cluster, answer }) => (lineOf(answer) ? `${cluster}: ${lineOf(answer)}` : []));
   const total = answered.length + failed.length;
-  const lead = failed.length === 0 ? `${total} clusters` : `${answered.length} of ${total} clusters answered`;
-  const lost = failed.length > 0 && `Couldn't read ${named(failed)}`;
+  // A cluster that lacks the guest or node in question has answered.
+  const lacking = failed.filter(({ error }) => error.kind === 'not-found');
+  const unread = failed.filter((one) => !lacking.includes(one));
+  const lead = unread.length === 0 ? `${total} clusters` : `${total - unread.length} of ${total} clusters answered`;
+  const lost = sentences([
+    unread.length > 0 && `Couldn't read ${namesOf(unread)}`,
+    lacking.length > 0 && `Not found on ${namesOf(lacking)}`,
+  ]);
   const grouped = [...groupBy(worstFirst, ({ answer }) => answer.headline)].map(
     ([headline, same]) => `${same.length > 1 ? 'each of ' : ''}${namesOf(same)}: ${headline}`,
   );
@@ -170,7 +182,7 @@ function gapsOf(cluster: string, gaps: Gaps): Gaps {
   };
 }
 
-function failureGaps(failed: readonly { readonly cluster: string; readonly error: ApiError }[]): Gaps {
+function failureGaps(failed: readonly Failure[]): Gaps {
   const problems = failed.map(
     ({ cluster, error }): ReadProblem => ({
       where: { cluster },

@@ -32,7 +32,7 @@ export const PARAMETER_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   area: ['category', 'section', 'sections'],
   check: ['code', 'id'],
   user: ['username', 'userid', 'principal', 'token', 'who', 'by'],
-  on: ['object', 'path', 'vmid', 'guest', 'node', 'storage', 'pool'],
+  on: ['object', 'path', 'vmid', 'guest', 'name', 'node', 'storage', 'pool'],
   privilege: ['permission', 'right'],
   source: ['from', 'src', 'source_ip', 'client'],
   port: ['dport', 'destination_port'],

@@ -32,6 +32,12 @@ test.each([
   expect((await h.call(tool, { ...args, name: 'nobody' })).isError).toBe(true);
 });
 
+test('review_access takes a name where it takes a VMID', async () => {
+  const byId = await dataOf('review_access', { vmid: 100 });
+  expect(byId.summary).toContain('100');
+  expect((await dataOf('review_access', { name: NAME })).summary).toBe(byId.summary);
+});
+
 test('a name that contradicts the VMID is refused', async () => {
   expect((await h.call('list_recent_tasks', { vmid: 102, name: NAME })).isError).toBe(true);
 });
