@@ -113,11 +113,14 @@ async function askAfterFailure(
   const trusting =
     proposal?.fingerprint === undefined ? 'needs a certificate that this machine trusts' : "pins the storage's fingerprint";
   const untested = { value: 'untested', label: 'It is switched off: go on without a test', hint: trusting } as const;
-  const next = await ui.choose('No connection. What next?', [
+  const choices = [
     { value: 'url', label: 'Change the URL' },
     { value: 'again', label: 'Try again' },
     ...(subject.isOptional ? ([untested, SKIP] as const) : []),
-  ]);
+  ] as const;
+  // The cluster may know its backup server by an address that this machine can't reach, and Enter would only try it again.
+  const first = subject.isOptional && proposal !== undefined ? 'skip' : 'url';
+  const next = await ui.choose('No connection. What next?', choices, first);
   if (next === 'skip') throw new Skipped();
   return next;
 }
