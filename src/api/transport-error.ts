@@ -70,7 +70,7 @@ export function transportError(thrown: unknown, help: ConnectionHelp): ApiError 
 export function localNetworkHint(error: unknown): string | undefined {
   if (process.platform !== 'darwin' || errorCode(firstError(error)) !== 'EHOSTUNREACH') return undefined;
   return (
-    'If the host is up, macOS may be blocking this program. Allow the app that starts it, or node, under System Settings > ' +
+    'If the host is up, macOS may be blocking mcp-proxmox. Allow the app that starts it, or node, under System Settings > ' +
     "Privacy & Security > Local Network. If that doesn't help, forward the port with ssh -L in Terminal, and connect to localhost."
   );
 }

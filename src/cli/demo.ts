@@ -30,7 +30,7 @@ const printLine = linePrinter('demo');
  */
 export async function runDemo(flags: DemoFlags): Promise<ExitCode> {
   const script = process.argv[1];
-  if (script === undefined) throw new Error('the path of this program is not known');
+  if (script === undefined) throw new Error('the path of mcp-proxmox is not known');
   printLine('starting the demo cluster; nothing in it is real');
   const demo = await startDemo(flags.fault, printLine, { systemLog: true });
   const folder = await mkdtemp(join(tmpdir(), 'mcp-proxmox-demo-'));

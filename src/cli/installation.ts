@@ -95,7 +95,7 @@ export function commandLine({ command, args }: Launch, flags: readonly string[],
 
 function ownScript(): string {
   const script = process.argv[1];
-  if (script === undefined) throw new Error('the path of this program is not known');
+  if (script === undefined) throw new Error('the path of mcp-proxmox is not known');
   // A globally installed command is a symbolic link into the package. The old command for `check` lies beside the main one.
   return realpathSync(script).replace(/-check\.mjs$/, '.mjs');
 }

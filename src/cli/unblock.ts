@@ -26,7 +26,7 @@ export function runUnblock(name: string | undefined): ExitCode {
 export function unblock(folder: string, name: string | undefined, clock: Clock): { code: ExitCode; lines: readonly string[] } {
   const lost = inFolder(folder, () => readLost(folder, clock));
   if (lost.length === 0) {
-    const hint = 'If the program runs as another user or as a service, set STATE_DIRECTORY to its state folder.';
+    const hint = 'If mcp-proxmox runs as another user or as a service, set STATE_DIRECTORY to its state folder.';
     return { code: EXIT.ok, lines: [`Nothing is blocked: ${folder} records no lost request.`, hint] };
   }
   const blocks = groupBy(lost, (request) => uniqueName(request, lost));

@@ -149,7 +149,7 @@ function excessLines(access: TokenAccess, options: ReportOptions): readonly stri
   const { paint } = options;
   if (access.excess.length === 0) return [paint.good('No: it holds audit privileges only.')];
   const head = access.canWrite
-    ? paint.bad('Yes. This program never does, but someone who steals the token could. Beyond reading, it holds:')
+    ? paint.bad('Yes. mcp-proxmox never does, but someone who steals the token could. Beyond reading, it holds:')
     : paint.good('No. Beyond the audit privileges, it holds:');
   const groups = new Map<string, { cells: readonly string[]; names: string[] }>();
   for (const e of access.excess) {

@@ -101,7 +101,7 @@ function excessLines({ excess }: ServerAccess, options: ReportOptions): readonly
     ].map((text) => [`on ${paths}`, text]);
   });
   return [
-    ...paragraph('Yes. This program never does, but someone who steals the token could. No tool needs:', options).map(paint.bad),
+    ...paragraph('Yes. mcp-proxmox never does, but someone who steals the token could. No tool needs:', options).map(paint.bad),
     ...hangingColumns(rows, width - INDENT.length).flat(),
   ];
 }

@@ -117,7 +117,11 @@ export const CLIENTS: readonly ClientDefinition[] = [
     file: (place) => below(place, place.cwd, '.mcp.json'),
     after: 'Start claude in this folder and approve the server when prompted; /mcp shows its status.',
     // Claude Code later saves the user's account in this file, and keeps its mode.
-    userScope: { file: claudeCodeUserFile, newMode: 0o600, after: "Start claude in any folder; /mcp shows the server's status." },
+    userScope: {
+      file: claudeCodeUserFile,
+      newMode: 0o600,
+      after: "Start claude in any folder that you trust; /mcp shows the server's status.",
+    },
   },
   {
     id: 'cursor',

@@ -54,7 +54,7 @@ function merge({ root, format }: ClientDefinition, snippet: ClientSnippet, text:
     ...(missing.length === 0 ? {} : { inputs: [...known, ...missing] }),
     [root]: { ...servers, [name]: entry },
   };
-  if (!readsAs(read, merged, expected)) throw new TypeError('the file is written in a way that this program cannot edit safely');
+  if (!readsAs(read, merged, expected)) throw new TypeError('the file is written in a way that mcp-proxmox cannot edit safely');
   return { ok: true, text: merged, change: servers?.[name] === undefined ? 'added' : 'replaced' };
 }
 

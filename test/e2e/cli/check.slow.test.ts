@@ -136,7 +136,7 @@ describe("check, with each of the embedded cluster's tokens", () => {
   it('full: lists every privilege beyond read access', async () => {
     const { code, stdout } = await check(envOf('full'));
     expect(code).toBe(1);
-    expect(stdout).toContain('Yes. This program never does');
+    expect(stdout).toContain('Yes. mcp-proxmox never does');
     for (const privilege of demo.world.roles['Administrator'] ?? []) {
       if (!privilege.endsWith('.Audit')) expect(stdout).toContain(privilege);
     }
