@@ -155,7 +155,7 @@ function questions(cluster) {
         name: 'list_guests',
         args: { node, limit: 50 },
         wrong: (text) =>
-          text.startsWith(`Found ${expected} of ${cluster.guests.length} guests`)
+          text.startsWith(`${expected} of ${cluster.guests.length} guests`)
             ? rowsWrong(text, (g) => g.node === node)
             : `not ${expected} guests on ${node}`,
       };
@@ -207,7 +207,7 @@ function blindQuestions(cluster) {
     () => ({
       name: 'list_guests',
       args: {},
-      wrong: (text) => (/^Found 0 visible guests/.test(text) && text.includes('Hidden: guests') ? undefined : 'it sees guests'),
+      wrong: (text) => (!/^\d+\t/m.test(text) && text.includes('Hidden: guests') ? undefined : 'it sees guests'),
     }),
     () => ({ name: 'get_guest_status', args: { vmid: guest.vmid }, failsWith: /forbidden/, wrong: () => 'it sees a guest' }),
   ];

@@ -43,7 +43,7 @@ async function ask(name: string, args: Record<string, unknown> = {}, caller: Cal
 /** Parses an answer's table into rows keyed by column name. */
 function rows(text: string): Record<string, string>[] {
   const lines = text.split('\n');
-  const start = lines.findIndex((line) => line.startsWith('cluster\t') || line.startsWith('vmid\t'));
+  const start = lines.findIndex((line) => /^(cluster|vmid|node)\t/.test(line));
   const keys = lines[start]?.split('\t') ?? [];
   return lines
     .slice(start + 1)

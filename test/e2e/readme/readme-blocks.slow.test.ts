@@ -142,7 +142,7 @@ it("the README's client entry works once its placeholders are filled in", async 
     .replace('mcp@pve!assistant', demo.token('auditor').id)
     .replace('the secret from step 2', demo.token('auditor').secret);
   const entry: { command: string; args: string[]; env: Record<string, string> } = JSON.parse(filled).mcpServers.proxmox;
-  expect(await talkTo(entry.command, entry.args, { ...env, ...entry.env })).toContain('2 of 3 nodes are online');
+  expect(await talkTo(entry.command, entry.args, { ...env, ...entry.env })).toEqual(['pve1', 'pve2']);
 });
 
 describe.runIf(hasTerminal)('every command block', () => {
@@ -180,14 +180,14 @@ describe.runIf(hasTerminal)('every command block', () => {
 
   it('ends with a configured, working client', async () => {
     const file: { mcpServers: Record<string, { command: string; args: string[] }> } = JSON.parse(
-      readFileSync(join(home, '.claude.json'), 'utf8'),
+      readFileSync(join(project, '.mcp.json'), 'utf8'),
     );
     const entry = file.mcpServers['proxmox'];
     expect(entry?.command).toMatch(/^\/.*node$/);
     expect(await talkTo(entry?.command ?? '', entry?.args ?? [], env)).toEqual(['pve1', 'pve2']);
     // Nothing else was written.
-    expect(readdirSync(project)).toEqual(['dist']);
+    expect(readdirSync(project)).toEqual(['.mcp.json', 'dist']);
     expect(readdirSync(join(home, '.config'))).toEqual(['mcp-proxmox.accepted.json', 'mcp-proxmox.env']);
-    expect(readFileSync(join(home, '.claude.json'), 'utf8')).not.toContain(demo.token('auditor').secret);
+    expect(readFileSync(join(project, '.mcp.json'), 'utf8')).not.toContain(demo.token('auditor').secret);
   });
 });
