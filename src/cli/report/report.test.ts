@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { type DemoCluster, startDemoCluster } from 'fake-proxmox/start-demo-cluster.ts';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { liftTimeLimits } from '../../../test/support/lift-time-limits.ts';
@@ -75,7 +76,12 @@ test("a cluster that can't be read is never silent, keeps its report, and is ann
 });
 
 test('a cluster that is back within minutes is no news', async () => {
-  const pauses = skipPauses(demo.faults.add('entry-node-dies'));
+  const revive = demo.faults.add('entry-node-dies');
+  const pauses = skipPauses(async () => {
+    // A real pause outlasts the failed look's last requests, which the next look would otherwise share.
+    for (let turn = 0; turn < 200; turn += 1) await setTimeout(1);
+    revive();
+  });
   expect([await morning(), pauses.length]).toEqual([SILENCE, 1]);
 });
 
