@@ -199,7 +199,7 @@ export const TABLE: readonly Row[] = [
       [...OVERVIEW, OFFLINE],
       [...HEALTH, NO_QUORUM],
       [...REPLICATION, /^No quorum/, /pve1 did not respond/],
-      ['list_recent_tasks', {}, /^Found \d+ tasks on the nodes that responded/],
+      ['list_recent_tasks', {}, /^Found \d+ tasks in \S+ d on the nodes that responded/],
     ],
   },
   {
@@ -227,7 +227,7 @@ export const TABLE: readonly Row[] = [
     culprit: /Hidden: |can't see it|Needs: /,
     lines: [
       [...ACCESS, /lacks full read access to (\d+) of \1 areas/, /can see all/],
-      [...GUESTS, /^Found 0 visible guests.*Hidden: guests: needs VM\.Audit/s],
+      [...GUESTS, /^This token can't see any guests.*Hidden: guests: needs VM\.Audit/s],
       ['list_storage', {}, /^No visible storage was found/],
     ],
   },
