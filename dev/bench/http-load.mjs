@@ -207,7 +207,8 @@ function blindQuestions(cluster) {
     () => ({
       name: 'list_guests',
       args: {},
-      wrong: (text) => (!/^\d+\t/m.test(text) && text.includes('Hidden: guests') ? undefined : 'it sees guests'),
+      wrong: (text) =>
+        text.startsWith("This token can't see any guests") && text.includes('Hidden: guests') ? undefined : 'it sees guests',
     }),
     () => ({ name: 'get_guest_status', args: { vmid: guest.vmid }, failsWith: /forbidden/, wrong: () => 'it sees a guest' }),
   ];

@@ -155,6 +155,7 @@ describe.each<[seed: number, role: DemoRole]>([
     if (counted === undefined) return expect(role).not.toMatch(/full|auditor/);
     const listed = await ask('list_recent_tasks', { state: 'failed', since: '24h', limit: 500 });
     const failed = rows(listed, 'tasks');
+    expect(listed.summary).toMatch(counted === '0' ? /Found no failed task/ : new RegExp(`\\b${counted} tasks? failed`));
     expect(failed.reduce((sum, { times = 1 }) => sum + times, 0)).toBe(Number(counted));
     const nodes = [...new Set(failed.map((t) => t['node']))].sort();
     const asked = { check: ['T01'], severity: 'info', fields: ['names', 'faults', 'evidence'] };
