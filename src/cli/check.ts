@@ -10,10 +10,11 @@ import { renderClusterReport } from './check/cluster-report.ts';
 import { optionsForStdout, UNVERIFIED_RISK } from './check/report-blocks.ts';
 import { reportJson } from './check/report-json.ts';
 import { renderServerReport } from './check/server-report.ts';
-import { clusterVerdictOf, exitOf, serverVerdictOf, type Verdict } from './check/verdict.ts';
+import { clusterVerdictOf, describeWritePrivileges, exitOf, serverVerdictOf, type Verdict } from './check/verdict.ts';
 import { EXIT, type ExitCode } from './exit-codes.ts';
 import { openSettings } from './open-settings.ts';
 import { linePrinter } from './print-line.ts';
+import { wrapWords } from './terminal.ts';
 
 export interface CheckFlags {
   readonly checkWriteDenied?: boolean | undefined;
@@ -96,7 +97,7 @@ async function checkAll(
     });
   }
   if (flags.json === true) process.stdout.write(`${JSON.stringify(scrub.value(reportJson(reports)).value, undefined, 2)}\n`);
-  else process.stdout.write(scrub.text(wholeText(outcomes)).text);
+  else process.stdout.write(scrub.text(wholeText(outcomes, options.width)).text);
   return exitOf(reports);
 }
 
@@ -106,12 +107,16 @@ interface Outcome extends Verdict {
 }
 
 /** Only the end stays on the screen, so what the user must act on comes after any report's "All good.". */
-function wholeText(outcomes: readonly Outcome[]): string {
+function wholeText(outcomes: readonly Outcome[], width: number): string {
   const first = outcomes.filter(({ hasNoPermissions }) => !hasNoPermissions);
   const last = outcomes.filter(({ hasNoPermissions }) => hasNoPermissions);
   const texts = [...first, ...last].map(({ text }) => text);
   const failed = outcomes.filter(({ exit }) => exit !== EXIT.ok).map(({ name }) => name);
   if (failed.length > 0 && outcomes.length > 1) texts.push(`Problems were found on: ${failed.join(', ')}.\n`);
+  for (const outcome of outcomes) {
+    const warning = describeWritePrivileges(outcome, outcomes.length > 1 ? `The token of ${outcome.name}` : 'This token');
+    if (warning !== undefined) texts.push(`${wrapWords(warning, width).join('\n')}\n`);
+  }
   const unverified = outcomes.filter(({ isUnverified }) => isUnverified).map(({ name }) => name);
   if (unverified.length > 0) texts.push(`Warning: TLS is NOT verified for ${unverified.join(', ')}: ${UNVERIFIED_RISK}.\n`);
   return texts.join('\n');

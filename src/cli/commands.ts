@@ -49,7 +49,7 @@ export async function runCommand(argv: readonly string[]): Promise<ExitCode> {
     .command('check')
     .summary('Check the connection, the certificate and the token.')
     .description('Check the connection, the certificate and the token of each cluster and backup server. Changes nothing.')
-    .option('--check-write-denied', "prove that a cluster denies writes, with ten requests that can't change anything")
+    .option('--check-write-denied', 'fail if the token has any write privilege; also sends ten harmless write requests')
     .option('--optional', 'also show the commands that grant optional privileges')
     .option('--json', 'print the report as JSON')
     .option('--settings <path>', 'read the settings from this file (also: --env-file)')

@@ -1,7 +1,7 @@
 /**
- * The only code that sends non-GET requests to the cluster, used by `check --check-write-denied`. It proves that the token can't
- * write, using harmless requests whose only parameter is one that no release recognises. The API checks privileges first (403) and
- * parameters second (400).
+ * The only code that sends non-GET requests to the cluster, used by `check --check-write-denied`. It samples whether the token
+ * can write, using harmless requests whose only parameter is one that no release recognises. The API checks privileges first (403)
+ * and parameters second (400). A denial proves nothing about other requests.
  *
  * Never add a request that would take effect if the unknown parameter were ignored: no status/*, no config.
  */

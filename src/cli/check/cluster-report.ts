@@ -223,6 +223,6 @@ function writeLines(writes: readonly ProbeResult[], options: ReportOptions): rea
     ...(count('not asked') === 0 ? [] : [`${count('not asked')} not asked`]),
   ];
   const explained =
-    'These requests could not have changed anything: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write.';
+    'These requests could not have changed anything: each had an unknown parameter and lacked the required ones. 403 means denied, 400 means that the token can write. They are only samples; the privileges decide.';
   return [...lines, '', ...paragraph(`${summary.join(', ')}. ${explained}`, options)];
 }

@@ -165,8 +165,10 @@ function outcome(failure: Failure | undefined, needs: Requirement | undefined): 
 }
 
 /** @param subject starts a sentence: `The cluster` */
-export function verdictBlock(subject: string, { exit, reasons, isUnverified }: Verdict, options: ReportOptions): Block {
+export function verdictBlock(subject: string, verdict: Verdict, options: ReportOptions): Block {
+  const { exit, reasons, isUnverified, writePrivileges = [] } = verdict;
   const { paint, width } = options;
+  if (exit === EXIT.ok && writePrivileges.length > 0) return [paint.warn("The token works, but it isn't read-only.")];
   if (exit === EXIT.ok) return [paint.good(isUnverified === true ? 'The token is set up correctly.' : 'All good.')];
   if (exit === EXIT.unreachable) return wrapWords(`${subject} could not be checked: ${reasons.join('; ')}`, width).map(paint.bad);
   return problemLines(reasons, options);

@@ -1,8 +1,11 @@
+import { inSentence } from '../../answer/units.ts';
 import type { TokenAccess } from '../../models/access/token-access.ts';
 import { EXIT, type ExitCode } from '../exit-codes.ts';
 import type { ClusterReport } from './check-cluster.ts';
 import type { ServerReport } from './check-server.ts';
 import type { ConnectionReport } from './check-targets.ts';
+
+const MAX_NAMED = 8;
 
 export interface Verdict {
   readonly exit: ExitCode;
@@ -12,6 +15,8 @@ export interface Verdict {
   readonly hasNoPermissions?: boolean;
   /** The settings switch certificate verification off. That is the user's choice, so it leaves the exit code alone. */
   readonly isUnverified?: boolean;
+  /** The token's privileges that allow changes. The optional ones fail only the write check. */
+  readonly writePrivileges?: readonly string[];
 }
 
 export interface Reports {
@@ -28,15 +33,26 @@ interface TokenSummary {
 
 export function clusterVerdictOf(report: ClusterReport): Verdict {
   const { access, writes = [], heldBack = [] } = report;
-  const unneeded = access?.excess.filter((e) => e.effect === 'write' && !e.justified).length ?? 0;
+  const writing = access?.excess.filter(({ effect }) => effect === 'write') ?? [];
+  const unneeded = writing.filter(({ justified }) => !justified).length;
+  // The probes are only samples: a token that can delete backups is denied all ten.
+  const failsWriteCheck = report.writes !== undefined && access?.canWrite === true;
   const holes = writes.filter((w) => w.outcome === 'allowed').length;
   const open = writes.filter((w) => w.outcome === 'inconclusive').length;
   const token = access && { areas: access.areas, unneeded, hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access) };
-  return verdictOf(report, token, [
+  const verdict = verdictOf(report, token, [
+    ...(failsWriteCheck ? ['the token can write'] : []),
     ...heldBack.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
     ...(holes === 0 ? [] : [`${holes} ${holes === 1 ? 'write' : 'writes'} would be allowed`]),
     ...(open === 0 ? [] : [`${open} write ${open === 1 ? 'probe' : 'probes'} gave no clear answer`]),
   ]);
+  return { ...verdict, writePrivileges: writing.map(({ privilege }) => privilege) };
+}
+
+/** Returns a sentence that names the token's write privileges, if it has any. */
+export function describeWritePrivileges({ writePrivileges = [] }: Verdict, token = 'This token'): string | undefined {
+  if (writePrivileges.length === 0) return undefined;
+  return `${token} can write: it holds ${inSentence(writePrivileges, 'and', MAX_NAMED)}.`;
 }
 
 /** Setup shows the commands for two roles, so someone who misses one for PVEAuditor is left with such a token. */

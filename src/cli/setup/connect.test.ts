@@ -18,9 +18,10 @@ async function tryOut(url: string, { id, secret }: { readonly id: string; readon
   onTestFinished(() => printing.mockRestore());
   const texts = [url, id];
   let cure: string | undefined;
+  const [warn, success] = [vi.fn(), vi.fn()];
   const ignore = () => undefined;
   const ui: Dialog = {
-    ...{ intro: ignore, outro: ignore, info: ignore, success: ignore, warn: ignore, error: ignore, show: ignore },
+    ...{ intro: ignore, outro: ignore, info: ignore, success, warn, error: ignore, show: ignore },
     text: async ({ message }) => texts.shift() ?? expect.unreachable(message),
     secret: async () => secret,
     confirm: async () => true,
@@ -31,7 +32,7 @@ async function tryOut(url: string, { id, secret }: { readonly id: string; readon
     },
   };
   const { checked } = await connect(ui, CLUSTER, { saved: undefined });
-  return { ...checked, cure };
+  return { ...checked, cure, warnings: warn.mock.calls.join(), successes: success.mock.calls.join() };
 }
 
 test('tells whether the token reads the system log', async () => {
@@ -55,4 +56,12 @@ test('suggests checking again if the token has no permissions, but going on if i
   const checked = await tryOut(demo.url, demo.token('noacl'));
   expect([checked.cure, checked.readsSystemLog]).toEqual(['again', undefined]);
   expect(await tryOut(demo.url, demo.token('scoped'))).toMatchObject({ cure: 'go' });
+});
+
+test('names the optional privileges with which the token can write', async () => {
+  const { exit, warnings, successes } = await tryOut(demo.url, demo.token('backup-one'));
+  expect(exit).toBe(0);
+  expect(warnings).toContain('VM.Backup');
+  expect(successes).not.toContain('no extra privileges');
+  expect((await tryOut(demo.url, demo.token('auditor'))).successes).toContain('no extra privileges');
 });

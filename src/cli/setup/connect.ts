@@ -43,7 +43,8 @@ export async function connect(ui: Dialog, asked: Subject, options: ConnectOption
     if (checked.readsSystemLog !== undefined) tellIfNotAsChosen(ui, token.id, token.wantsSystemLog, checked.readsSystemLog);
     if (checked.exit === EXIT.ok) {
       const but = token.wantsSystemLog && checked.readsSystemLog === false ? 'Apart from the system log, the' : 'The';
-      ui.success(`${but} token is set up correctly: it sees everything it should, and has no extra privileges.`);
+      if (checked.writePrivileges?.length) ui.info(`${but} token sees everything it should, but it isn't read-only.`);
+      else ui.success(`${but} token is set up correctly: it sees everything it should, and has no extra privileges.`);
       return { subject, variables, checked };
     }
     ui.warn(checked.reasons.join('; '));

@@ -7,7 +7,7 @@ import { checkServer } from '../check/check-server.ts';
 import { renderClusterReport } from '../check/cluster-report.ts';
 import { optionsForStdout } from '../check/report-blocks.ts';
 import { renderServerReport } from '../check/server-report.ts';
-import { clusterVerdictOf, serverVerdictOf, type Verdict } from '../check/verdict.ts';
+import { clusterVerdictOf, describeWritePrivileges, serverVerdictOf, type Verdict } from '../check/verdict.ts';
 import { EXIT } from '../exit-codes.ts';
 import type { Dialog } from './dialog.ts';
 
@@ -34,6 +34,8 @@ async function verifyCluster(ui: Dialog, settings: Settings): Promise<Checked> {
   const verdict = clusterVerdictOf(report);
   if (verdict.exit !== EXIT.ok) show(renderClusterReport(report, optionsForStdout()), settings);
   if (verdict.hasNoPermissions === true) return { ...verdict, nodes: report.nodes };
+  const canWrite = describeWritePrivileges(verdict);
+  if (canWrite !== undefined) ui.warn(`${canWrite} mcp-proxmox never writes, but someone who steals the token could.`);
   const readsSystemLog = report.access?.excess.some(({ privilege }) => privilege === 'Sys.Syslog');
   if (report.access?.areas.some(({ isByLogs }) => isByLogs)) ui.info(`With this token, ${BACKUPS_BY_LOGS}.`);
   const { nodes, storages, networks } = report;

@@ -88,3 +88,15 @@ it.each([
   for (const { lines } of before.commands) lines.forEach(runCommand);
   expect((await check(SERVER)).backup_servers[0].reasons).toEqual([]);
 });
+
+it('names optional write privileges last, and fails only the write check for them', async () => {
+  const token = demo.token('backup-one');
+  const env = { ...BOTH, PROXMOX_TOKEN_ID: token.id, PROXMOX_TOKEN_SECRET: token.secret };
+  const { exit_code, clusters } = await check(env, '--check-write-denied');
+  expect(clusters[0].write_probe.filter(({ outcome }) => outcome !== 'denied')).toEqual([]);
+  expect(exit_code).toBe(1);
+  const { code, stdout } = await runCliInProcess(['check'], env);
+  expect(code).toBe(0);
+  expect(stdout.split('\n\n').at(-1)).toContain('VM.Backup');
+  expect(stdout.match(/All good/g)).toHaveLength(1);
+});
