@@ -44,7 +44,8 @@ export function statesOf(
 export function isBroad({ entry, covers }: Omit<BroadEntry, 'key'>, checks: readonly CheckInfo[]): boolean {
   if (entry.fault !== undefined) return false;
   if (checks.find(({ id }) => id === entry.id)?.hasSeveralFaults === true) return true;
-  if (covers.some(({ finding }) => finding.fault !== undefined)) return true;
+  // A fault that used to have no key is only a milder form of its check's one fault.
+  if (covers.some(({ finding }) => finding.fault !== undefined && finding.formerFault !== '')) return true;
   // A tag is meant to cover many guests.
   if (entry.tag !== undefined) return false;
   const { on: named } = entry;

@@ -159,7 +159,7 @@ export interface Finding extends Advice {
   readonly movesAbout?: boolean | undefined;
   /** What can end it without a repair: a `reboot` resets its counters, or its `age` does while its guest stays off. */
   readonly fadesWith?: Fading | undefined;
-  /** What entries and reports of earlier releases may have as its fault. */
+  /** What entries and reports of earlier releases may have as its fault; empty if they have none. */
   readonly formerFault?: string | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */
   readonly faultTitle?: string | undefined;
@@ -181,6 +181,8 @@ export interface Finding extends Advice {
   readonly lasted?: number | undefined;
   /** True if a task that ends it by succeeding is running, or is about to. A report waits for the next one before it tells of it. */
   readonly isBeingFixed?: boolean | undefined;
+  /** True if its storage or node is away, and that isn't known to be usual. A report announces it once, even as an info. */
+  readonly isUnexpectedAbsence?: boolean | undefined;
   /** Set if writes fail on the storage that it is about, or on those that rest on its object; `maybe` if it can't be traced to them. */
   readonly stopsWrites?: 'all' | 'some' | 'maybe' | undefined;
   /** For a finding about Ceph: true if it stops or slows the I/O of guests now. */

@@ -17,6 +17,9 @@ const hex = (number) => number.toString(16).toUpperCase().padStart(8, '0');
 
 export class BackupWorld {
   now = FIRST_MIDNIGHT;
+  nodes = NODES;
+  /** The nodes that run no jobs. */
+  offline = new Set();
   /** `identity` tells the guests apart that have had a VMID. Each has a second volume, which `savesData` includes in backups. */
   guests = [100, 101, 102, 103, 104].map((vmid) => ({
     vmid,
@@ -81,7 +84,7 @@ export class BackupWorld {
 
   runJob(job, marks, more) {
     const options = `${job.vmids?.join(' ') ?? '--all 1'} --mode snapshot --prune-backups 'keep-last=${job.keep}'`;
-    for (const node of NODES) {
+    for (const node of this.nodes.filter((one) => !this.offline.has(one))) {
       const guests = this.guestsOf(job, node);
       if (guests.length > 0 || !job.vmids) this.run(node, guests, job, `${options} ${marks(node)}`, { job, ...more });
     }
@@ -204,10 +207,14 @@ function volumeOf({ storage, name }) {
   return `${storage.name}:backup/${name}`;
 }
 
-function volumeLines({ type, name, savesData }) {
+function volumeLines({ vmid, type, name, savesData, dataKey = 'scsi1' }) {
   if (type === 'qemu') {
-    const data = savesData ? "include disk 'scsi1' 'tank:data' 500G" : "exclude disk 'scsi1' 'tank:data' (backup=no)";
-    return [`VM Name: ${name}`, "include disk 'scsi0' 'tank:root' 8G", data];
+    const disk = `disk '${dataKey}' 'tank:data-${vmid}'`;
+    return [
+      `VM Name: ${name}`,
+      `include disk 'scsi0' 'tank:root-${vmid}' 8G`,
+      savesData ? `include ${disk} 500G` : `exclude ${disk} (backup=no)`,
+    ];
   }
   const data = savesData
     ? "including mount point mp0 ('/data') in backup"
@@ -215,21 +222,22 @@ function volumeLines({ type, name, savesData }) {
   return [`CT Name: ${name}`, "including mount point rootfs ('/') in backup", data];
 }
 
-function configOf({ type, savesData }) {
-  const data = `tank:data,size=500G,backup=${Number(savesData)}`;
-  return type === 'qemu' ? { scsi0: 'tank:root,size=8G', scsi1: data } : { rootfs: 'tank:root,size=8G', mp0: `${data},mp=/data` };
+function configOf({ vmid, type, savesData, dataKey = 'scsi1' }) {
+  const root = `tank:root-${vmid},size=8G`;
+  const data = `tank:data-${vmid},size=500G,backup=${Number(savesData)}`;
+  return type === 'qemu' ? { scsi0: root, [dataKey]: data } : { rootfs: root, mp0: `${data},mp=/data` };
 }
 
-function resourcesOf({ guests, storages, now }) {
+function resourcesOf({ nodes, guests, storages, now }) {
   const enabled = storages.filter(({ state }) => state !== 'disabled');
-  const storageOn = (node, { name, type, shared, state }) => ({
-    ...{ type: 'storage', storage: name, plugintype: type, content: 'backup', shared, node },
+  const storageOn = (node, { name, type, shared, state, content = 'backup' }) => ({
+    ...{ type: 'storage', storage: name, plugintype: type, content, shared, node },
     status: state === 'on' ? 'available' : 'unknown',
   });
   return [
-    ...NODES.map((node) => ({ type: 'node', node, status: 'online', uptime: 400 * DAY, maxmem: 9, mem: 1 })),
-    ...NODES.map((node) => ({ type: 'storage', storage: 'tank', content: 'images', node, status: 'available' })),
-    ...NODES.flatMap((node) => enabled.map((storage) => storageOn(node, storage))),
+    ...nodes.map((node) => ({ type: 'node', node, status: 'online', uptime: 400 * DAY, maxmem: 9, mem: 1 })),
+    ...nodes.map((node) => ({ type: 'storage', storage: 'tank', content: 'images', node, status: 'available' })),
+    ...nodes.flatMap((node) => enabled.map((storage) => storageOn(node, storage))),
     ...guests.map(({ vmid, type, name, node, lock, started }) => ({
       ...{ vmid, type, name, node, lock },
       ...{ status: 'running', template: 0, uptime: now + 60 - started },
@@ -243,7 +251,7 @@ function pointsOf({ now }, isMeasured) {
   return times.map((time) => (isMeasured(time) ? { time, total: 9, used: 1, cpu: 0.1 } : { time }));
 }
 
-function responseOf(world, path, { node, upid, vmid, id, storage }, query) {
+export function responseOf(world, path, { node, upid, vmid, id, storage }, query) {
   switch (path) {
     case '/access/permissions':
       return { [query.path ?? '/']: Object.fromEntries(PRIVILEGES.map((name) => [name, 1])) };
@@ -256,7 +264,7 @@ function responseOf(world, path, { node, upid, vmid, id, storage }, query) {
     case '/storage':
       return world.storages.map(({ name, state, ...row }) => ({
         ...row,
-        ...{ storage: name, content: 'backup', disable: Number(state === 'disabled') },
+        ...{ storage: name, content: row.content ?? 'backup', disable: Number(state === 'disabled') },
       }));
     case '/cluster/backup':
       return world.jobs.map((job) => ({
@@ -284,7 +292,7 @@ function responseOf(world, path, { node, upid, vmid, id, storage }, query) {
       return pointsOf(world, (time) => (isDead ? time < world.now - 3 * HOUR : time % DAY === 2 * HOUR));
     }
     case '/cluster/tasks':
-      return NODES.flatMap((one) => world.tasks.filter((task) => task.node === one).slice(0, 25)).map(({ row }) => row);
+      return world.nodes.flatMap((one) => world.tasks.filter((task) => task.node === one).slice(0, 25)).map(({ row }) => row);
     case '/nodes/{node}/tasks':
       return world.tasks
         .filter((task) => task.node === node && task.type === (query.typefilter ?? task.type) && query.source !== 'active')

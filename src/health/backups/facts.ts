@@ -161,6 +161,7 @@ async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>>
   const listed = await withLogs(call, base.inventory, opened.data, server, {
     guests,
     isBrief,
+    isAboutCluster: context.node === undefined,
   });
   const { byGuest } = listed.data;
   const unasked = new Set(byGuest.length === 0 ? [] : wanted.filter((guest) => !server.asked.has(guest.vmid)));

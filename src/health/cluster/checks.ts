@@ -19,6 +19,12 @@ import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { Connection } from './link-states.ts';
 
 /** Quorum, votes and links. */
+/**
+ * An offline node without guests is a fault of its own, so that accepting it doesn't cover the node once it has some. An entry or
+ * a report without this key covers both, so it is no news when the last guest leaves.
+ */
+const WITHOUT_GUESTS = { fault: 'no-guests', faultTitle: 'no guests', formerFault: '' };
+
 export const clusterChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-Q01',
@@ -65,6 +71,8 @@ export const clusterChecks: readonly Check[] = [
           ];
           return {
             on: onNode(node),
+            ...(isEmpty && WITHOUT_GUESTS),
+            isUnexpectedAbsence: true,
             evidence: parts.filter(Boolean).join(', ') || 'offline',
             lasted,
             command: responds === true ? 'ssh <node> systemctl status corosync pve-cluster' : undefined,

@@ -93,6 +93,7 @@ export const storageChecks: readonly Check[] = [
             on: { ...onStorage(storage, node), nodes, formerNames: shared ? undefined : [storage] },
             ...advice,
             severity,
+            isUnexpectedAbsence: !isUsuallyAway(inactive, facts),
             evidence: evidence.filter(Boolean).join(', '),
             lasted: facts.absences?.find((absence) => absence.storage === storage)?.lasted,
             causedBy: [
@@ -243,12 +244,10 @@ function gradeOutage(
   users: StorageUsers,
   { storages, jobs, workingJobs, absences }: OutageFacts,
 ): { readonly severity: Severity; readonly because?: string } {
-  const { storage, shared, nodes } = inactive;
+  const { storage, nodes } = inactive;
   if (stopsGuests(inactive, users)) return { severity: 'critical' };
   if (inUse(users).length > 0 || jobs === undefined) return { severity: 'warning' };
-  // A new storage is defined for all nodes, whether or not they have its pool.
-  const isOtherNodes = !shared && storages.some((s) => s.storage === storage && s.state === 'available');
-  const because = isOtherNodes ? 'so restrict it to the nodes that have it' : 'in no backup job';
+  const because = worksOnOtherNodes(inactive, storages) ? 'so restrict it to the nodes that have it' : 'in no backup job';
   if (isUnused(inactive, users, jobs)) return { severity: 'info', because };
   const sleeps = isOftenAway(absences, storage, nodes);
   if (sleeps === false) return { severity: 'warning', because: 'not usually away this long' };
@@ -261,6 +260,16 @@ function gradeOutage(
       : { severity: 'warning' };
   }
   return isDetachable(inactive) || hasNoGuests(inactive, users) ? { severity: 'info', because } : { severity: 'warning' };
+}
+
+/** Whether a local storage is available elsewhere. A new one is defined for all nodes, whether or not they have its pool. */
+function worksOnOtherNodes({ storage, shared }: Storage, storages: OutageFacts['storages']): boolean {
+  return !shared && storages.some((other) => other.storage === storage && other.state === 'available');
+}
+
+/** Goes by the storage's history. Without one, a local storage that works on other nodes has probably never been on this one. */
+function isUsuallyAway(inactive: Storage, { absences, storages }: OutageFacts): boolean {
+  return isOftenAway(absences, inactive.storage, inactive.nodes) ?? worksOnOtherNodes(inactive, storages);
 }
 
 function inUse({ known }: StorageUsers): StorageUsers['known'] {

@@ -139,7 +139,9 @@ async function readStorageAbsences({ call, base, once }: ReadContext): Promise<R
   const all = mergeStorages(base.inventory, defined.data ?? []);
   const ofJobs = all.filter(({ storage, state }) => written.has(storage) && (state === 'inactive' || state === 'disabled'));
   const inNoJob = all.filter(({ storage, state }) => !written.has(storage) && state === 'inactive');
-  const others = inNoJob.filter((one) => isDetachable(one) || one.content.includes('backup'));
+  // Only these are graded by their history, but a report needs it for any storage, to tell whether its absence is news.
+  const graded = inNoJob.filter((one) => isDetachable(one) || one.content.includes('backup'));
+  const others = call.backlog === undefined ? graded : inNoJob;
   return readAbsences(call, [...ofJobs, ...others], base.inventory);
 }
 

@@ -18,7 +18,7 @@ import type { HistoryQuery } from './history/logs-to-read.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace, usesLogs } from './read-coverage.ts';
 
-export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also'> {
+export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also' | 'isAboutCluster'> {
   /** Keeps the storages that none of the guests' jobs uses out of the first line. */
   readonly isBrief?: boolean | undefined;
 }

@@ -94,12 +94,13 @@ async function readSources(
   for (const { node, data, seesAll } of answered) if (seesAll) listedSince.set(node, data?.keptSince.get(node) ?? 0);
   const ofOthers = latest.data?.filter((task) => answered.every(({ node }) => node !== task.node)) ?? [];
   const tasks = [...answered.flatMap(({ data }) => data?.tasks ?? []), ...ofOthers].sort(newestTaskFirst);
-  const silent = nodes.filter((node) => !own.includes(node) && !Number.isFinite(listedSince.get(node)));
+  const needed = query.isAboutCluster ? nodes : own;
+  const silent = nodes.filter((node) => !needed.includes(node) && !Number.isFinite(listedSince.get(node)));
   const unlisted = `backups made or deleted on ${shortList(silent)}`;
   const settings = { guests: inventory.guests, jobs: jobs.data ?? [], definitions: definitions.data ?? [] };
   return withGaps(
     { ...settings, now: call.now() / 1000, tasks, listedSince, records: new Map() },
-    ...lists.filter(({ node }) => own.includes(node)),
+    ...lists.filter(({ node }) => needed.includes(node)),
     latest,
     truncationGaps(silent.length > 0, `${unlisted} were not read`, unlisted),
   );
