@@ -78,6 +78,8 @@ export const VALUE_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   cpus_used: ['cpu used'],
   disk_read: ['diskread'],
   disk_written: ['diskwrite', 'disk write'],
+  netin: ['network', 'net', 'traffic', 'network traffic'],
+  netout: ['network', 'net', 'traffic', 'network traffic'],
   net_in: ['netin'],
   net_out: ['netout'],
   disk: ['disk usage', 'disk used', 'file systems', 'filesystems', 'filesystem', 'storage', 'size'],

@@ -3,11 +3,11 @@ import { backupHeading, backupKind } from './backup-map.ts';
 
 test.each([
   ['task-logs', 'fresh', true],
-  ['task-logs', 'old', true],
+  ['task-logs', 'old', false],
   ['task-logs', 'unseen', false],
   ['storage-list', 'fresh', false],
-])('the heading names the logs if a verdict rests on them: %s, %s', (source, today, isNamed) => {
-  const guests = { source: [source, 'backup-server'], today: [today, 'fresh'] };
+])('the heading names the logs if good news rests on them: %s, %s', (source, today, isNamed) => {
+  const guests = { source: [source, 'backup-server'], state: ['covered', 'covered'], today: [today, 'fresh'] };
   expect(backupHeading({ guests }).includes('task logs')).toBe(isNamed);
 });
 
@@ -15,13 +15,13 @@ test.each([
   ['covered', 'f'],
   ['incomplete', 'p'],
   ['doubtful', 'db'],
+  ['no-job', 'fj'],
+  ['stale', 's'],
 ])('a guest with a fresh backup that is %s is drawn as %s', (state, kind) => {
   expect(backupKind({ today: 'fresh', state })).toBe(kind);
 });
 
-test('the heading leads with the bad news, and leaves the names to the map', () => {
+test('the heading has the worst news, and leaves the rest to the map', () => {
   const guests = { vmid: [100, 101, 102, 103], today: ['fresh', 'none', 'old', 'unseen'] };
-  expect(backupHeading({ guests })).toBe(
-    "No usable backup was found for 1 guest. Backups are overdue for 1 guest. Can't tell for 103. 1 of 4 guests has a fresh backup.",
-  );
+  expect(backupHeading({ guests })).toBe('No usable backup was found for 1 of 4 guests.');
 });

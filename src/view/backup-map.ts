@@ -1,5 +1,5 @@
 import { thousands } from '../answer/units.ts';
-import { type Freshness, freshnessOf, freshnessText } from '../tools/backups/freshness.ts';
+import { type Freshness, freshnessHeading, freshnessOf } from '../tools/backups/freshness.ts';
 import { groupBy } from '../util/collections/group-by.ts';
 import { type Alarms, type Level, withLevel, worstOf } from './alarms.ts';
 import { type Answer, answerOf, emptyMessage, number, type Question, type Reply, type Row, rows, text } from './answers.ts';
@@ -20,19 +20,32 @@ export const KINDS = [
   { kind: 'f', words: 'fresh' },
   { kind: 'p', words: 'fresh, with volumes left out' },
   { kind: 'db', words: 'fresh, but in doubt' },
+  { kind: 'fj', words: 'in no job, with a fresh backup' },
   { kind: 'u', words: "can't be seen" },
   { kind: 'nj', words: 'in no job, no fresh backup seen' },
-  { kind: 's', words: 'too old' },
+  { kind: 's', words: 'overdue' },
   { kind: 'x', words: 'none found' },
 ] as const;
 export type BackupKind = (typeof KINDS)[number]['kind'];
 
-const BY_STATE: Readonly<Record<Freshness, BackupKind>> = { fresh: 'f', unseen: 'u', 'no-job': 'nj', old: 's', none: 'x' };
-const IF_FRESH: Readonly<Record<string, BackupKind>> = { incomplete: 'p', doubtful: 'db' };
+const BY_FRESHNESS: Readonly<Record<Freshness, BackupKind>> = {
+  fresh: 'f',
+  incomplete: 'p',
+  doubtful: 'db',
+  'fresh-without-job': 'fj',
+  unseen: 'u',
+  'no-job': 'nj',
+  old: 's',
+  none: 'x',
+};
 
 export function backupKind(row: Row): BackupKind {
-  const kind = BY_STATE[freshnessOf(row)];
-  return kind === 'f' ? (IF_FRESH[text(row, 'state') ?? ''] ?? kind) : kind;
+  return BY_FRESHNESS[freshnessOf(row)];
+}
+
+/** Whether a guest's backups were looked for in vain, as opposed to not seen. */
+export function hasNoBackup(row: Row): boolean {
+  return backupKind(row) === 'x' || text(row, 'today') === 'none';
 }
 
 /** The overview and the list of guests ask alike, so that one answer serves both. */
@@ -49,7 +62,7 @@ export function backupHeading(answer: Answer): string {
   const guests = rows(answer, 'guests');
   if (guests.length === 0) return `Guests: ${emptyMessage(answer)}.`;
   // On a large cluster the answer may cover only some guests, because some backup servers must be queried one guest at a time.
-  return freshnessText(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest', { hasMap: true });
+  return freshnessHeading(guests, answer['cursor'] === undefined ? 'guest' : 'checked guest');
 }
 
 /** @param all the reply that lists every guest. Guests whose backups weren't queried are drawn as "can't be seen". */
@@ -134,7 +147,7 @@ function block(place: ViewContext, node: string, guests: readonly Row[], alarms:
   const rest = guests.length % ACROSS;
   const whole = (guests.length - rest) / ACROSS;
   const all = `M0 0h${ACROSS * STEP}v${whole * STEP}H0z${rest === 0 ? '' : `M0 ${whole * STEP}h${rest * STEP}v${STEP}H0z`}`;
-  const unsaved = kinds.filter((kind) => kind === 's' || kind === 'x').length;
+  const unsaved = kinds.filter((kind) => kind === 's' || kind === 'x' || kind === 'nj').length;
   const drawing = h(
     'svg',
     { width: ACROSS * STEP - 1, height: lines * STEP, 'aria-hidden': 'true' },

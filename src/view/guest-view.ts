@@ -14,7 +14,7 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupKind, backupLevel } from './backup-map.ts';
+import { backupLevel, hasNoBackup } from './backup-map.ts';
 import { DAY_FIELDS, dayCells, sourceNote } from './backups-view.ts';
 import { LATELY_SECTIONS } from './events.ts';
 import { guestFindings } from './findings.ts';
@@ -133,7 +133,7 @@ function backups(place: ViewContext, reply: Replies[string], alarms: Alarms): Ch
     const [row] = rows(answer, 'guests');
     if (row === undefined) return undefined;
     const last = time(row, 'last_backup');
-    const without = backupKind(row) === 'x' ? 'none found' : 'not known';
+    const without = hasNoBackup(row) ? 'none found' : 'not known';
     const age = last === undefined ? without : `last usable one ${formatDuration((time(answer, 'as_of') ?? last) - last)} old`;
     const reason = text(row, 'reason');
     return part(place, 'Backups', `${age}${reason === undefined ? '' : `; ${reason}`}`, [

@@ -17,7 +17,7 @@ import {
   texts,
   time,
 } from './answers.ts';
-import { backupKind, backupLevel, backupStates } from './backup-map.ts';
+import { backupLevel, backupStates, hasNoBackup } from './backup-map.ts';
 import { severityMark } from './findings.ts';
 import { age, byName } from './format.ts';
 import { headerOf } from './header.ts';
@@ -136,7 +136,7 @@ function lastBackupCell(reply: Reply, alarms: Alarms): (guest: Row) => Child {
     const last = time(row, 'last_backup');
     const level = { class: backupLevel(alarms, row) };
     if (last !== undefined) return h('span', level, `${age((time(answer ?? {}, 'as_of') ?? last) - last)} ago`);
-    return backupKind(row) === 'x' ? h('span', level, 'none found') : h('small', 'not known');
+    return hasNoBackup(row) ? h('span', level, 'none found') : h('small', 'not known');
   };
 }
 

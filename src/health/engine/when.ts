@@ -31,6 +31,7 @@ export interface SubjectOutline extends Dependencies {
   readonly withNode: boolean;
   readonly isClustered: boolean;
   readonly bridges: readonly string[];
+  readonly hasVlan?: boolean | undefined;
 }
 
 export type WhenToRead = When | ((subject: SubjectOutline) => When);
@@ -39,6 +40,11 @@ export function isDue(rule: WhenToRead, subject: SubjectOutline, symptoms: reado
   const when = typeof rule === 'function' ? rule(subject) : rule;
   if (typeof when === 'string') return when === 'at once';
   return when.some((symptom) => symptoms.includes(symptom));
+}
+
+/** Whether a fact isn't due with these symptoms, but would be with others. */
+export function awaitsSymptom(rule: WhenToRead, subject: SubjectOutline, symptoms: readonly Symptom[]): boolean {
+  return isDue(rule, subject, IF_WRONG) && !isDue(rule, subject, symptoms);
 }
 
 export function onlyIf(applies: boolean, when: When = 'at once'): When {

@@ -5,7 +5,7 @@ import { capGaps, withGaps } from '../../api/reading.ts';
 import { ownRecovery, readHaReview } from '../../models/placement/ha-review.ts';
 import type { Recovery } from '../../models/placement/node-loss.ts';
 import { readHa } from '../../pve/ha/read-ha.ts';
-import { isManaged } from '../../pve/inventory/guest-state.ts';
+import { isActive, isManaged } from '../../pve/inventory/guest-state.ts';
 import { membership } from '../cluster/facts.ts';
 import { audited, type Facts, RECENT_S } from '../engine/define-fact.ts';
 import { IF_UNEXPLAINED, onlyIf, type SubjectOutline, type When } from '../engine/when.ts';
@@ -72,7 +72,16 @@ function isOpen({ verdict, obstacles }: Recovery): boolean {
 /** Where HA could recover a guest takes three requests per node. */
 const MAX_NODES_FOR_FAILOVER = 4;
 
-function whenToPlace({ isClustered, isNode, guest, inventory }: SubjectOutline): When {
-  if (!isClustered || isNode || !isManaged(guest?.haState)) return 'never';
+function whenToPlace(subject: SubjectOutline): When {
+  const { isClustered, isNode, guest, inventory } = subject;
+  if (!isClustered || isNode) return 'never';
+  if (!isManaged(guest?.haState) && !mayLoseVlan(subject)) return 'never';
   return inventory.nodes.length <= MAX_NODES_FOR_FAILOVER ? 'at once' : IF_UNEXPLAINED;
+}
+
+/** Whether PVE-W20 can concern a guest: it runs, uses a VLAN, and is on shared storage. */
+function mayLoseVlan({ guest, hasVlan, list, inventory }: SubjectOutline): boolean {
+  if (guest === undefined || !hasVlan || !isActive(guest)) return false;
+  const storages = list.filter(({ kind }) => kind === 'storage').map(({ name }) => name);
+  return inventory.storages.some(({ storage, shared }) => shared && storages.includes(storage));
 }

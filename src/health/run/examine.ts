@@ -21,7 +21,7 @@ import { causeChecksOf, type Focus, factsOf, type HealthVerdict, judgeHealth } f
 import { readAcceptedEntries, shownTo } from './read-accepted.ts';
 import { compareAdvice } from './select-checks.ts';
 
-interface Request extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'brief' | 'after' | 'upTo'>> {
+export interface HealthRequest extends Partial<Focus>, Partial<Pick<HealthScope, 'deep' | 'brief' | 'after' | 'upTo'>> {
   readonly checks: readonly Check[];
   /** The only node to query: the one in focus, or the one that hosts the guest in focus. */
   readonly host?: string | undefined;
@@ -42,7 +42,7 @@ export interface Examination extends FactReading {
   readonly acceptedFault: string | undefined;
 }
 
-export async function examine(call: Call, base: HealthBase, request: Request): Promise<Examination> {
+export async function examine(call: Call, base: HealthBase, request: HealthRequest): Promise<Examination> {
   const { checks, host, node, vmid, after, upTo, brief, deep = false } = request;
   const place = { base, node: host, vmid };
   const { health } = call.session;
@@ -68,7 +68,7 @@ export async function examine(call: Call, base: HealthBase, request: Request): P
   const by = checkContext(call.now(), health.thresholds);
   const judged = judgeHealth(checks, facts, {
     by,
-    focus: { node, vmid },
+    focus: { node, vmid, includes: request.includes },
     guests: inventory.guests,
     acceptances,
     unsure,

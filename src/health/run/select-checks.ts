@@ -29,7 +29,7 @@ export function selectChecks(args: CheckSelection): readonly Check[] {
   });
 }
 
-function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
+export function chosenChecks({ area = [], check = [], vmid }: CheckSelection): readonly Check[] {
   const named = check.map(checkOf);
   if (named.length > 0) {
     if (area.length > 0)

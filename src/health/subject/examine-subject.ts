@@ -1,7 +1,7 @@
 /** Runs the health checks on one guest, node, task or storage, and on what it rests on. No answer about one thing has another judge. */
 
-import { attempt, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
-import { checkContext, type Found, type Judged } from '../../findings/check.ts';
+import { attempt, type Gaps, mergeGaps, NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import { checkContext, type Judged } from '../../findings/check.ts';
 import { groupsOf } from '../../findings/groups.ts';
 import { type Dependencies, readDependencies } from '../../models/needs/read-dependencies.ts';
 import { type Call, impatient } from '../../pve/api/call.ts';
@@ -13,7 +13,7 @@ import type { Check } from '../engine/define-check.ts';
 import type { Fact, HealthBase, PerNode } from '../engine/define-fact.ts';
 import type { Unchecked } from '../engine/missing-data.ts';
 import { readHealthFacts } from '../engine/read-facts.ts';
-import { isDue, type SubjectOutline, type Symptom } from '../engine/when.ts';
+import { awaitsSymptom, isDue, type SubjectOutline, type Symptom } from '../engine/when.ts';
 import { causeChecksOf, factsOf, type HealthVerdict, judgeHealth } from '../run/judge.ts';
 import { readAcceptedEntries } from '../run/read-accepted.ts';
 import { compareAdvice } from '../run/select-checks.ts';
@@ -27,12 +27,16 @@ export interface SubjectExamination {
   readonly dependencies: readonly JudgedDependency[];
   /** Those that haven't been accepted, worst first. */
   readonly findings: readonly Judged[];
-  readonly accepted: readonly Found[];
+  readonly accepted: HealthVerdict['accepted'];
   readonly symptoms: readonly Symptom[];
   /** Whether it has any symptom. */
   readonly isWrong: boolean;
   /** The checks that ran. */
   readonly run: readonly Check[];
+  /** The facts that weren't read because no symptom called for them. */
+  readonly spared: readonly FactName[];
+  /** What couldn't be read of its storages, pools and network. */
+  readonly dependencyGaps: Gaps;
   /** What the checks tried to read, and couldn't. `uncheckedGaps` words it. */
   readonly unchecked: readonly Unchecked[];
 }
@@ -109,10 +113,22 @@ export async function examineSubject(
   // The checks that compare a guest with the others report these gaps themselves.
   const ofOthers = subject.guest === undefined ? (others ?? NO_GAPS) : NO_GAPS;
   const isWrong = symptoms.length > 0;
+  const spared = FACT_NAMES.filter((name) => !(name in known) && awaitsSymptom(entryOf(name).when, outline, symptoms));
   const accepted = [...screened.accepted, ...verdict.accepted];
   const judged = withWriteStops(dependencies.data, [...findings, ...screened.accepted]);
   return withGaps(
-    { subject, dependencies: judged, findings, accepted, symptoms, isWrong, run, unchecked },
+    {
+      subject,
+      dependencies: judged,
+      findings,
+      accepted,
+      symptoms,
+      isWrong,
+      run,
+      spared,
+      unchecked,
+      dependencyGaps: mergeGaps(dependencies),
+    },
     dependencies,
     ofOthers,
   );
@@ -120,8 +136,17 @@ export async function examineSubject(
 
 function outlineOf({ guest, isNode = false, needs }: Subject, dependencies: Dependencies): SubjectOutline {
   const { inventory } = dependencies.parts;
-  const { withoutNode = false, bridges = [] } = needs;
-  return { ...dependencies, inventory, guest, isNode, bridges, withNode: !withoutNode, isClustered: inventory.nodes.length > 1 };
+  const { withoutNode = false, bridges = [], hasVlan } = needs;
+  return {
+    ...dependencies,
+    inventory,
+    guest,
+    isNode,
+    bridges,
+    hasVlan,
+    withNode: !withoutNode,
+    isClustered: inventory.nodes.length > 1,
+  };
 }
 
 /** How a check that compares with a guest's neighbours grades its finding can't be told without them. */

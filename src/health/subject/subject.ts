@@ -64,6 +64,11 @@ export function checksFor({ guest, isNode = false }: Subject): readonly Check[] 
   });
 }
 
+/** Whether a check's findings can be about what a guest rests on. */
+export function isOfInfrastructure({ area, about }: CheckInfo): boolean {
+  return INFRASTRUCTURE.has(area) && (about !== 'guest' || area === 'nodes');
+}
+
 /** Whether something is broken or about to break, as opposed to a missing backup or another safeguard. */
 export function isFault({ finding, check, severity }: Found): boolean {
   const stake = finding.stake ?? check.stake;

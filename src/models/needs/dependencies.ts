@@ -193,7 +193,12 @@ function interfacesFor({ bridges = [] }: Needs, servers: readonly string[], netw
       near.length > 0 && `in the subnet of ${inSentence(near)}`,
       far.length > 0 && `reaches ${inSentence(far)} through its gateway`,
     );
-    const figures = iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`;
+    // The API lists the interfaces as they will be once the pending changes are applied.
+    const figures = joined(
+      !iface.active && 'not active',
+      iface.ports.length === 0 ? 'no ports' : `on ${shortList(iface.ports)}`,
+      !iface.active && network?.pending !== undefined && "the node has network changes that aren't applied yet",
+    );
     return [
       { kind: 'interface', name: iface.name, figures, settings, devices: stackOf(iface.name, all).map(({ name }) => name) },
     ];

@@ -9,6 +9,8 @@ export interface Needs {
   /** `all` includes the node's pools that hold no storage. */
   readonly storages: readonly string[] | 'all';
   readonly bridges?: readonly string[];
+  /** True if it sends tagged traffic over one of its bridges. */
+  readonly hasVlan?: boolean;
   /** The storages whose settings and route are shown even if they can be reached. */
   readonly withWayTo?: readonly string[];
   /** Leaves out the node's own state: its memory, load, root file system, services and quorum. */
@@ -22,5 +24,6 @@ export function needsOfGuest({ node }: Pick<Guest, 'node'>, config: GuestConfig 
     node,
     storages: [...new Set(volumes.flatMap(({ storage }) => storage ?? []))],
     bridges: [...new Set(config.nics.flatMap(({ bridge }) => bridge ?? []))],
+    hasVlan: config.nics.some(({ vlan, trunks }) => (vlan ?? trunks) !== undefined),
   } satisfies Needs;
 }

@@ -1,4 +1,5 @@
 import { groupBy } from '../../util/collections/group-by.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { DAY } from '../../util/time/durations.ts';
 import { needsLog } from './failure-reason.ts';
 import { hasSucceeded, newestTaskFirst, type Task, type TaskState, taskVmid } from './read-tasks.ts';
@@ -15,6 +16,8 @@ export interface Streak {
   /** The newest run. */
   readonly last: Task;
   readonly count: number;
+  /** Who started the runs, the newest first. */
+  readonly users: readonly string[];
   /** When the oldest run began, in seconds since the epoch. */
   readonly since: number | undefined;
   /** The first run that succeeded after the newest one. */
@@ -91,13 +94,14 @@ export function joinByCause(
   return [...groupBy(streaks, faultOf).values()].map((alike) => ({
     ...alike[0],
     count: alike.reduce((sum, { count }) => sum + count, 0),
+    users: unique(alike.flatMap(({ users }) => users)),
     since: alike.map(({ since }) => since).sort((a = 0, b = 0) => a - b)[0],
   }));
 }
 
 /** @param runs newest first */
 export function streakOf(runs: readonly [Task, ...Task[]]): Streak {
-  return { last: runs[0], count: runs.length, since: runs.at(-1)?.start };
+  return { last: runs[0], count: runs.length, users: unique(runs.flatMap(({ user }) => user ?? [])), since: runs.at(-1)?.start };
 }
 
 /**

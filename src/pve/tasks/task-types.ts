@@ -80,6 +80,13 @@ export function typesOf(action: Action): readonly string[] {
   return ACTIONS[action].types;
 }
 
+/** Returns the types that a word stands for, which can be a type, an action or its name: `qmigrate`, `migrate` or `migration`. */
+export function typesCalled(word: string): readonly string[] {
+  return [...BY_TYPE]
+    .filter(([type, { action, name }]) => [type, action, name.toLowerCase()].includes(word))
+    .map(([type]) => type);
+}
+
 /** Such as `migration`. A type that isn't in the table stands for itself. */
 export function actionName({ type }: Typed): string {
   return BY_TYPE.get(type)?.name ?? type;

@@ -22,7 +22,7 @@ import { backupServersOf } from '../../pbs/api/call.ts';
 import { groupName } from '../../pbs/snapshots/read-groups.ts';
 import { countOf, SNAPSHOT_BUDGET, type Snapshot, withinBudget } from '../../pbs/snapshots/read-snapshots.ts';
 import { clusterCallsIn } from '../../pve/api/call.ts';
-import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { guestsMeant } from '../../pve/inventory/resolve.ts';
 import { see } from '../../util/words/phrase.ts';
 import { chosenServers, requireAnswer } from './selection.ts';
@@ -69,11 +69,13 @@ export function isOneGuest({ vmid, name }: Wanted): boolean {
   return vmid !== undefined || name !== undefined;
 }
 
+/** @param namesakes the clusters' guests that have exactly the wanted name */
 export async function findBackups(
   survey: Survey,
   wanted: Wanted,
   after: SortKey | undefined,
   claimsOn: ClaimsOn,
+  namesakes: readonly Guest[] = [],
 ): Promise<Reading<FoundBackups>> {
   const { vmid, name, state = isOneGuest(wanted) ? 'any' : undefined } = wanted;
   const [snapshotFilter, groupFilter] = [state && SNAPSHOT_FILTERS[state], state && GROUP_FILTERS[state]];
@@ -86,9 +88,9 @@ export async function findBackups(
   // What time didn't reach is left to the next page, which wouldn't help against an error.
   const firstLate = gaps.problems.length === 0 ? planned.findIndex((group) => !data.snapshots.has(group)) : -1;
   const groups = firstLate < 0 ? planned : planned.slice(0, Math.max(1, firstLate));
-  const verdicts = data.verdicts
-    .slice(0, groups.length)
-    .filter((verdict) => hasName(verdict, name, claimsOn) && (groupFilter?.(verdict, survey) ?? true));
+  const onPage = data.verdicts.slice(0, groups.length);
+  const named = name === undefined ? onPage : selectByName(onPage, name, claimsOn, namesakes);
+  const verdicts = named.filter((verdict) => groupFilter?.(verdict, survey) ?? true);
   const matches =
     snapshotFilter &&
     verdicts.flatMap((verdict) =>
@@ -125,15 +127,36 @@ function relativesOf(survey: Survey, groups: readonly ServerGroup[]): readonly S
   );
 }
 
-function hasName({ group, snapshots = [], copies }: GroupVerdict, name: string | undefined, claimsOn: ClaimsOn): boolean {
-  if (name === undefined) return true;
+/** If a guest or a backup has exactly this name, only that counts. Otherwise it is searched for in names and comments. */
+function selectByName(
+  verdicts: readonly GroupVerdict[],
+  name: string,
+  claimsOn: ClaimsOn,
+  namesakes: readonly Guest[],
+): readonly GroupVerdict[] {
   const wanted = name.trim().toLowerCase();
-  const guests = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
-  const texts = [group.comment, ...guests, ...snapshots.map(({ comment }) => comment)];
-  return (
-    [group.id, groupName(group)].some((id) => id.toLowerCase() === wanted) ||
-    texts.some((text) => text?.toLowerCase().includes(wanted))
-  );
+  const names = [wanted, ...namesakes.flatMap((guest) => guest.name?.toLowerCase() ?? [])];
+  const described = verdicts.map((verdict) => {
+    const { group, snapshots = [], copies } = verdict;
+    const guests = claimsOn(copies.origin?.group ?? group).map((claim) => claim.name);
+    const texts = [group.comment, ...guests, ...snapshots.map(({ comment }) => comment)].flatMap(
+      (text) => text?.toLowerCase() ?? [],
+    );
+    const isMentioned = texts.some((text) => text.includes(wanted));
+    const hasName = [group.id, groupName(group), ...texts].some((text) => names.includes(text.toLowerCase()));
+    // A comment can have more than the name, such as the node. The VMID alone may be another cluster's.
+    const isOfNamesake = isMentioned && namesakes.some(({ vmid }) => String(vmid) === group.id);
+    return { verdict, isMentioned, isExact: hasName || isOfNamesake };
+  });
+  const exact = described.filter(({ isExact }) => isExact);
+  const chosen = exact.length + namesakes.length > 0 ? exact : described.filter(({ isMentioned }) => isMentioned);
+  return chosen.map(({ verdict }) => verdict);
+}
+
+async function readGuestsNamed(context: CallContext, name: string): Promise<Reading<readonly Guest[]>> {
+  const clusters = await Promise.all(clusterCallsIn(context).map((call) => attempt({}, () => readInventory(call))));
+  const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : guestsMeant(data, { name })));
+  return withGaps(guests, ...clusters);
 }
 
 /** The ids under which a guest or host of this name is backed up. Only a cluster knows a guest whose backups have all failed. */
@@ -142,15 +165,14 @@ export async function readIdsNamed(
   name: string,
   selection: Selection,
 ): Promise<Reading<readonly string[]>> {
-  const clusters = await Promise.all(clusterCallsIn(context).map((call) => attempt({}, () => readInventory(call))));
-  const guests = clusters.flatMap(({ data }) => (data === undefined ? [] : guestsMeant(data, { name })));
-  const vmids = guests.map(({ vmid }) => String(vmid));
-  if (vmids.length > 0) return withGaps(vmids, ...clusters);
+  const guests = await readGuestsNamed(context, name);
+  const vmids = guests.data.map(({ vmid }) => String(vmid));
+  if (vmids.length > 0) return withGaps(vmids, guests);
   const survey = await readSurvey(backupServersOf(context), selection);
   await requireAnswer(chosenServers(context, selection.server), survey.servers.keys(), survey.gaps.servers);
   const found = await findBackups(survey, { name }, undefined, () => []);
   const ids = found.data.verdicts.map(({ group }) => group.id);
-  if (ids.length > 0) return withGaps(ids, found, ...clusters);
+  if (ids.length > 0) return withGaps(ids, found, guests);
   throw new ApiError('not-found', `No guest or host named ${JSON.stringify(name)} was found.`, {
     hint: see('list_backup_snapshots', 'shows the ids of the backups; give one as vmid=.'),
   });

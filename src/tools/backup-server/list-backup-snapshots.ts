@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { prose, type SortKey } from '../../answer/spec.ts';
+import { type CallContext, within } from '../../api/call.ts';
 import { mergeGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { countMarks } from '../../health/backup-server/backups.ts';
 import { secondCopyOf } from '../../models/backup-server/copies.ts';
@@ -10,7 +11,11 @@ import { readClaims } from '../../models/backups/servers/read-claims.ts';
 import { backupServersOf, onServer } from '../../pbs/api/call.ts';
 import { pbs } from '../../pbs/api/product.ts';
 import { readExcerpt } from '../../pbs/tasks/read-task-log.ts';
+import { clusterCallsIn } from '../../pve/api/call.ts';
+import { type Guest, readInventory } from '../../pve/inventory/read-inventory.ts';
+import { guestsMeant } from '../../pve/inventory/resolve.ts';
 import { defineToolFor, type Tool } from '../../toolkit/define-tool.ts';
+import { LIMIT_MS } from '../../util/time/limits.ts';
 import { findBackups, isOneGuest, STATES, type Wanted } from './find-backups.ts';
 import { withoutInText } from './narrow-table.ts';
 import { readSnapshotDetails } from './read-snapshot-details.ts';
@@ -68,8 +73,8 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     const survey = await readSurvey(backupServersOf(context), selection);
     await requireAnswer(chosen, survey.servers.keys(), survey.gaps.servers);
     requireSelected(survey, selection);
-    const claims = await readClaims(context, survey.identities);
-    const { data: found, ...snapshotGaps } = await findBackups(survey, args, after, claims.data);
+    const [claims, namesakes] = await Promise.all([readClaims(context, survey.identities), readNamesakes(context, args)]);
+    const { data: found, ...snapshotGaps } = await findBackups(survey, args, after, claims.data, namesakes);
     const { verdicts, matches, unfinished } = found;
     const details = await readSnapshotDetails(
       survey,
@@ -104,6 +109,14 @@ export const listBackupSnapshots: Tool = defineToolFor(pbs, {
     };
   },
 });
+
+/** Finds the clusters' guests with the wanted name. `readClaims` reads the same list, and reports a cluster that fails. */
+async function readNamesakes(context: CallContext, { name }: Wanted): Promise<readonly Guest[]> {
+  if (name === undefined) return [];
+  const reads = clusterCallsIn(context).map((call) => within(call, LIMIT_MS.clusterOfBackups).wait(readInventory(call)));
+  const inventories = (await Promise.allSettled(reads)).flatMap((read) => (read.status === 'fulfilled' && read.value) || []);
+  return inventories.flatMap((inventory) => guestsMeant(inventory, { name }));
+}
 
 /** The text shows the columns that answer the question which the arguments ask. */
 function tablesFor(wanted: Wanted, hasOwnNotes: boolean) {

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, mergeGaps, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
+import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
@@ -23,7 +23,7 @@ import { firstLines } from '../common/first-lines.ts';
 import { node, vmid } from '../common/params.ts';
 import { coverageNews, guestLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
-import { guestsWithoutJob } from './guests-without-job.ts';
+import { type Filters, guestsWithoutJob } from './guests-without-job.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
 
@@ -60,6 +60,7 @@ export const checkBackupCoverage = defineTool({
     ),
     log_excerpt: prose("with vmid=, of the guest's last backup if that failed"),
   },
+  ifGuestElsewhere: 'follow the guest',
   async run(args, call, page) {
     const maxAge = args.max_age === undefined ? undefined : ageOf(args.max_age);
     const inventory = await readInventory(call);
@@ -67,9 +68,10 @@ export const checkBackupCoverage = defineTool({
     if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
     if (args.vmid !== undefined) await resolveGuest(call, { vmid: args.vmid });
     const matching = inventory.guests.filter((g) => matches(g, args));
+    if (args.vmid !== undefined && matching.length === 0) return outsidePool(args);
     const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
     const judged = chosen.filter((g) => !g.template);
-    if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported);
+    if (args.state === 'no-job') return guestsWithoutJob(call, judged, unreported, args);
     const asks = (field: string): boolean => page.fields?.includes(field) === true;
     const byDay = ['days', 'days_verified', 'days_copies', 'reason'].some(asks);
     const asked = args.state === 'template' || args.vmid !== undefined ? chosen : judged;
@@ -128,16 +130,19 @@ export const checkBackupCoverage = defineTool({
   },
 });
 
+function outsidePool({ vmid, pool }: Filters) {
+  return {
+    headline: `Guest ${vmid} is not in pool ${pool}, so its backups weren't checked.`,
+    sections: { guests: { rows: [], key: () => [] } },
+    gaps: NO_GAPS,
+    next: [see('check_backup_coverage', `vmid=${vmid} checks them.`)],
+  };
+}
+
 async function stepsToFailure(call: Call, shown: readonly GuestCoverage[]): Promise<readonly Words[]> {
   const failed = shown.flatMap(({ lastRun }) => (lastRun?.ok === false ? [lastRun.task] : []));
   const toLog = failed.slice(0, 1).map(({ upid }) => see('get_task', `upid=${upid} shows the log of a failed run.`));
   return [...(await readServerSideSteps(call, failed)), ...toLog];
-}
-
-interface Filters {
-  readonly node?: string | undefined;
-  readonly pool?: string | undefined;
-  readonly vmid?: number | undefined;
 }
 
 function matches(guest: Guest, filters: Filters): boolean {

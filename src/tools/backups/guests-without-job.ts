@@ -7,14 +7,20 @@ import { type Guest, guestCoverage } from '../../pve/inventory/read-inventory.ts
 import { see } from '../../util/words/phrase.ts';
 import { vmidsText } from './freshness.ts';
 
+export interface Filters {
+  readonly node?: string | undefined;
+  readonly pool?: string | undefined;
+  readonly vmid?: number | undefined;
+}
+
 /** Finds the guests that aren't in any enabled backup job. This needs only the jobs, so no backups are read. */
-export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unread: Gaps) {
+export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unread: Gaps, filters: Filters) {
   const coverage = guestCoverage(call);
   const { data, ...gaps } = await gather({ jobs: readSelections(call), coverage, unread });
   const { uncovered } = jobCoverage(data.jobs, guests);
   const undecided = selectionGaps(data.jobs, guests);
   return {
-    headline: withoutJobText(uncovered, guests.length, await coverage, undecided),
+    headline: withoutJobText(uncovered, guests.length, await coverage, undecided, filters),
     sections: {
       guests: {
         rows: uncovered.map(({ vmid, name, node }) => ({ vmid, name, node, state: 'no-job' })),
@@ -30,11 +36,24 @@ export async function guestsWithoutJob(call: Call, guests: readonly Guest[], unr
 }
 
 /** @param undecided the gaps in what the jobs select */
-export function withoutJobText(uncovered: readonly Guest[], total: number, coverage: Gaps, undecided: Gaps): string {
+export function withoutJobText(
+  uncovered: readonly Guest[],
+  total: number,
+  coverage: Gaps,
+  undecided: Gaps,
+  { node, pool, vmid }: Filters = {},
+): string {
   const noun = `${visiblePrefix(coverage)}guest`;
   const isDecided = undecided.coverage === 'complete';
-  if (total === 0) return `There are no ${noun}s to back up.`;
-  if (uncovered.length === 0) return `${isDecided ? 'Every' : "Can't tell whether every"} ${noun} is in an enabled backup job.`;
-  const share = `${isDecided ? '' : 'At least '}${uncovered.length} of ${counted(total, noun)}`;
+  if (vmid !== undefined) {
+    if (total === 0) return `Guest ${vmid} is a template, so its jobs weren't checked.`;
+    if (uncovered.length > 0) return `Guest ${vmid} is in no enabled backup job.`;
+    return `${isDecided ? 'Guest' : "Can't tell whether guest"} ${vmid} is in an enabled backup job.`;
+  }
+  const scope = [pool && ` of pool ${pool}`, node && ` on ${node}`].join('');
+  if (total === 0) return `There are no ${noun}s${scope} to back up.`;
+  if (uncovered.length === 0)
+    return `${isDecided ? 'Every' : "Can't tell whether every"} ${noun}${scope} is in an enabled backup job.`;
+  const share = `${isDecided ? '' : 'At least '}${uncovered.length} of ${counted(total, noun)}${scope}`;
   return `${share} ${uncovered.length === 1 ? 'is' : 'are'} in no enabled backup job: ${vmidsText(uncovered)}.`;
 }

@@ -13,6 +13,7 @@ import { isOnline, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { withGrantedSteps } from '../../pve/inventory/steps.ts';
 import { defineToolFor, type PageRequest as Page, type Tool, type ToolDefinition } from '../../toolkit/define-tool.ts';
 import { awaitAll } from '../../util/await-all.ts';
+import { type IfGuestElsewhere, runWithGuestLocated } from './guest-elsewhere.ts';
 import { guestName, vmids } from './params.ts';
 import { withNameResolved, withNamesSpelt } from './spell-names.ts';
 
@@ -24,6 +25,8 @@ export interface PageRequest extends Page {
 interface ClusterToolDefinition<S extends z.ZodRawShape, O extends OutputSpec> extends ToolDefinition<S, O, Call, PageRequest> {
   /** True if `vmid` accepts several guests. The tool then runs once per guest and the answers are combined. */
   readonly severalGuests?: boolean;
+  /** What to do if `vmid` is on another node than `node`. A tool whose first line names the guest's node needs no rule. */
+  readonly ifGuestElsewhere?: IfGuestElsewhere;
   /** Names the one node that a call is about, if any. That node is asked even if it is out of the cluster. */
   nodeOf?(args: z.output<z.ZodObject<S>>): string | undefined;
 }
@@ -43,11 +46,13 @@ export function defineTool<const S extends z.ZodRawShape, const O extends Output
       const call = clusterCallIn(context);
       const args = await withNamesSpelt(call, filtersByVmid ? await withNameResolved(call, typed, 'storage' in params) : typed);
       const guests = severalGuests && Array.isArray(args['vmid']) ? [...new Set<number>(args['vmid'])] : [];
-      const runFor = (vmid: number | undefined): Promise<Answer> => {
-        const own = forOneGuest.parse(vmid === undefined ? args : { ...args, vmid });
+      const runWith = (given: unknown): Promise<Answer> => {
+        const own = forOneGuest.parse(given);
         const run = () => definition.run(own, call, { ...page, isMultiGuest: guests.length > 1 });
         return reachingNode(call, definition.nodeOf?.(own), run);
       };
+      const runFor = (vmid: number | undefined): Promise<Answer> =>
+        runWithGuestLocated(call, vmid === undefined ? args : { ...args, vmid }, definition.ifGuestElsewhere, runWith);
       const readAll = (wanted: readonly number[]) =>
         awaitAll(wanted.map(async (vmid) => ({ vmid, ...(await attempt({ vmid }, () => runFor(vmid))) })));
       const before = Number(page.after?.[0] ?? 0);

@@ -99,6 +99,7 @@ export const getFirewallRules = defineTool({
     ),
   },
   nodeOf: (args) => args.node,
+  ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
     const { level, label, notes, guest: owner } = await locate(args, call);
     const wants = (section: Section): boolean => args.sections === undefined || args.sections.includes(section);

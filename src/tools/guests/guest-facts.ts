@@ -15,7 +15,7 @@ const AGENT_STATES = { responding: 'answers', 'not responding': 'silent', enable
 export function factsOfGuest(
   guest: Guest,
   inventory: Inventory,
-  { config, agent, replication, tasks }: GuestDetails,
+  { config, agent, replication, offlineJobs, tasks }: GuestDetails,
   start: StartFacts | undefined,
 ): Partial<HealthFacts> {
   const inside = { guest, config, agent: agent && AGENT_STATES[agent.state], fileSystems: agent?.fileSystems };
@@ -34,7 +34,8 @@ export function factsOfGuest(
     ...(!hasLeftOverLock(guest, running ?? []) && { running: fact(running) }),
     takenDevices: fact(new Map([[guest.vmid, start?.taken ?? []]])),
     ...(start && { volumes: fact({ all: [], of: () => [], has: (volid: string) => (isLost(volid) ? false : undefined) }) }),
-    replication: fact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }),
+    // For a guest on an offline node, the checks read the jobs themselves.
+    ...(!offlineJobs?.length && { replication: fact(jobs && { jobs, clockOffset: 1000 * inventory.clockAhead }) }),
     // The jobs' errors have the reasons from their logs already.
     replicationLogs: fact(new Map()),
   };

@@ -1,4 +1,5 @@
 import { attempt, deniedAsHidden, gather, mergeGaps, NO_GAPS, NOT_ASKED, type Reading, withGaps } from '../../api/reading.ts';
+import type { HealthSettings } from '../../config/settings.ts';
 import { type GuestBackups, readGuestBackups } from '../../models/backups/read-guest-backups.ts';
 import { readSkippedVolumes } from '../../models/backups/skipped-volumes.ts';
 import { withLiveGuests } from '../../models/guests/live-guests.ts';
@@ -63,6 +64,8 @@ export interface GuestQuestion {
   readonly sections: readonly string[] | undefined;
   /** True for the default answer about one of several guests. */
   readonly isBrief: boolean;
+  /** For a health check: the reads that the settings switch off. */
+  readonly skip?: HealthSettings['skip'];
 }
 
 type LiveGuest = Pick<GuestQuestion, 'guest' | 'inventory'> & Pick<GuestDetails, 'live'>;
@@ -82,7 +85,9 @@ const NEED_CONFIG: readonly GuestSection[] = [
   'backups',
 ];
 
-export function wants({ sections }: Pick<GuestQuestion, 'sections'>, section: GuestSection): boolean {
+export function wants({ sections, skip = [] }: Pick<GuestQuestion, 'sections' | 'skip'>, section: GuestSection): boolean {
+  if (skip.includes('storage-content') && section === 'backups') return false;
+  if (skip.includes('agents') && (section === 'agent' || section === 'network')) return false;
   return sections?.includes(section) ?? true;
 }
 
@@ -108,7 +113,7 @@ export async function readLiveGuest(call: Call, listed: Guest, cached: Inventory
  */
 export async function readGuestDetails(
   call: Call,
-  question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief'>,
+  question: LiveGuest & Pick<GuestQuestion, 'sections' | 'isBrief' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
   const { guest, inventory, live, sections, isBrief } = question;
   const isWanted = (section: GuestSection): boolean => wants(question, section);
@@ -185,7 +190,7 @@ async function readOfflineDetails(
   call: Call,
   guest: Guest,
   inventory: Inventory,
-  question: Pick<GuestQuestion, 'sections'>,
+  question: Pick<GuestQuestion, 'sections' | 'skip'>,
 ): Promise<Reading<GuestDetails>> {
   const thorough = question.sections?.includes('backups') ?? false;
   const wantsJobs = wants(question, 'replication') || question.sections?.includes('migration') === true;

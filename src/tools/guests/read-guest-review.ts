@@ -37,6 +37,7 @@ import { type Recovered, readRecovery } from './read-guest-recovery.ts';
 import { type GuestTaskProblems, readTaskProblems } from './read-guest-task-problems.ts';
 import { idFreedAt } from './read-guest-tasks-elsewhere.ts';
 import { isSerious } from './read-logged-problems.ts';
+import { readSkippedOnGuest, skippedOnNode } from './skipped-checks.ts';
 
 /** What is known of a guest besides the health checks' findings. */
 interface GuestEvidence extends GuestQuestion, GuestTaskProblems {
@@ -102,8 +103,9 @@ export async function readGuestReview(call: Call, asked: Reading<GuestQuestion>)
   const { data: examination } = examined;
   const around = examination === undefined || isBrief ? NOT_ASKED : await readAround(call, evidence, examination);
   const gaps = mergeGaps(asked, unread, journal, examined, around);
+  const skipped = mergeGaps(await readSkippedOnGuest(call, examination, isBrief), skippedOnNode(examination));
   const review = { ...evidence, loads: around.data, journal: journal.data, examination };
-  return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps));
+  return withGaps(review, gaps, uncheckedGaps(examination?.unchecked ?? [], gaps), skipped);
 }
 
 function readAround(call: Call, evidence: GuestEvidence, examination: SubjectExamination) {

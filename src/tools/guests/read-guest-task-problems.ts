@@ -48,7 +48,8 @@ export async function readTaskProblems(call: Call, question: GuestQuestion): Pro
     (task) => FAILURES.includes(task.state) && !does(task, 'console') && ranSince(task, now - RECENT),
   );
   const quote = isBrief ? undefined : taskToQuote(withoutRefusedRequests(guest, tasks.filter(isOwn)));
-  const mayStart = sections === undefined && config !== undefined && guest.status === 'stopped';
+  const listsStorages = sections === undefined && !question.skip?.includes('storage-content');
+  const mayStart = listsStorages && config !== undefined && guest.status === 'stopped';
   const searchesLogs = wants(question, 'backups') || wants(question, 'tasks');
   const { data, ...gaps } = await gather({
     start: mayStart ? readStartFacts(call, guest, inventory, config, tasksHere(guest, details)) : NOT_ASKED,

@@ -461,7 +461,13 @@ describe('filters', () => {
   test('vmid= shows everything about one guest, even without deep=true', async () => {
     const answer = await ask(auditor, { vmid: 109 });
     const planted = { 'PVE-G01 critical': ['109'], 'PVE-G12 info': ['109'], 'PVE-G13 warning': ['109'] };
-    expect(besides(planted, found(answer))).toMatchInlineSnapshot(`{}`);
+    expect(besides(planted, found(answer))).toMatchInlineSnapshot(`
+      {
+        "PVE-D03 critical": [
+          "pve1 tank",
+        ],
+      }
+    `);
   });
 
   test.each([

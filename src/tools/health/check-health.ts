@@ -18,6 +18,7 @@ import { readCorosyncAddresses } from '../../health/run/read-corosync-addresses.
 import { readOngoingErrors } from '../../health/run/read-ongoing-errors.ts';
 import {
   type CheckSelection,
+  chosenChecks,
   comparingIds,
   howToCompare,
   isPerGuestCheck,
@@ -34,6 +35,7 @@ import { defineTool } from '../common/define-tool.ts';
 import { OPTIONAL_STEPS } from '../common/facts-step.ts';
 import { node, vmid } from '../common/params.ts';
 import { checkServers } from './check-servers.ts';
+import { examineGuest } from './examine-guest.ts';
 import { rowContext } from './finding-rows.ts';
 import { type HealthAnswer, healthAnswer, healthOutput } from './health-answer.ts';
 import { ageNote, journalGaps, unseenJournal, whyNoJournal } from './health-gaps.ts';
@@ -64,6 +66,7 @@ const checkCluster = defineTool({
     ignored: z.boolean().describe('Also show accepted findings').optional(),
   },
   paged: true,
+  ifGuestElsewhere: 'follow the guest',
   output: healthOutput,
   async run(args, call, page) {
     const segment = segmentAt(page.after);
@@ -116,16 +119,20 @@ async function answerFor(args: Args, call: Call, { from, end }: Segment, picksCo
   const guests = guestsToScan({ base, node: host, vmid: args.vmid });
   // If the findings don't fit on one page, the next page must cover the same guests so that it can show the rest.
   const upTo = end === undefined || end === OPEN_END || end >= (guests.at(-1)?.vmid ?? 0) ? undefined : end;
-  const examination = await examine(call, base, {
+  const request = {
     checks: checksFrom(from, asked),
-    node: args.node,
+    node: target === undefined ? args.node : undefined,
     vmid: args.vmid,
     host,
     after: from,
     upTo,
     deep: args.deep === true || args.vmid !== undefined || namesChecks(args),
     isAboutAll: [args.area, args.check, host].every((limit) => limit === undefined) && from === 0,
-  });
+  };
+  const wanted = namesChecks(args) || args.area !== undefined ? chosenChecks(args) : undefined;
+  const examination = await (target === undefined
+    ? examine(call, base, request)
+    : examineGuest(call, base, { ...request, guest: target, wanted }));
   const { verdict, scan } = examination;
   const lastGuest = asked.some(isPerGuestCheck) ? (scan?.stoppedAfter ?? upTo) : undefined;
   const moreGuests = `time ran out after guest ${lastGuest}: ${scan?.read ?? 0} of ${guests.length} guests on this page`;
@@ -195,7 +202,7 @@ function deepAdvice(asked: readonly Check[], guests: number): Words {
 }
 
 function scopeNotes({ node, vmid }: Args, asked: readonly Check[], from: number): readonly string[] {
-  const only = vmid === undefined ? node : `guest ${vmid}`;
+  const only = vmid === undefined ? node : `guest ${vmid} and what it depends on`;
   const comparing = comparingIds(asked);
   const left =
     comparing === '' || from >= GROUP_PAGES

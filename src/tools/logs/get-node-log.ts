@@ -52,6 +52,7 @@ export const getNodeLog = defineTool({
   },
   output: OUTPUT,
   nodeOf: (args) => args.node,
+  ifGuestElsewhere: 'follow the guest',
   async run(args, call, { asked }) {
     const source = args.source ?? (args.vmid === undefined ? 'journal' : 'firewall');
     if (args.vmid !== undefined && source !== 'firewall')

@@ -33,6 +33,7 @@ import {
   TIMEFRAMES,
 } from '../../pve/metrics/read-metrics.ts';
 import { resolveValue } from '../../toolkit/synonyms.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { lengthOf, type Period } from '../../util/time/period.ts';
 import { capitalise } from '../../util/words/capitalise.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
@@ -85,6 +86,7 @@ export const getMetrics = defineTool({
     points: z.boolean().describe('Up to 60 data points').optional(),
   },
   output: OUTPUT,
+  ifGuestElsewhere: 'follow the guest',
   async run(args, call) {
     const { target, words, subject, guest: vm, nodeOnline, notes } = await resolveMetricsTarget(call, args);
     const asked = await resolvePeriod(call, target, args);
@@ -251,15 +253,24 @@ function namedSeries(names: readonly string[] | undefined, target: MetricsTarget
   const known = knownSeries(target);
   if (names.includes('all')) return known;
   const all = known.map((s) => s.name);
-  const meant = names.map((name) => resolveValue(name, all) ?? name);
+  const meant = names.flatMap((name) => nonEmpty(findSeriesCalled(name, known)) ?? name);
   for (const name of meant) {
     if (all.includes(name)) continue;
     const near = closest(name, all);
-    throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} is not recorded for a ${kindWord(target)}.`, {
+    const isOfOthers = Object.values(SERIES)
+      .flat()
+      .some((series) => series.name === name);
+    const fault = isOfOthers ? `is not recorded for a ${kindWord(target)}` : 'is not the name of a series';
+    throw new ApiError('bad-argument', `series: ${JSON.stringify(name)} ${fault}.`, {
       hint: `${near === undefined ? '' : `Did you mean ${near}? `}Recorded: ${all.join(', ')}.`,
     });
   }
   return known.filter((s) => meant.includes(s.name));
+}
+
+/** A word can stand for several series, as `network` does. */
+function findSeriesCalled(word: string, known: readonly SeriesSpec[]): readonly string[] {
+  return known.flatMap(({ name }) => resolveValue(word, [name]) ?? []);
 }
 
 function kindWord(target: MetricsTarget): string {

@@ -61,6 +61,7 @@ export const listStorageContent = defineTool({
   paged: true,
   output,
   nodeOf: (args) => args.node,
+  ifGuestElsewhere: 'keep the node',
   async run(args, call, page) {
     const { doubt, ...listing } = await listVolumes(call, args, page);
     const disks =
@@ -155,10 +156,11 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   const volumes = results.flatMap((r) => r.volumes);
   const all = mergeGaps(storages, gaps);
   const read = new Set(results.filter((r) => r.isRead).map(({ storage: { storage: id } }) => id)).size;
+  const holding = new Set(results.filter((r) => r.volumes.length > 0).map(({ storage: { storage: id } }) => id)).size;
   const headline =
     read === 0 && places > 0
       ? `None of ${counted(places, 'storage')} could be read`
-      : describe({ data: volumes, ...all }, args.storage ?? counted(read, 'storage'));
+      : describe({ data: volumes, ...all }, args.storage ?? counted(holding || read, 'storage'));
   const withDetails = mergeGaps(all, await detailsOf(call, volumes));
   if (args.storage === undefined && args.content === undefined && args.vmid === undefined)
     return {

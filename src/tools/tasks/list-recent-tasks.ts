@@ -44,6 +44,7 @@ import { examineListedTask } from './examine-task.ts';
 import { lockHolderText, metLock, readLockHolder } from './read-lock-holder.ts';
 import { foldRoutine } from './routine.ts';
 import { taskTitle } from './task-headline.ts';
+import { isKnownType, typesMeant } from './type-filter.ts';
 
 /** How far back to look for consecutive failures, in seconds. */
 const ROW_SPAN = 30 * DAY;
@@ -108,6 +109,7 @@ export const listRecentTasks = defineTool({
     log_excerpt: prose('of the newest task that failed or warned'),
   },
   nodeOf: (args) => args.node,
+  ifGuestElsewhere: 'keep the node',
   async run(args, call, page) {
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireOnlineNode(inventory, args.node);
@@ -162,7 +164,8 @@ export const listRecentTasks = defineTool({
       isOfOneKind && (toOpen ?? quote) === undefined ? shown.find((task) => ranSince(task, page.asked - LOG_KEPT)) : undefined;
     const unread = open.filter(isUnexplained).slice(MAX_CAUSES).length;
     const names = new Map(inventory.guests.map((g) => [g.vmid, g.name]));
-    const total = countText(tasks, visiblePrefix(reading), state, to ?? page.asked);
+    const total =
+      describeUnknownFilter(args, reading.data.tasks) ?? countText(tasks, visiblePrefix(reading), state, to ?? page.asked);
     const caveat = reading.problems.length === 0 ? '' : ' on the nodes that responded';
     const hasDropped =
       state !== 'running' && [...reading.data.keptSince.values()].some((oldest = 0) => oldest > (from ?? oldest));
@@ -172,8 +175,9 @@ export const listRecentTasks = defineTool({
     const nearMiss = tasks.length === 0 ? nearMissClause(args, alike.filter(isInSpan)) : '';
     const conjunction = nearMiss === '' ? 'but' : 'and';
     const reach = hasDropped ? `, ${conjunction} older tasks of this period are no longer listed` : '';
-    const rowOf = ({ count, since, recovery, ...t }: Task & Streak) => ({
+    const rowOf = ({ count, since, recovery, users, ...t }: Task & Streak) => ({
       ...t,
+      user: users.join(', ') || undefined,
       took: t.end === undefined || t.start === undefined ? undefined : t.end - t.start,
       guest: names.get(taskVmid(t) ?? -1),
       status: t.state === 'ok' || t.state === 'running' ? undefined : t.status,
@@ -328,9 +332,10 @@ interface Filters {
 /** Filters locally, because the API's filters don't support token names and drop running tasks. */
 function filterOf({ state, type, user }: Filters): (task: Task) => boolean {
   const states = statesOf(state);
+  const types = type === undefined ? undefined : typesMeant(type);
   return (task) =>
     (states === undefined || states.includes(task.state)) &&
-    matchesType(task.type, type) &&
+    (types === undefined || types.has(task.type)) &&
     (user === undefined || task.user?.toLowerCase().includes(user.toLowerCase()) === true);
 }
 
@@ -356,10 +361,16 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>, missing:
   });
 }
 
-/** Whether a filter value matches a task type: `start` matches qmstart and vzstart, `migrate` matches qmigrate and vzmigrate. */
+/** Says that a filter matches nothing at all, where "no failed tasks" would read as good news. */
+function describeUnknownFilter({ type, user }: Filters, listed: readonly Task[]): string | undefined {
+  if (type !== undefined && !isKnownType(type) && !listed.some(filterOf({ type })))
+    return `The task type ${JSON.stringify(type)} is unknown: no listed task has it`;
+  if (user !== undefined && !listed.some(filterOf({ user }))) return `No listed task was started by ${JSON.stringify(user)}`;
+  return undefined;
+}
+
 function matchesType(type: string, word: string | undefined): boolean {
-  if (word === undefined) return true;
-  return word === 'backup' ? type === 'vzdump' : ['', 'qm', 'vz', 'q'].some((prefix) => type === `${prefix}${word}`);
+  return word === undefined || typesMeant(word).has(type);
 }
 
 const COUNTED_AS = { failed: 'failed', unknown: 'without a result', warning: 'with warnings', running: 'running' };

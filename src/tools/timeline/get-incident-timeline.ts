@@ -64,6 +64,7 @@ export const getIncidentTimeline = defineTool({
   paged: true,
   output,
   nodeOf: (args) => args.node,
+  ifGuestElsewhere: 'keep the node',
   async run(args, call, { asked, after, limit }) {
     const {
       from = asked,

@@ -29,7 +29,9 @@ describe.each<[string, Given]>([
   test('the first lines say what is known', () => {
     const jobless = judge({ ...unread, jobs: [job({ enabled: false })] });
     expect(guestLines(jobless, NOW).headline).toMatch(/^Can't tell .* in no enabled backup job/);
-    expect(coverageNews([jobless], 'guest', undefined)[0]).toBe('1 guest is in no backup job. No fresh backup was found.');
+    expect(coverageNews([jobless], 'guest', undefined)[0]).toBe(
+      '100 is in no backup job, with no fresh backup seen. No fresh backup was found.',
+    );
     expect(guestLines(judge(unread), NOW).headline).toMatch(/^No usable backup .* was found in what could be read/);
     expect(coverageNews([judge(unread)], 'guest', undefined)[0]).toBe(
       'No usable backup was found for 100. No fresh backup was found.',

@@ -1,0 +1,30 @@
+/** Handles a call that names a guest and a node that the guest isn't on, as is natural after a migration or a failover. */
+
+import type { Answer } from '../../answer/answer.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { readInventory } from '../../pve/inventory/read-inventory.ts';
+
+/** A question about the past, or about files, may really mean the guest's former node, so those tools keep the node. */
+export type IfGuestElsewhere = 'follow the guest' | 'keep the node';
+
+type Arguments = Readonly<Record<string, unknown>>;
+
+/** Runs the tool, and begins its answer with where the guest is. An unknown guest or node is for the tool to report. */
+export async function runWithGuestLocated(
+  call: Call,
+  args: Arguments,
+  rule: IfGuestElsewhere | undefined,
+  run: (args: Arguments) => Promise<Answer>,
+): Promise<Answer> {
+  const { node: given, ...withoutNode } = args;
+  if (rule === undefined || given === undefined || args['vmid'] === undefined) return run(args);
+  const { guests, nodes } = await readInventory(call);
+  const guest = guests.find(({ vmid }) => vmid === args['vmid']);
+  const isKnownNode = nodes.some(({ node }) => node === given);
+  if (guest === undefined || guest.node === given || !isKnownNode) return run(args);
+
+  const follows = rule === 'follow the guest';
+  const answer = await run(follows ? withoutNode : args);
+  const contrast = follows ? `not on ${given}` : `but this covers only ${given}`;
+  return { ...answer, headline: `Guest ${guest.vmid} is on ${guest.node}, ${contrast}. ${answer.headline}` };
+}

@@ -1,0 +1,93 @@
+/** check_health for one guest: the verdict of get_guest, and on top of it the checks that get_guest skips. */
+
+import { mergeGaps, withGaps } from '../../api/reading.ts';
+import { linksAmong } from '../../findings/causes.ts';
+import type { CheckInfo, Found } from '../../findings/check.ts';
+import { healthChecks } from '../../health/all-checks.ts';
+import type { FactName } from '../../health/all-facts.ts';
+import { type HealthBase, omissionsOf } from '../../health/engine/define-fact.ts';
+import type { Unchecked } from '../../health/engine/missing-data.ts';
+import { type Examination, examine, type HealthRequest } from '../../health/run/examine.ts';
+import type { HealthVerdict } from '../../health/run/judge.ts';
+import type { SubjectExamination } from '../../health/subject/examine-subject.ts';
+import { concerns, isOfInfrastructure } from '../../health/subject/subject.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { assumingFullView } from '../../pve/api/full-view.ts';
+import type { Guest } from '../../pve/inventory/read-inventory.ts';
+import { readGuestDetails, readLiveGuest } from '../guests/read-guest-details.ts';
+import { type GuestReview, readGuestReview } from '../guests/read-guest-review.ts';
+import { skippedOnNode } from '../guests/skipped-checks.ts';
+
+const POOL_FACTS: readonly FactName[] = ['zfsPools', 'thinPools', 'volumeGroups'];
+
+interface GuestRequest extends HealthRequest {
+  readonly guest: Guest;
+  /** The checks whose findings the caller wants, also on what the guest depends on. Undefined for all. */
+  readonly wanted: readonly CheckInfo[] | undefined;
+}
+
+export async function examineGuest(call: Call, base: HealthBase, request: GuestRequest): Promise<Examination> {
+  const { guest, wanted } = request;
+  const looksBelow = !guest.template && (wanted?.some(isOfInfrastructure) ?? true);
+  const review = looksBelow ? await readReview(call, guest, base) : undefined;
+  if (review?.examination === undefined) return examine(call, base, request);
+
+  const { subject, dependencies } = review.examination;
+  const includes = (found: Found): boolean => concerns(found, subject, dependencies);
+  const examination = await examine(call, base, { ...request, includes });
+  const skipped = wanted === undefined ? [skippedOnNode(review.examination)] : [];
+  return {
+    ...examination,
+    verdict: joinVerdicts(review.examination, examination.verdict, wanted),
+    gaps: mergeGaps(examination.gaps, ...skipped),
+  };
+}
+
+async function readReview(call: Call, listed: Guest, base: HealthBase): Promise<GuestReview> {
+  const { data: live } = await readLiveGuest(call, listed, base.inventory);
+  const question = { ...live, sections: undefined, isBrief: false, skip: call.session.health.skip };
+  const { data: details } = await readGuestDetails(assumingFullView(call), question);
+  // The checks report the gaps that bear on a verdict. The others concern sections that only get_guest shows.
+  return (await readGuestReview(call, withGaps({ ...question, details }))).data;
+}
+
+/** Where both have a finding, that of get_guest stands, so that the two tools grade it alike. */
+function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wanted: GuestRequest['wanted']): HealthVerdict {
+  const isWanted = (check: CheckInfo): boolean => wanted?.includes(check) ?? true;
+  const isShown = (found: Found): boolean => isWanted(found.check) && concerns(found, ofGuest.subject, ofGuest.dependencies);
+  const findings = keepLastOfEach([...further.findings, ...ofGuest.findings.filter(isShown)]);
+  const open = new Set(findings.map(identify));
+  const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted.filter(isShown)]);
+  const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
+
+  const tried = new Set([...further.run, ...further.unchecked.map(({ check }) => check)]);
+  const isAdded = (check: CheckInfo): boolean => isWanted(check) && !tried.has(check);
+  const added = ofGuest.run.filter(isAdded);
+  const unread = [...ofGuest.unchecked, ...listUnreadPools(ofGuest)].filter(
+    ({ check, skipped }) => isAdded(check) && skipped !== 'asked',
+  );
+  return {
+    ...further,
+    findings: findings.map((found) => ({ ...found, causes: findCauses(found) })),
+    accepted: accepted.filter((found) => !open.has(identify(found))),
+    run: [...further.run, ...added],
+    unchecked: [...further.unchecked, ...unread],
+    total: further.total + added.length,
+  };
+}
+
+/** get_guest reads a guest's pools before the checks run, so those don't know why one is missing. */
+function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly Unchecked[] {
+  const checks = healthChecks.filter(({ needs }) => needs.some((fact) => POOL_FACTS.includes(fact)));
+  return omissionsOf(dependencyGaps).flatMap((omission) =>
+    checks.map((check) => ({ ...omission, check, what: "the guest's storages and network", whole: false, isUnread: false })),
+  );
+}
+
+function identify({ check, finding }: Found): string {
+  return JSON.stringify([check.id, finding.on.name, finding.fault]);
+}
+
+function keepLastOfEach<F extends Found>(findings: readonly F[]): readonly F[] {
+  return [...new Map(findings.map((found) => [identify(found), found])).values()];
+}

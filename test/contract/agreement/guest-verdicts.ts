@@ -1,0 +1,23 @@
+/** get_guest and check_health vmid= find the same alarms for a guest. */
+import { expect } from 'vitest';
+
+/** These compare a guest with the others, so get_guest runs them only if something is wrong with it. */
+const COMPARING = ['PVE-G20', 'PVE-G23', 'PVE-G31', 'PVE-G32'];
+
+export async function expectSameAlarms({ call }, vmids) {
+  const ask = async (tool, args) => (await call(tool, args, { form: 'structured', maxChars: 1e6 })).structured;
+  async function alarmsOf(tool, vmid) {
+    const { findings = [] } = await ask(tool, { vmid });
+    return [
+      ...new Set(findings.filter(({ severity }) => severity !== 'info').map(({ id, severity }) => `${id} ${severity}`)),
+    ].sort();
+  }
+  const all = [];
+  for (const vmid of vmids ?? (await ask('list_guests', {})).guests.map((guest) => guest.vmid)) {
+    const [ofGuest, ofHealth] = [await alarmsOf('get_guest', vmid), await alarmsOf('check_health', vmid)];
+    const isSkipped = (alarm) => COMPARING.some((id) => alarm.startsWith(id) && !ofGuest.some((own) => own.startsWith(id)));
+    expect.soft(ofGuest, `guest ${vmid}`).toEqual(ofHealth.filter((alarm) => !isSkipped(alarm)));
+    all.push(...ofHealth);
+  }
+  expect(all).not.toEqual([]);
+}
