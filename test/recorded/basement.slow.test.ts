@@ -108,7 +108,7 @@ describe.each(['admin', 'audit'] as const)('as %s', (role) => {
 
   it('no backup command is suggested for a guest on an offline node', () => {
     const health = answer(role, 'check_health', { vmid: 330 });
-    expect(health).toMatch(/^critical\tPVE-B10\t/m);
+    expect(health).toMatch(/^critical\tPVE-Q02\t.*\tB10 .*330/m);
     expect(health).not.toContain('vzdump 330');
   });
 
@@ -319,7 +319,7 @@ it("if access to a guest's configuration is denied, its checks are skipped rathe
   const { checks, run, why } = Incomplete.parse(data?.['incomplete_checks']);
   const row = checks.findIndex((ids) => ids.includes('G11'));
   expect([run[row], why[row]]).toEqual(['no', expect.stringContaining('guest 402: needs VM.Config.Options')]);
-  expect(health).toMatch(/^Not checked \(hidden from this token\): settings \(guest 402\); /m);
+  expect(health).toMatch(/^Not checked: .* Hidden from this token: settings \(guest 402\); /m);
   expect(health).toContain('PVE-F06');
 });
 

@@ -41,10 +41,10 @@ export function clusterVerdictOf(report: ClusterReport): Verdict {
   const open = writes.filter((w) => w.outcome === 'inconclusive').length;
   const token = access && { areas: access.areas, unneeded, hasNoPermissions: !access.holdsAny || readsOnlySystemLog(access) };
   const verdict = verdictOf(report, token, [
-    ...(failsWriteCheck ? ['the token can write'] : []),
     ...heldBack.map((node) => `a request to ${node} got no answer, so part of that node isn't read`),
     ...(holes === 0 ? [] : [`${holes} ${holes === 1 ? 'write' : 'writes'} would be allowed`]),
     ...(open === 0 ? [] : [`${open} write ${open === 1 ? 'probe' : 'probes'} gave no clear answer`]),
+    ...(failsWriteCheck ? ['the token can write'] : []),
   ]);
   return { ...verdict, writePrivileges: writing.map(({ privilege }) => privilege) };
 }

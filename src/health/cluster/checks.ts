@@ -59,7 +59,7 @@ export const clusterChecks: readonly Check[] = [
         .filter((n) => n.status === 'offline')
         .map((state): Finding => {
           const { node, responds } = state;
-          const here = guests.filter((g) => g.node === node && !g.template).map(labelOf);
+          const here = (allGuests ?? guests).filter((g) => g.node === node && !g.template).map(labelOf);
           const isEmpty = allGuests !== undefined && here.length === 0;
           const isCutOff = membership !== undefined && isolatedNode(membership) !== undefined;
           const lasted = ha && sinceHeartbeat(node, ha.status, by);

@@ -45,7 +45,7 @@ describe('check_backup_coverage', () => {
     // The only job that selects guest 124 (through its pool) is disabled, so the guest isn't covered.
     expect((await as(role, { vmid: 124, fields: ['jobs', 'vmid'] })).rows).toEqual([{ jobs: '', vmid: '124' }]);
     expect(rows.find((r) => r['vmid'] === '100')?.['excluded']).toBe('scsi1');
-    expect(text).toContain('8 guests are in no backup job');
+    expect(text).toContain('102, 106, 117, 124 and 4 more are in no backup job');
     expect(text.length).toBeLessThan(6_000);
   });
 

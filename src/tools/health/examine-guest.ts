@@ -28,16 +28,20 @@ interface GuestRequest extends HealthRequest {
 
 export async function examineGuest(call: Call, base: HealthBase, request: GuestRequest): Promise<Examination> {
   const { guest, wanted } = request;
+  const askedAt = call.now();
   const looksBelow = !guest.template && (wanted?.some(isOfInfrastructure) ?? true);
   const review = looksBelow ? await readReview(call, guest, base) : undefined;
   if (review?.examination === undefined) return examine(call, base, request);
 
   const { subject, dependencies } = review.examination;
   const includes = (found: Found): boolean => concerns(found, subject, dependencies);
+  const reviewTook = (call.now() - askedAt) / 1000;
   const examination = await examine(call, base, { ...request, includes });
   const skipped = wanted === undefined ? [skippedOnNode(review.examination)] : [];
   return {
     ...examination,
+    // What the review has just read isn't from an earlier call.
+    remembered: examination.remembered.filter(({ age }) => age >= reviewTook + 1),
     verdict: joinVerdicts(review.examination, examination.verdict, wanted),
     gaps: mergeGaps(examination.gaps, ...skipped),
   };
@@ -71,7 +75,7 @@ function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wante
     findings: findings.map((found) => ({ ...found, causes: findCauses(found) })),
     accepted: accepted.filter((found) => !open.has(identify(found))),
     run: [...further.run, ...added],
-    unchecked: [...further.unchecked, ...unread],
+    unchecked: [...further.unchecked, ...unread.map(asOutOfReach)],
     total: further.total + added.length,
   };
 }
@@ -82,6 +86,11 @@ function listUnreadPools({ dependencyGaps }: SubjectExamination): readonly Unche
   return omissionsOf(dependencyGaps).flatMap((omission) =>
     checks.map((check) => ({ ...omission, check, what: "the guest's storages and network", whole: false, isUnread: false })),
   );
+}
+
+/** An answer says of spared data that it is left to check_health, which this is. */
+function asOutOfReach(gap: Unchecked): Unchecked {
+  return gap.skipped === 'spared' ? { ...gap, skipped: 'unable' } : gap;
 }
 
 function identify({ check, finding }: Found): string {

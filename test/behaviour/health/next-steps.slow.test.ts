@@ -40,7 +40,7 @@ describe("the worst alarm's own step", () => {
 
   test('names its object', async () => {
     expect(await stepsTo('list_replication', { area: ['replication'] })).toEqual([expect.stringMatching(/ job=112-0$/)]);
-    expect(await stepsTo('list_replication', { vmid: 203 })).toEqual([expect.stringMatching(/ 203-0$/)]);
+    expect(await stepsTo('list_replication', { vmid: 203, area: ['replication'] })).toEqual([expect.stringMatching(/ 203-0$/)]);
   });
 
   test('is left out whole for a caller who lacks the tool', async () => {
@@ -60,6 +60,6 @@ describe("the worst alarm's own step", () => {
   test("doesn't lead back to get_guest from the call that get_guest offers", async () => {
     expect(await stepsTo('get_guest', { vmid: 220, area: ['ha'] })).toHaveLength(1);
     expect(await stepsTo('get_guest', { vmid: 220 })).toEqual([]);
-    expect(await stepsTo('list_replication', { vmid: 112 })).toHaveLength(1);
+    expect(await stepsTo('list_node_disks', { vmid: 112 })).toHaveLength(1);
   });
 });

@@ -69,7 +69,11 @@ it.each<[string, Args, RegExp]>([
   ['list_guests', { status: 'offline' }, /^[1-9]\d* of \d+ guests[\s\S]*The state of 3 more guests is currently unknown/],
   ['list_guests', { status: 'locked' }, /^[1-9]\d* of \d+ guests/],
   ['check_backup_coverage', { pool: 'prd' }, /Did you mean prod\?/],
-  ['list_recent_tasks', { type: 'nope' }, /^Found no tasks[\s\S]*No task of type "nope".*Use one of these: .*vzdump/],
+  [
+    'list_recent_tasks',
+    { type: 'nope' },
+    /^The task type "nope" is unknown[\s\S]*No task of type "nope".*Use one of these: .*vzdump/,
+  ],
   ['list_recent_tasks', { type: 'backup' }, /^Found [1-9]\d* tasks[\s\S]*vzdump/],
   ['list_recent_tasks', { type: 'start' }, /^Found [1-9]\d* tasks[\s\S]*qmstart/],
   ['list_recent_tasks', { user: 'erik@pve!script' }, /^Found [1-9]\d* tasks[\s\S]*erik@pve!script/],
