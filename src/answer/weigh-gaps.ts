@@ -70,6 +70,7 @@ function hiddenIn(gaps: Gaps): (needs: Hidden) => boolean {
 const CLEARER_NAMES: ReadonlyMap<string, string> = new Map([
   ['available updates', 'the full list of updates'],
   ['configurations of containers with environment variables (a Proxmox VE bug hides them)', 'container settings'],
+  ['backups of deleted guests', 'backups of removed guests'],
   ['disks on storages', 'disk images'],
   ['whether logged backups still exist', 'whether logged backups still exist or verify'],
 ]);

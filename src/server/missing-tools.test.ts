@@ -76,7 +76,10 @@ test('with several clusters, the setting is named once, and each step goes to it
   expect((await ask(both, 'get_guest_status', { cluster: 'prod', vmid: 114 })).calls).toEqual([
     ['get_guest', { cluster: 'prod', vmid: '114' }],
   ]);
-  expect((await ask(both, 'get_guest', { cluster: 'prod', vmid: 99_999 })).calls).toEqual([['list_guests', { cluster: 'prod' }]]);
+  expect((await ask(both, 'get_guest', { cluster: 'prod', vmid: 99_999 })).calls).toEqual([
+    ['list_guests', { cluster: 'prod' }],
+    ['check_backup_coverage', { cluster: 'prod', vmid: '99999' }],
+  ]);
 });
 
 test("a step doesn't name a tool that its cluster forbids", async () => {

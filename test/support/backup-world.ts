@@ -43,7 +43,7 @@ export class BackupWorld {
   /** Answers a request in the world's place, unless it returns undefined. */
   override = () => undefined;
 
-  /** Without `vmids`, the job selects all guests. */
+  /** Without `vmids`, the job selects all guests but those in `exclude`. It runs every night, unless it `isWeekly`. */
   addJob(id, storage, more = {}) {
     const job = { id, storage, enabled: true, keep: 3, ...more };
     this.jobs.push(job);
@@ -54,8 +54,10 @@ export class BackupWorld {
     return this.guests.find((guest) => guest.vmid === vmid);
   }
 
-  guestsOf({ vmids }, node) {
-    return this.guests.filter((guest) => guest.node === (node ?? guest.node) && (vmids?.includes(guest.vmid) ?? true));
+  guestsOf({ vmids, exclude }, node) {
+    return this.guests
+      .filter(({ vmid }) => !exclude?.includes(vmid))
+      .filter((guest) => guest.node === (node ?? guest.node) && (vmids?.includes(guest.vmid) ?? true));
   }
 
   addTask(node, type, id, log, { status = 'OK', start = this.now, user = 'root@pam', ...truth } = {}) {
@@ -68,12 +70,13 @@ export class BackupWorld {
     return task;
   }
 
-  /** Starts all enabled jobs together at 02:00, and moves on to 09:00. */
+  /** Starts all jobs that are due together at 02:00, and moves on to 09:00. */
   nights(count = 1) {
     for (let night = 0; night < count; night += 1) {
       const start = (Math.floor(this.now / DAY) + 1) * DAY + 2 * HOUR;
       this.now = start;
-      for (const job of this.jobs.filter(({ enabled }) => enabled)) this.runJob(job, () => '--quiet 1', { start });
+      const due = this.jobs.filter((job) => job.enabled && nextRunOf(job, start - DAY) === start);
+      for (const job of due) this.runJob(job, () => '--quiet 1', { start });
       this.now = start + 7 * HOUR;
     }
   }
@@ -83,10 +86,12 @@ export class BackupWorld {
   }
 
   runJob(job, marks, more) {
-    const options = `${job.vmids?.join(' ') ?? '--all 1'} --mode snapshot --prune-backups 'keep-last=${job.keep}'`;
+    const all = job.exclude?.length ? `--all 1 --exclude ${job.exclude}` : '--all 1';
+    const options = `${job.pool ? `--pool ${job.pool}` : (job.vmids?.join(' ') ?? all)} --mode snapshot --prune-backups 'keep-last=${job.keep}'`;
     for (const node of this.nodes.filter((one) => !this.offline.has(one))) {
       const guests = this.guestsOf(job, node);
-      if (guests.length > 0 || !job.vmids) this.run(node, guests, job, `${options} ${marks(node)}`, { job, ...more });
+      if (guests.length > 0 || !job.vmids)
+        this.run(node, guests, job, `${options} ${marks(node)}`, { job, selection: job.vmids, ...more });
     }
   }
 
@@ -182,6 +187,11 @@ export class BackupWorld {
     guest.identity = this.now;
   }
 
+  remove(guest) {
+    this.guests = this.guests.filter((other) => other !== guest);
+    return this.guestTask(guest, 'destroy');
+  }
+
   migrate(guest) {
     this.guestTask(guest, 'migrate');
     guest.node = NODES.find((node) => node !== guest.node);
@@ -201,6 +211,11 @@ export class BackupWorld {
     if (outcome.structured === undefined) throw new Error(outcome.text);
     return outcome.structured;
   }
+}
+
+function nextRunOf({ isWeekly }, now) {
+  const next = (Math.floor(now / DAY) + 1) * DAY + 2 * HOUR;
+  return isWeekly ? next + ((7 - new Date(next * 1000).getUTCDay()) % 7) * DAY : next;
 }
 
 function volumeOf({ storage, name }) {
@@ -238,8 +253,8 @@ function resourcesOf({ nodes, guests, storages, now }) {
     ...nodes.map((node) => ({ type: 'node', node, status: 'online', uptime: 400 * DAY, maxmem: 9, mem: 1 })),
     ...nodes.map((node) => ({ type: 'storage', storage: 'tank', content: 'images', node, status: 'available' })),
     ...nodes.flatMap((node) => enabled.map((storage) => storageOn(node, storage))),
-    ...guests.map(({ vmid, type, name, node, lock, started }) => ({
-      ...{ vmid, type, name, node, lock },
+    ...guests.map(({ vmid, type, name, node, lock, pool, started }) => ({
+      ...{ vmid, type, name, node, lock, pool },
       ...{ status: 'running', template: 0, uptime: now + 60 - started },
     })),
   ];
@@ -268,15 +283,25 @@ export function responseOf(world, path, { node, upid, vmid, id, storage }, query
       }));
     case '/cluster/backup':
       return world.jobs.map((job) => ({
-        ...{ id: job.id, enabled: Number(job.enabled), schedule: '02:00', storage: job.storage.name, mode: 'snapshot' },
-        ...(job.vmids ? { vmid: job.vmids.join() } : { all: 1 }),
+        ...{
+          id: job.id,
+          enabled: Number(job.enabled),
+          schedule: job.isWeekly ? 'sun 02:00' : '02:00',
+          storage: job.storage.name,
+          mode: 'snapshot',
+        },
+        ...(job.pool ? { pool: job.pool } : job.vmids ? { vmid: job.vmids.join() } : { all: 1, exclude: job.exclude?.join() }),
         'prune-backups': { 'keep-last': job.keep },
-        'next-run': (Math.floor(world.now / DAY) + 1) * DAY + 2 * HOUR,
+        'next-run': nextRunOf(job, world.now),
         ...job.row,
       }));
     case '/cluster/backup/{id}/included_volumes': {
       const volumesOf = (guest) =>
-        Object.keys(configOf(guest)).map((key, at) => ({ id: `${guest.vmid}:${key}`, included: at === 0 || guest.savesData }));
+        Object.entries(configOf(guest)).map(([key, value], at) => ({
+          id: `${guest.vmid}:${key}`,
+          name: value.split(',')[0],
+          included: at === 0 || guest.savesData,
+        }));
       const guests = world.guestsOf(world.jobs.find((job) => job.id === id));
       return { children: guests.map((guest) => ({ id: guest.vmid, children: volumesOf(guest) })) };
     }

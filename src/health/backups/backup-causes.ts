@@ -2,7 +2,7 @@
 
 import type { CheckId } from '../../findings/check-ids.ts';
 import type { Cause, FindingTarget } from '../../findings/finding.ts';
-import { isOnSchedule } from '../../models/backups/history/job-of-run.ts';
+import { isOnSchedule } from '../../models/backups/history/due-jobs.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Node } from '../../pve/inventory/read-inventory.ts';
 import { isOnRoot } from '../../pve/storage/file-systems.ts';

@@ -4,8 +4,8 @@ import { type Flaw, flawOf, flawsIn } from '../../models/backups/backup-flaws.ts
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import { type BackupCopy, copiesByGuest, isSound } from '../../models/backups/copy.ts';
 import type { GuestCoverage, LateJob } from '../../models/backups/coverage.ts';
-import { issuesOf, unloggedText, vanishedText } from '../../models/backups/coverage-issues.ts';
-import { goesByLogs } from '../../models/backups/job-targets.ts';
+import { issuesOf, unloggedText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
+import { awaitsAllJobs, goesByLogs, withoutAwaited } from '../../models/backups/job-targets.ts';
 import { orphansOf, REUSED } from '../../models/backups/orphans.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { backupJobTitle } from '../../pve/backups/read-jobs.ts';
@@ -67,6 +67,7 @@ export const backupChecks: readonly Check[] = [
           causedBy: causesOf(c),
           isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
           command: c.isNodeOnline ? undefined : 'pvecm status',
+          ...asWaiting(c),
         })),
   }),
   defineCheck({
@@ -91,6 +92,7 @@ export const backupChecks: readonly Check[] = [
         .filter(({ state }) => state === 'no-usable-backup-found')
         .map((c) => ({
           ...withoutBackup(c, usageOf(c.guest, facts.details?.get(c.guest.vmid)?.config), by.now),
+          ...asWaiting(c),
           isBeingFixed: isBackingUp(facts, c.guest, (job) => jobSelects(job, c.guest) !== false),
         })),
   }),
@@ -212,6 +214,23 @@ function lateJob(missed: readonly [Missed, ...Missed[]], fault: string): Finding
   };
 }
 
+/** Rewords the finding on a guest that has just joined its jobs, so that it doesn't blame them. A new guest has its own words. */
+function asWaiting(coverage: GuestCoverage): Partial<Finding> {
+  const { targets, age, newFor, isNodeOnline, vanished, flaws } = coverage;
+  const hasOtherFault = !isNodeOnline || vanished !== undefined || flaws.length > 0;
+  if (!awaitsAllJobs(targets) || newFor !== undefined || hasOtherFault) return {};
+  const last = age === undefined ? 'no backup was found' : `its last backup is ${formatDuration(age)} old`;
+  return {
+    severity: 'warning',
+    happened: "Guest waiting for its backup job's first run",
+    headline: "Guest <label> has no recent backup until its job's next run",
+    evidence: `${waitingText(coverage)}; ${last}`,
+    why: 'until then, there may be nothing recent to restore it from',
+    remark: "back the guest up now, unless it can wait for its job's next run",
+    command: 'pvesh get /cluster/backup --output-format yaml',
+  };
+}
+
 function withoutBackup(coverage: GuestCoverage, usage: GuestUsage, now: number): Finding {
   const { guest, targets = [], best, newFor, isNodeOnline, vanished } = coverage;
   const finding = {
@@ -252,7 +271,9 @@ function stillMatters({ kind, copy }: Flaw, all: readonly BackupCopy[], now: num
 
 /** What may keep a guest's jobs from backing it up, the likeliest first. Only an overdue job explains a missing backup. */
 function causesOf({ guest: { vmid, node }, targets = [], age = Number.POSITIVE_INFINITY }: GuestCoverage): readonly Cause[] {
-  const overdue = targets.filter(({ job }) => age > allowedAge(job)).map(({ job }) => onJob(job).name);
+  const overdue = withoutAwaited(targets)
+    .filter(({ job }) => age > allowedAge(job))
+    .map(({ job }) => onJob(job).name);
   return [
     ...(['PVE-G01', 'PBS-J01', 'PBS-J04'] as const).map((check) => ({ check, vmid })),
     ...(['PVE-B04', 'PVE-B07', 'PVE-B14'] as const).flatMap((check) => overdue.map((name) => ({ check, name, vmid }))),

@@ -11,7 +11,7 @@ import { backupJudge } from '../../models/backups/coverage.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../../models/backups/former-schedule.ts';
 import type { BackupHistory } from '../../models/backups/history/history.ts';
 import { type FailedRuns, failedRunsIn, workingJobsIn } from '../../models/backups/history/job-results.ts';
-import { lastRunOf } from '../../models/backups/history/logs-to-read.ts';
+import { lastRunOf } from '../../models/backups/history/logs-for-jobs.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { goesByLogs } from '../../models/backups/job-targets.ts';
 import {
@@ -30,7 +30,6 @@ import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, readBackupJobs, targetOf, targetsOf } from '../../pve/backups/read-jobs.ts';
 import { type Guest, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { hiddenDetails } from '../../pve/storage/read-backups.ts';
-import { MINUTE } from '../../util/time/durations.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import {
   ABSENT,
@@ -49,6 +48,7 @@ import {
 import type { Omission } from '../engine/missing-data.ts';
 import { EXTRA, LISTING } from '../engine/readings.ts';
 import { configsOf, details } from '../guests/facts.ts';
+import { LISTS_KEPT_S, withFreshLists } from './fresh-lists.ts';
 import { readOpensGroup, serverOmissions } from './server-facts.ts';
 
 /** Maximum number of guests to look up individually on backup servers. */
@@ -63,7 +63,7 @@ const backups = clusterFact('backups on storages', 4 + MAX_ASKED + MAX_LOOKUPS, 
   node: 4,
   disturbs: 'storages',
   from: [jobs],
-  keep: 2 * MINUTE,
+  keep: LISTS_KEPT_S,
   ...LISTING,
 });
 
@@ -146,7 +146,8 @@ interface FoundBackups extends ClusterBackups {
 
 /** Reads the backups on all storages. Some backup servers can only be queried one guest at a time, which is slow. */
 async function readBackups(context: ReadContext): Promise<Reading<FoundBackups>> {
-  const { call, base, vmid } = context;
+  const { base, vmid } = context;
+  const call = await withFreshLists(context);
   const guest = base.inventory.guests.find((one) => one.vmid === vmid);
   const only = guest && { guest, isOwnNodeOnly: context.subject?.isFirstLook === true };
   const [{ data, ...gaps }, known] = await Promise.all([readClusterBackups(call, base.inventory, only), context.once(jobs.read)]);

@@ -1,6 +1,7 @@
 import type { CheckContext } from '../../findings/check.ts';
 import { type FindingTarget, onGuest } from '../../findings/finding.ts';
 import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.ts';
+import { withoutAwaited } from '../../models/backups/job-targets.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
@@ -90,5 +91,5 @@ export function lacksBackup({ state }: GuestCoverage): boolean {
 /** The jobs that should have made a newer backup of the guest. */
 export function overdueJobs(coverage: GuestCoverage): readonly BackupJob[] {
   const { targets = [], lateJobs, newFor } = coverage;
-  return (lacksBackup(coverage) && newFor === undefined ? targets : lateJobs).map(({ job }) => job);
+  return (lacksBackup(coverage) && newFor === undefined ? withoutAwaited(targets) : lateJobs).map(({ job }) => job);
 }

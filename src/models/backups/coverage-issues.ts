@@ -10,7 +10,7 @@ import { bestCopyText } from './best-copy.ts';
 import { type BackupCopy, countOfCopies, isUnchecked } from './copy.ts';
 import type { GuestCoverage, LateJob } from './coverage.ts';
 import type { GuestRun } from './history/history.ts';
-import { goesByLogs, type JobTarget } from './job-targets.ts';
+import { awaitsAllJobs, goesByLogs, type JobTarget } from './job-targets.ts';
 import { comingLossText, lossText } from './left-out.ts';
 import type { LostCopy } from './lost-copies.ts';
 import { nearMissText } from './near-miss.ts';
@@ -24,6 +24,7 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
   const { guest, state, targets = [], vanished } = c;
   const issues = [
     ...new Set(targets.flatMap((target) => targetIssue(target, c))),
+    waitingText(c),
     c.isPoolHidden && "can't see whether a job selects its pool: needs Pool.Audit on /pool",
     c.undecidedJob && `can't tell whether a job selects it: ${unknownJobText(c.undecidedJob)}`,
     c.nearMiss && nearMissText(c.nearMiss, guest),
@@ -46,7 +47,11 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     ...c.lateJobs.map(lateJobText),
     ...c.lostCopies.map(lostCopyText),
     c.skippedPaths.length > 0 && `its backups skip ${shortList(c.skippedPaths)} (exclude-path)`,
-    state === 'no-usable-backup-found' && targets.some(goesByLogs) && vanished === undefined && unloggedText(c),
+    state === 'no-usable-backup-found' &&
+      targets.some(goesByLogs) &&
+      vanished === undefined &&
+      !awaitsAllJobs(targets) &&
+      unloggedText(c),
     state === 'no-usable-backup-found' &&
       !c.isByLogs &&
       !c.isAllRead &&
@@ -55,6 +60,11 @@ export function issuesOf(c: GuestCoverage): readonly string[] {
     !c.isNodeOnline && targets.length > 0 && `no job can back it up while ${guest.node} is offline`,
   ];
   return issues.filter((issue) => typeof issue === 'string');
+}
+
+export function waitingText({ targets = [] }: GuestCoverage): string | false {
+  const titles = targets.filter(({ isAwaited }) => isAwaited).map(({ job }) => backupJobTitle(job));
+  return titles.length > 0 && `it wasn't in the last run of job ${shortList(titles, 2)}, and waits for the next run`;
 }
 
 export function overdueText({ state, judged, good, age = 0 }: GuestCoverage): string | false {
@@ -157,7 +167,10 @@ function lostCopyText({ job, storage, age }: LostCopy): string {
   return `its second copy on ${storage} is ${formatDuration(age)} old: job ${backupJobTitle(job)} ${why}`;
 }
 
-function targetIssue({ storage, state, needs }: JobTarget, { guest: { node }, runs }: GuestCoverage): readonly string[] {
+function targetIssue(
+  { storage, state, needs, isAwaited }: JobTarget,
+  { guest: { node }, runs }: GuestCoverage,
+): readonly string[] {
   const there = runs.filter((run) => run.storage === storage);
   const [last] = there;
   if (state === 'hidden')
@@ -169,8 +182,8 @@ function targetIssue({ storage, state, needs }: JobTarget, { guest: { node }, ru
   // The guest's very last run has an issue of its own.
   if (state === 'not-logged' && last?.ok === false)
     return last === runs[0] ? [] : [`its last run to ${storage} failed${last.why === undefined ? '' : `: ${last.why}`}`];
-  if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read`];
-  if (state === 'not-logged') return [`no task log shows a backup to ${storage}; the job or the guest may be new`];
+  if (state === 'logs-unread') return [`a recent backup to ${storage} may be in a task log that wasn't read or understood`];
+  if (state === 'not-logged' && !isAwaited) return [`no task log shows a backup to ${storage}; the job or the guest may be new`];
   if (state === 'unasked') return [`${storage} was not checked`];
   if (state === 'disabled') return [`backup storage ${storage} is disabled`];
   return state === 'missing' ? [`backup storage ${storage} does not exist`] : [];

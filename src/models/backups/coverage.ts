@@ -3,7 +3,7 @@
 import { jobSelects, knownSettingsSelect, undecidedJob } from '../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import { type Guest, isOnline } from '../../pve/inventory/read-inventory.ts';
-import { FAILURES } from '../../pve/tasks/read-tasks.ts';
+import { FAILURES, ranSince } from '../../pve/tasks/read-tasks.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
 import { isBackupJob } from '../../pve/tasks/task-types.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
@@ -13,6 +13,7 @@ import { flawOf, flawsOf, runningBackup } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import { type BackupCopy, type BackupSource, type CreationTimes, copiesByGuest, otherNameOn, sourceOf } from './copy.ts';
 import { formerMaxAge, recentDump } from './former-schedule.ts';
+import { awaitsFirstRun } from './history/first-run.ts';
 import { type BackupHistory, errorsThatStand, type GuestRun, isUnknown, ownRunsOf, runsOn } from './history/history.ts';
 import { copyOfRun, logStateOf, runThatMade } from './history/log-evidence.ts';
 import {
@@ -23,6 +24,7 @@ import {
   type JobTarget,
   targetOfJob,
   wasSkipped,
+  withoutAwaited,
 } from './job-targets.ts';
 import { isScratchPath, type LeftOut, leftOutOfBackup, NOTHING_LEFT_OUT } from './left-out.ts';
 import { type LostCopy, lostCopiesOf } from './lost-copies.ts';
@@ -92,7 +94,7 @@ export interface GuestCoverage extends BackupEvidence, BackupVerdict {
 /** Returns a function that evaluates one guest. Data shared by all guests is prepared only once. */
 export function backupJudge(facts: BackupFacts, options: CoverageOptions): (guest: Guest) => GuestCoverage {
   const { now } = options;
-  const { listing, places, history } = facts.everywhere;
+  const { listing, places, history, listedAt = now } = facts.everywhere;
   // The logs stand in for a refused list, which is what an auditor gets every day.
   const listable = {
     ...facts,
@@ -108,12 +110,13 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
     const runs = ownRunsOf(history, guest, facts.creationTimes.get(guest.vmid));
     const targets = enabled
       ?.filter((job) => jobSelects(job, guest) === true)
-      .map((job) => withLogState(targetOfJob(job, guest, facts), { guest, good, runs }, facts, options));
+      .map((job) => ({ isAwaited: history && awaitsFirstRun(history, job, guest), ...targetOfJob(job, guest, facts) }))
+      .map((target) => withLogState(target, { guest, good, runs }, facts, options));
     const read = isAllRead(guest, facts);
     const safety = listing && safetyOf(guest, good, { listing, creationTimes: facts.creationTimes, now, isAllRead: read });
     const unchecked = uncheckedBackups(runs, targets ?? []);
     const stopped = unchecked.find(({ storage }) => targets?.some((target) => target.storage === storage && target.hasStopped));
-    const judged = decisiveBackup(good, targets ?? [], options) ?? stopped;
+    const judged = decisiveBackup(good, withoutAwaited(targets), options) ?? stopped;
     const source = judged === undefined ? sourceWithoutBackup(targets ?? [], read, facts) : sourceOf(judged);
     const isNodeOnline = isOnline(facts.nodes, guest.node);
     const hasNoJob = targets?.length === 0;
@@ -144,7 +147,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       isAllRead: read,
       newFor: judged === undefined && lived <= (verdict.allowed ?? 0) ? lived : undefined,
       otherName: good[0] && otherNameOn(good[0], guest),
-      lateJobs: verdict.isRecent && options.maxAge === undefined ? lateJobsOf(targets ?? [], good, now, lived) : [],
+      lateJobs: verdict.isRecent && options.maxAge === undefined ? lateJobsOf(withoutAwaited(targets), good, now, lived) : [],
       lostCopies: lostCopiesOf(evidence, facts.jobs ?? [], now),
       nearMiss: verdict.state === 'no-job' ? nearMissOf(facts.jobs ?? [], guest, good[0]) : undefined,
       safety,
@@ -155,7 +158,7 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       mayHaveMoreFailures: history !== undefined && runs[0]?.ok === false && hasUnreadFailures(history, guest),
       lastRun: runs[0],
       lastLogged: unchecked[0],
-      vanished: vanishedRun(runs, copies, (storage) => isAllRead(guest, facts, storage)),
+      vanished: vanishedRun(runs, copies, ({ storage, task }) => isAllRead(guest, facts, storage) && !ranSince(task, listedAt)),
       ...evidence,
       ...verdict,
     };
@@ -174,11 +177,20 @@ function withLogState(
   { now, maxAge }: CoverageOptions,
 ): JobTarget {
   if (history === undefined || !(goesByLogs(target) || isOutOfReach(target))) return target;
-  const { job, storage } = target;
+  const { job, storage, isAwaited } = target;
   const runs = all.filter((run) => run.storage === storage);
   const newest = [...good, ...uncheckedBackups(runs, [target])].find((copy) => copy.storage === storage)?.time;
   const dueSince = now - (maxAge ?? allowedAge(job));
-  const state = logStateOf(history, { guest, job, runs, created: creationTimes.get(guest.vmid), newest, dueSince, now });
+  const state = logStateOf(history, {
+    guest,
+    job,
+    runs,
+    created: creationTimes.get(guest.vmid),
+    newest,
+    dueSince,
+    now,
+    isAwaited,
+  });
   if (goesByLogs(target)) return { ...target, state };
   return { ...target, hasStopped: state === 'logged' && newest !== undefined && newest < dueSince };
 }
@@ -247,15 +259,17 @@ function skippedByAll([first, ...others]: readonly JobTarget[]): readonly string
   return skipped.filter((path) => others.every(({ job }) => job.excludedPaths.includes(path)));
 }
 
-/** @param isRead whether all backups on a storage are known; checks every storage if passed undefined */
+/** @param wouldBeListed whether a complete list of the run's storage was read after the run had ended */
 function vanishedRun(
   runs: readonly GuestRun[],
   copies: readonly BackupCopy[],
-  isRead: (storage: string | undefined) => boolean,
+  wouldBeListed: (run: GuestRun) => boolean,
 ): GuestRun | undefined {
   const run = runs.find(({ ok }) => ok);
-  // Look for a backup made since the run started.
-  const isGone = run !== undefined && !copies.some(({ time = run.time }) => time >= run.time - MINUTE);
-  if (run?.fate === 'deleted' || run?.fate === 'astray') return runThatMade(copies[0], [run]) ? undefined : run;
-  return isGone && run.isOutside !== true && isRead(run.storage) ? run : undefined;
+  if (run === undefined) return undefined;
+  if (run.fate === 'deleted' || run.fate === 'astray') return runThatMade(copies[0], runs) === run ? undefined : run;
+  const isThereOrReplaced = copies.some(
+    (copy) => (copy.time ?? run.time) >= run.time - MINUTE || runThatMade(copy, runs) === run,
+  );
+  return !isThereOrReplaced && run.isOutside !== true && wouldBeListed(run) ? run : undefined;
 }

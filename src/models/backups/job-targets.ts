@@ -9,7 +9,7 @@ import { type ClusterBackups, type LocationReading, type ServerBackups, unlisted
 
 /** The backups that were found, and the places that were searched. */
 export interface BackupSearch {
-  readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing' | 'history'>;
+  readonly everywhere: Pick<ClusterBackups, 'backups' | 'places' | 'listing' | 'history' | 'listedAt'>;
   /** Backups from backup servers that this token has to query one guest at a time. */
   readonly server: Pick<ServerBackups, 'backups' | 'asked' | 'failed'>;
   readonly definitions: readonly StorageDefinition[];
@@ -29,8 +29,20 @@ export interface JobTarget {
   readonly state: 'read' | 'missing' | 'disabled' | 'hidden' | 'unreachable' | 'unasked' | 'outside' | LogState;
   /** True if it is unreachable or outside, and the logs show that the guest's backups there have stopped. */
   readonly hasStopped?: boolean | undefined;
+  /** True if the guest has joined the job since its last run, so the job hasn't missed it. */
+  readonly isAwaited?: boolean | undefined;
   /** The missing privilege, if any, e.g. `Datastore.Audit on /storage/x`. */
   readonly needs?: Requirement | undefined;
+}
+
+/** Whether the guest has just joined all of its jobs. */
+export function awaitsAllJobs(targets: readonly JobTarget[] = []): boolean {
+  return targets.length > 0 && targets.every(({ isAwaited }) => isAwaited);
+}
+
+/** The jobs that have had their chance to back the guest up. */
+export function withoutAwaited(targets: readonly JobTarget[] = []): readonly JobTarget[] {
+  return targets.filter(({ isAwaited }) => !isAwaited);
 }
 
 export function goesByLogs({ state }: JobTarget): boolean {

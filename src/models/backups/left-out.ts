@@ -2,6 +2,7 @@
 
 import { formatBytes, totalSize } from '../../answer/units.ts';
 import { propertiesOf } from '../../api/lenient.ts';
+import type { IncludedVolume } from '../../pve/backups/backup-log.ts';
 import type { GuestDisk } from '../../pve/guests/guest-disks.ts';
 import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
@@ -24,8 +25,8 @@ export interface LeftOut<V extends LeftOutVolume = LeftOutVolume> {
   readonly data: readonly V[];
   /** How much of the guest's data a restore would lose. */
   readonly loss: 'nothing' | 'some' | 'most' | 'all';
-  /** The keys of the volumes with user data that the next backup will hold. */
-  readonly included?: readonly string[] | undefined;
+  /** The volumes with user data that the next backup will hold. */
+  readonly included?: readonly IncludedVolume[] | undefined;
   /** The volumes with data that the last backup holds, but the next one won't. */
   readonly dropped?: readonly V[] | undefined;
   /** True if neither its job nor its configuration could say which volumes are left out. */
@@ -56,7 +57,7 @@ export function leftOutOf(
   inside?: readonly FileSystem[],
 ): LeftOut<GuestDisk> {
   const volumes = config.disks.filter(({ backup }) => backup === false);
-  const included = keptDisks(config).map(({ key }) => key);
+  const included = keptDisks(config).map(({ key, volume }) => ({ key, volume }));
   if (volumes.length === 0) return { included, ...NOTHING_LEFT_OUT };
   const isEmpty = included.length === 0;
   const boot = bootDiskOf(config);
@@ -70,13 +71,23 @@ export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined): Left
   const held = run?.part?.volumes;
   if (held === undefined) return today;
   const { included = [] } = today;
-  const added = included.filter((key) => !held.includes(key)).map((key) => ({ key, isNew: true }));
+  const saved = matchVolumes(held, [...included, ...today.volumes]);
+  const added = included.filter(({ key }) => !saved.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.
-  const dropped = today.data.filter(({ key, isSkipped }) => held.includes(key) && !isSkipped);
+  const dropped = today.data.filter(({ key, isSkipped }) => saved.has(key) && !isSkipped);
   if (added.length + dropped.length === 0) return today;
   const data = [...today.data.filter((volume) => !dropped.includes(volume)), ...added];
   const loss = held.length === 0 ? 'all' : 'some';
   return { ...today, volumes: [...today.volumes, ...added], data, dropped, loss: data.length === 0 ? 'nothing' : loss };
+}
+
+/**
+ * Returns today's keys of the volumes that a backup holds. Each matches at most one: first by its id, which survives a move to
+ * another bus, and then by its key, which survives a move to another storage.
+ */
+function matchVolumes(held: readonly IncludedVolume[], today: readonly IncludedVolume[]): ReadonlySet<string> {
+  const findById = (id: string | undefined) => today.find(({ volume }) => id !== undefined && volume === id);
+  return new Set(held.map(({ key, volume }) => findById(volume)?.key ?? key));
 }
 
 /** How much of a guest a restore loses with these volumes. */

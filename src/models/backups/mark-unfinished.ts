@@ -8,7 +8,7 @@ import { hasSucceeded, type Task } from '../../pve/tasks/read-tasks.ts';
 import { groupBy } from '../../util/collections/group-by.ts';
 import { type Completion, type TracedSnapshot, traceSnapshots } from './history/completion.ts';
 import type { BackupHistory } from './history/history.ts';
-import type { Search } from './history/logs-to-read.ts';
+import type { Search } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
 
 const SNAPSHOT = /:backup\/(?:vm|ct)\//;

@@ -31,6 +31,11 @@ export function orphansOf(
     const owner = owners.get(copy.vmid);
     return owner === undefined || !isCopyOf(copy, owner, creationTimes);
   });
+  return groupOrphans(orphans, new Set(owners.keys()));
+}
+
+/** @param taken the VMIDs that visible guests have */
+export function groupOrphans(orphans: readonly BackupCopy[], taken: ReadonlySet<number | undefined>): readonly OrphanGroup[] {
   return [...groupBy(orphans, ({ storage, vmid, type }) => [storage, vmid, type].join('\n')).values()]
     .map((group): OrphanGroup => {
       const [newest] = group.sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
@@ -43,7 +48,7 @@ export function orphansOf(
         newest,
         size: sizes.length === 0 ? undefined : sizes.reduce((sum, size) => sum + size, 0),
         protectedCount: group.filter((copy) => copy.protected === true).length,
-        numberReused: owners.has(newest.vmid),
+        numberReused: taken.has(newest.vmid),
       };
     })
     .sort((a, b) => (a.vmid ?? 0) - (b.vmid ?? 0) || byText(a.storage, b.storage));

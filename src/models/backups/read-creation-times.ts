@@ -8,12 +8,10 @@ import type { Call } from '../../pve/api/call.ts';
 import { type GuestConfig, parseGuestConfig } from '../../pve/guests/read-guest-config.ts';
 import { readPending } from '../../pve/guests/read-pending.ts';
 import { type Guest, type Inventory, isOnline, onlineNodes } from '../../pve/inventory/read-inventory.ts';
-import type { Task } from '../../pve/tasks/read-tasks.ts';
-import { does } from '../../pve/tasks/task-types.ts';
 import { UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type CreationTimes, copiesByGuest, NO_CREATION_TIMES } from './copy.ts';
 import type { BackupHistory } from './history/history.ts';
-import { changesOfGuest, loggedCreationOf } from './history/lineage.ts';
+import { loggedCreationOf, restoresOf } from './history/lineage.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { groupsOf, type ServerListing } from './servers/listing.ts';
 
@@ -127,9 +125,8 @@ export async function readRunningConfig(call: Call, guest: Guest): Promise<Guest
 async function readChanges(call: Call, inventory: Inventory, guests: readonly Guest[]): Promise<Reading<BackupHistory>> {
   const nodes = onlineNodes(inventory);
   const listed = await readBackupHistory(call, inventory, { guests: [] }, nodes);
-  const restoresOf = ({ vmid }: Guest): readonly Task[] =>
-    changesOfGuest(listed.data, vmid).filter((task) => does(task, 'restore'));
-  const restored = guests.filter((guest) => restoresOf(guest).length > 0);
+  const restored = guests.filter(({ vmid }) => restoresOf(listed.data, vmid).length > 0);
   if (restored.length === 0) return listed;
-  return readBackupHistory(call, inventory, { guests: restored, also: [() => restored.flatMap(restoresOf)] }, nodes);
+  const restores = restored.flatMap(({ vmid }) => restoresOf(listed.data, vmid));
+  return readBackupHistory(call, inventory, { guests: restored, also: [() => restores] }, nodes);
 }

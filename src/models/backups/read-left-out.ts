@@ -11,6 +11,7 @@ import { type Guest, type Inventory, isOnline } from '../../pve/inventory/read-i
 import type { StorageDefinition } from '../../pve/storage/read-storage.ts';
 import { cleanText } from '../../redact/plain-text.ts';
 import { readExcludedFileSystems } from '../storage-map/read-excluded-file-systems.ts';
+import type { BackupHistory } from './history/history.ts';
 import { isScratchPath, type LeftOut, leftOutOf, NOTHING_LEFT_OUT } from './left-out.ts';
 import { readRunningConfig } from './read-creation-times.ts';
 import { allJobsSkip, readNodePatterns, withSkippedVolumes } from './skipped-volumes.ts';
@@ -80,6 +81,25 @@ export async function readLeftOut(
   );
 }
 
+/** Judges by their configurations the VMs with a disk that has changed its bus since their last backup. Often more has changed. */
+export async function readRearrangedGuests(
+  call: Call,
+  { nodes }: Inventory,
+  guests: readonly Guest[],
+  history: BackupHistory,
+  byJobs: ReadonlyMap<number, LeftOut>,
+): Promise<Reading<ReadonlyMap<number, LeftOut>>> {
+  const rearranged = guests.filter(({ vmid, node }) => {
+    const held = history.byGuest.get(vmid)?.find(({ ok }) => ok)?.part?.volumes ?? [];
+    const included = byJobs.get(vmid)?.included ?? [];
+    const hasMoved = held.some((old) => included.some(({ key, volume }) => volume && volume === old.volume && key !== old.key));
+    return hasMoved && isOnline(nodes, node);
+  });
+  const configs = await eachGuest(call, rearranged.slice(0, MAX_CONFIGS), readRunningConfig);
+  const configured = configs.results.map(({ item, data }) => ({ guest: item, config: data }));
+  return withGaps(await readLeftOutOf(call, configured, history.definitions), configs.gaps);
+}
+
 /**
  * Judges guests by their configurations, by vmid. A VM with a disk that looks like swap is asked whether it holds a database. An agent
  * that doesn't answer is no gap: the disk is then judged like that of a VM without one.
@@ -110,13 +130,17 @@ export function parseIncludedVolumes(data: unknown): ReadonlyMap<number, LeftOut
     const all = rowsOf(row['children']).flatMap((volume) => {
       const key = textOf(volume['id'])?.split(':').at(-1);
       const name = cleanText(textOf(volume['name']) ?? '');
-      const bind = key?.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const, volume: name } : {};
-      return key === undefined ? [] : [{ key: cleanText(key), ...bind, isOut: boolOf(volume['included']) === false }];
+      const bind = key?.startsWith('mp') && name.startsWith('/') ? { kind: 'bind' as const } : {};
+      return key === undefined
+        ? []
+        : [{ key: cleanText(key), volume: name || undefined, ...bind, isOut: boolOf(volume['included']) === false }];
     });
     const volumes = all.flatMap(({ isOut, ...volume }) => (isOut ? [volume] : [])).sort((a, b) => compareKeys(a.key, b.key));
     if (vmid === undefined || all.length === 0) continue;
     // An EFI disk or a TPM state holds no user data.
-    const included = all.filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key)).map(({ key }) => key);
+    const included = all
+      .filter(({ key, isOut }) => !isOut && !/^(?:efidisk|tpmstate)/.test(key))
+      .map(({ key, volume }) => ({ key, volume }));
     const loss = included.length === 0 ? 'all' : 'some';
     guests.set(vmid, { volumes, included, data: volumes, loss: volumes.length === 0 ? 'nothing' : loss });
   }

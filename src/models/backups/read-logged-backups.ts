@@ -4,21 +4,24 @@ import { attemptReading, type Gaps, NO_GAPS, problemGaps, type Reading, withGaps
 import type { Call } from '../../pve/api/call.ts';
 import { jobSelects } from '../../pve/backups/job-coverage.ts';
 import { readVisibleJobs, targetsOf } from '../../pve/backups/read-jobs.ts';
-import type { Guest, Inventory } from '../../pve/inventory/read-inventory.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
 import { nodesWaitingFor } from '../../pve/storage/ask-storage.ts';
 import { listedGuests } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage } from '../../pve/storage/read-storage.ts';
 import { ranSince } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
 import { isOftenAway, readAbsences } from '../metrics/read-absences.ts';
-import type { BackupCopy } from './copy.ts';
+import type { BackupCopy, GuestId } from './copy.ts';
+import { isOnSchedule } from './history/due-jobs.ts';
 import type { BackupHistory, BackupRun, GuestRun } from './history/history.ts';
-import { isOnSchedule } from './history/job-of-run.ts';
 import { copyOfRun } from './history/log-evidence.ts';
-import type { HistoryQuery } from './history/logs-to-read.ts';
+import type { HistoryQuery } from './history/log-search.ts';
 import { readBackupHistory } from './history/read-history.ts';
 import { type ClusterBackups, type LocationReading, type ServerBackups, unlistedPlace, usesLogs } from './read-coverage.ts';
 
 export interface LogQuery extends Pick<HistoryQuery, 'guests' | 'maxAge' | 'also' | 'isAboutCluster'> {
+  /** Guests that no longer exist. They may have been on any node. */
+  readonly removed?: readonly GuestId[];
   /** Keeps the storages that none of the guests' jobs uses out of the first line. */
   readonly isBrief?: boolean | undefined;
 }
@@ -37,9 +40,10 @@ export async function withLogs(
   server: ServerBackups,
   query: LogQuery,
 ): Promise<Reading<FoundWithLogs>> {
-  const { guests } = query;
+  const { guests, removed = [] } = query;
+  const wanted = [...guests, ...removed];
   const [listed, { data: jobs }, { data: definitions = [] }] = await Promise.all([
-    Promise.all(found.places.map((place) => withRefusal(call, place, server, guests))),
+    Promise.all(found.places.map((place) => withRefusal(call, place, server, wanted))),
     attemptReading(() => readVisibleJobs(call, inventory)),
     attemptReading(() => readStorageDefinitions(call)),
   ]);
@@ -48,8 +52,13 @@ export async function withLogs(
   const directories = jobs?.flatMap(({ directory }) => directory ?? []) ?? [];
   const unlisted = new Set([...closed.map(({ storage }) => storage), ...directories]);
   const search = { ...query, unlisted, lacksList: listed.some(usesLogs), followsMoves: true };
-  const { data: history, ...historyGaps } = await readBackupHistory(call, inventory, search);
-  const runs = guests.flatMap(({ vmid }) => history.byGuest.get(vmid) ?? []);
+  const { data: history, ...historyGaps } = await readBackupHistory(
+    call,
+    inventory,
+    search,
+    removed.length > 0 ? onlineNodes(inventory) : [],
+  );
+  const runs = unique(wanted.map(({ vmid }) => vmid)).flatMap((vmid) => history.byGuest.get(vmid) ?? []);
   const inUse = off.filter(({ storage }) => runs.some((run) => run.storage === storage) && !hasRefusedJob(history, storage));
   const absences = await readAbsences(call, inUse, inventory);
   const asleep = inUse.filter(({ storage, nodes }) => isOftenAway(absences.data, storage, nodes));
@@ -72,7 +81,7 @@ async function withRefusal(
   call: Call,
   place: LocationReading,
   server: ServerBackups,
-  guests: readonly Guest[],
+  guests: readonly GuestId[],
 ): Promise<LocationReading> {
   const { storage, state } = place;
   if (state === 'logs' || server.refused.has(storage))

@@ -3,10 +3,11 @@
 import type { BackupJob } from '../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import type { SurvivedError } from '../../pve/tasks/survived-errors.ts';
+import { nonEmpty } from '../../util/collections/non-empty.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../util/time/schedule.ts';
 import { type BackupCopy, type BackupSource, hasNameOf, isSound, otherNameOn } from './copy.ts';
 import type { GuestRun } from './history/history.ts';
-import { isOutOfReach, type JobTarget } from './job-targets.ts';
+import { isOutOfReach, type JobTarget, withoutAwaited } from './job-targets.ts';
 import type { LeftOut } from './left-out.ts';
 
 /**
@@ -89,7 +90,9 @@ export interface BackupVerdict {
 
 /** The first case that applies decides. */
 export function verdictOn(evidence: BackupEvidence, options: CoverageOptions): BackupVerdict {
-  const { guest, targets, judged, age, leftOut } = evidence;
+  const { guest, judged, age, leftOut } = evidence;
+  // A job that the guest has just joined sets its limit only if there is no other.
+  const targets = nonEmpty(withoutAwaited(evidence.targets)) ?? evidence.targets;
   const { now, maxAge } = options;
   const limitOf = ({ job }: JobTarget): number => maxAge ?? allowedAge(job);
   const overdue = (targets ?? []).filter((target) => age === undefined || age > limitOf(target));

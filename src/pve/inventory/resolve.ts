@@ -3,7 +3,7 @@ import { ApiError, toApiError } from '../../api/errors.ts';
 import { attempt, type Gaps } from '../../api/reading.ts';
 import { noSuch } from '../../toolkit/no-such.ts';
 import { guestInLabel } from '../../util/words/guest-label.ts';
-import { phrase, see, variable } from '../../util/words/phrase.ts';
+import { onlyWith, phrase, see, variable } from '../../util/words/phrase.ts';
 import type { Call } from '../api/call.ts';
 import { checkSegment } from '../api/segments.ts';
 import { isReachable } from './node-state.ts';
@@ -106,8 +106,12 @@ async function notFound(call: Call, inventory: Inventory, query: GuestQuery): Pr
         needs: { privilege: 'VM.Audit', path: `/vms/${query.vmid}` },
       });
     }
+    const toBackups = onlyWith(
+      'check_backup_coverage',
+      ` If it was removed, check_backup_coverage vmid=${query.vmid} finds its last backup.`,
+    );
     return new ApiError('not-found', phrase`There is no guest ${vmid} in this cluster.`, {
-      hint: see('list_guests', 'shows every guest this token can see.'),
+      hint: phrase`${see('list_guests', 'shows every guest this token can see.')}${toBackups}`,
     });
   }
   const names = inventory.guests.flatMap((g) => g.name ?? []);

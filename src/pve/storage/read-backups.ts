@@ -157,7 +157,11 @@ interface BackupRights {
 }
 
 /** The vmids of the guests whose backups are all in a storage's content list, if the token's privileges reach only some guests. */
-export async function listedGuests(call: Call, storage: string, guests: readonly Guest[]): Promise<ReadonlySet<number>> {
+export async function listedGuests(
+  call: Call,
+  storage: string,
+  guests: readonly Pick<Guest, 'vmid' | 'type'>[],
+): Promise<ReadonlySet<number>> {
   const { some, missing } = await backupRights(call, { storage });
   if (!some || missing.length === 0) return new Set();
   const rights = await Promise.all(guests.map(({ vmid, type }) => backupRights(call, { storage, vmid, type })));

@@ -132,7 +132,7 @@ function failedAlike(a: Task, b: Task): boolean {
 }
 
 /** Whether two tasks started at the same time of day (within `MAX_START_DELAY_S`), like the runs of a daily job. */
-function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
+export function isSameTimeOfDay({ start: a = 0 }: Task, { start: b = 0 }: Task): boolean {
   const apart = Math.abs(a - b) % DAY;
   return Math.min(apart, DAY - apart) <= MAX_START_DELAY_S;
 }

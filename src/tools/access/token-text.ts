@@ -21,7 +21,7 @@ export function missingText(reads: readonly ReadAccess[]): readonly string[] {
 }
 
 export const BACKUPS_BY_LOGS =
-  "backups are judged by their tasks' logs, which can't reveal a deleted backup; a read-only Backup Server token shows those on that server";
+  "backups are judged by their tasks' logs, which show only deletions made through Proxmox VE; a read-only Backup Server token lists the backups on that server";
 
 /** Maximum number of paths to list; the rest are only counted. */
 const NAMED_PATHS = 4;

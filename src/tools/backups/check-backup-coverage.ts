@@ -2,11 +2,11 @@ import { z } from 'zod';
 import { bytes, int, prose, table, text, time } from '../../answer/spec.ts';
 import { counted, formatDuration, inSentence } from '../../answer/units.ts';
 import { ApiError } from '../../api/errors.ts';
-import { type Gaps, mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
+import { mergeGaps, NO_GAPS, NOT_ASKED, truncationGaps, visiblePrefix } from '../../api/reading.ts';
 import { type GuestCoverage, restsOnLogs } from '../../models/backups/coverage.ts';
 import { betterCopyText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
-import { type OrphanGroup, orphansOf, REUSED } from '../../models/backups/orphans.ts';
+import { orphansOf } from '../../models/backups/orphans.ts';
 import { readServerSideSteps } from '../../models/backups/servers/server-side.ts';
 import { COVERAGE_STATES } from '../../models/backups/verdict.ts';
 import type { Call } from '../../pve/api/call.ts';
@@ -14,7 +14,7 @@ import { readRunExcerpt } from '../../pve/backups/read-backup-log.ts';
 import { withTemplatesKnown } from '../../pve/guests/config-scan.ts';
 import { isInPool, requirePool } from '../../pve/inventory/pools.ts';
 import { type Guest, guestCoverage, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
-import { ABSENCE_LABELS, type Absence, absenceOf, requireNode, resolveGuest } from '../../pve/inventory/resolve.ts';
+import { requireNode } from '../../pve/inventory/resolve.ts';
 import { unique } from '../../util/collections/unique.ts';
 import { secondsIn } from '../../util/time/typed-times.ts';
 import { see, type Words } from '../../util/words/phrase.ts';
@@ -24,7 +24,9 @@ import { node, vmid } from '../common/params.ts';
 import { coverageNews, guestLines } from './coverage-headline.ts';
 import { guestColumns, guestRow } from './coverage-row.ts';
 import { type Filters, guestsWithoutJob } from './guests-without-job.ts';
+import { type LabelledOrphan, labelled, orphanRow, orphansText } from './orphan-rows.ts';
 import { type CoveragePage, readCoveragePage } from './read-coverage-page.ts';
+import { answerIfRemoved } from './removed-guest.ts';
 import { NO_SECOND_COPY_NOTE } from './safety-answer.ts';
 
 export const checkBackupCoverage = defineTool({
@@ -66,7 +68,8 @@ export const checkBackupCoverage = defineTool({
     const inventory = await readInventory(call);
     if (args.node !== undefined) requireNode(inventory, args.node);
     if (args.pool !== undefined) await requirePool(call, args.pool, inventory);
-    if (args.vmid !== undefined) await resolveGuest(call, { vmid: args.vmid });
+    const ofRemoved = args.vmid === undefined ? undefined : await answerIfRemoved(call, inventory, args.vmid);
+    if (ofRemoved !== undefined) return ofRemoved;
     const matching = inventory.guests.filter((g) => matches(g, args));
     if (args.vmid !== undefined && matching.length === 0) return outsidePool(args);
     const { data: chosen, ...unreported } = await withTemplatesKnown(call, inventory, matching);
@@ -161,44 +164,9 @@ function ageOf(given: string): number {
   return seconds;
 }
 
-interface LabelledOrphan extends OrphanGroup {
-  /** Undefined if the VMID now belongs to another guest. */
-  readonly absence: Absence | undefined;
-}
-
-/**
- * Labels orphaned backups with the reason, such as a deleted guest or a reused VMID. Drops backups that belong to hidden guests.
- */
-async function labelled(call: Call, orphans: readonly OrphanGroup[], guests: Gaps): Promise<readonly LabelledOrphan[]> {
-  const numbers = orphans.filter((o) => !o.numberReused).flatMap((o) => o.vmid ?? []);
-  const absence = await absenceOf(call, numbers, guests);
-  return orphans
-    .map((o): LabelledOrphan => ({ ...o, absence: o.numberReused ? undefined : absence(o.vmid) }))
-    .filter(({ absence }) => absence !== 'hidden');
-}
-
 /** What is known of all guests if a page judges only some of them. */
 function wholeText(guests: string, withoutJob: number | undefined): string {
   return `There are ${guests} in all${withoutJob === undefined ? '' : `, ${withoutJob} in no backup job`}`;
-}
-
-function orphansText(orphans: readonly LabelledOrphan[]): string | false {
-  const vmids = new Set(orphans.map(({ vmid }) => vmid)).size;
-  const whose = orphans.some(({ absence }) => absence === 'unknown')
-    ? 'whose guest is deleted or hidden'
-    : 'with no matching guest';
-  return vmids > 0 && `There are also backups of ${counted(vmids, 'VMID')} ${whose}`;
-}
-
-function orphanRow(o: LabelledOrphan) {
-  return {
-    ...o,
-    backups: o.count,
-    newest: o.newest.time,
-    protected: o.protectedCount === 0 ? undefined : o.protectedCount,
-    guest: o.absence === undefined ? REUSED : ABSENCE_LABELS[o.absence],
-    other_owner: o.newest.otherOwner,
-  };
 }
 
 function notesOf({ everywhere, covered, scan }: CoveragePage, orphans: readonly LabelledOrphan[]): readonly string[] {

@@ -5,7 +5,7 @@ import { counted } from '../../answer/units.ts';
 import { failedNewest } from '../../models/backups/backup-flaws.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
 import type { GuestCoverage } from '../../models/backups/coverage.ts';
-import { doubtsOn, issuesOf, othersText, overdueText, vanishedText } from '../../models/backups/coverage-issues.ts';
+import { doubtsOn, issuesOf, othersText, overdueText, vanishedText, waitingText } from '../../models/backups/coverage-issues.ts';
 import { comingLossText, lossText } from '../../models/backups/left-out.ts';
 import type { CoverageState } from '../../models/backups/verdict.ts';
 import { labelInSentence } from '../../pve/inventory/guest-names.ts';
@@ -71,6 +71,7 @@ function concernsOf(c: GuestCoverage): readonly string[] {
     c.good.length === 0 && othersText(c.others),
     comingLossText(c.leftOut),
     overdueText(c),
+    !c.isRecent && waitingText(c),
     c.state === 'no-job' && 'it is in no enabled backup job',
     c.lastRun?.ok === false && `its last backup run failed${c.lastRun.why === undefined ? '' : ` (${c.lastRun.why})`}`,
   ];

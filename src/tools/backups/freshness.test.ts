@@ -11,7 +11,7 @@ test.each([
   ],
   [['fresh', 'unseen'], "Can't tell for 101. 1 of 2 guests has a fresh backup."],
   [['unseen', 'none'], "No usable backup was found for 101. Can't tell for 100. No fresh backup was found."],
-  [['unseen', undefined], "The backups of 2 guests can't be confirmed."],
+  [['unseen', undefined], "Can't tell: the backups of 2 guests can't be confirmed."],
 ])('%j: %s', (days, sentence) => {
   const guests = days.map((today, at) => ({ vmid: 100 + at, today, state: STATES[today] }));
   expect(freshnessText(guests, 'guest')).toBe(sentence);

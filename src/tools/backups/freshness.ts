@@ -71,7 +71,8 @@ export function freshnessHeading(guests: readonly JudgedGuest[], noun: string): 
  * @param noun such as `visible guest`
  */
 export function freshnessText(guests: readonly JudgedGuest[], noun: string): string {
-  if (select(guests, 'unseen').length === guests.length) return freshnessHeading(guests, noun);
+  if (select(guests, 'unseen').length === guests.length)
+    return `Can't tell: the backups of ${countAll(guests, noun)} can't be confirmed.`;
   const badNews = (['none', 'old', 'no-job', 'unseen'] as const).map((group) => {
     const members = select(guests, group);
     return members.length > 0 && BAD_NEWS[group](vmidsText(members), members.length === 1);

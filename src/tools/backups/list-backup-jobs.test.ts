@@ -20,8 +20,8 @@ describe('list_backup_jobs', () => {
       expect(row?.['schedule']).toBe(job.schedule);
       if (job.enabled) expect(row?.['next_run']).toMatch(/in \d/);
     }
-    // Two of them are for the verdict on the targets' writes.
-    expect(stats.requests).toBeLessThanOrEqual(14);
+    // Two of them are for the verdict on the targets' writes, and 24 for the results of three failing jobs.
+    expect(stats.requests).toBeLessThanOrEqual(38);
   });
 
   test('shows who is notified when a job fails, and warns about a full target', async () => {
@@ -30,7 +30,7 @@ describe('list_backup_jobs', () => {
     expect(told.get('backup-nightly')).toBe('mail-relay; chat (only mon..fri 06:00-20:00); pager (disabled)');
     expect(told.get('6c2f41d0a9c3be17f7d5e0f4a1b2c3d4e5f60718:1')).toBe('mail to ops@demo.example');
     expect(told.get('backup-lab')).toBe('');
-    expect(text).toMatch(/^Jobs? .* fail: nas-backup .*the remaining space is reserved/);
+    expect(text).toMatch(/^Jobs? .* fail: nas-backup .*the remaining space is reserved/m);
   });
 
   test('a disabled job covers no guests', async () => {

@@ -20,6 +20,7 @@ import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
+import { describeFailures, readJobResults } from './read-job-results.ts';
 
 const MAX_NAMED = 30;
 
@@ -28,7 +29,7 @@ export const listBackupJobs = defineTool({
   title: 'Backup jobs',
   toolset: 'backups',
   description:
-    'When do backups run? Schedule, next run, target storage and retention of each backup job, and which VMs it includes or leaves out.',
+    'When do backups run? Schedule, last result, storage and retention of each backup job, and which VMs it includes or leaves out.',
   searchHint: 'vzdump schedule scheduled retention kept keep nightly prune cron plan backups job',
   params: {},
   paged: true,
@@ -47,6 +48,8 @@ export const listBackupJobs = defineTool({
       notified_on_failure: text('who is notified'),
       comment: text(),
       options: list('its other settings'),
+      last_run: time(),
+      last_result: text('ok, warning, failed, unknown or no recent run'),
     }),
     uncovered: record({ count: int('guests not in any enabled job, not counting templates'), guests: text(), templates: text() }),
   },
@@ -59,7 +62,11 @@ export const listBackupJobs = defineTool({
       notifications: hiddenAs('who is notified', readNotifications(call, false)),
     });
     const { jobs, notifications, definitions = [] } = data;
-    const targets = await readTargets(call, inventory, jobs, definitions);
+    const [targets, results] = await Promise.all([
+      readTargets(call, inventory, jobs, definitions),
+      readJobResults(call, inventory, jobs),
+    ]);
+    const { byJob, failures } = results.data;
     const unusable = data.definitions === undefined ? [] : await readUnusableTargets(call, jobs, definitions);
     const { uncovered, templates, missing } = jobCoverage(jobs, inventory.guests);
     const undecided = selectionGaps(jobs, inventory.guests);
@@ -68,7 +75,7 @@ export const listBackupJobs = defineTool({
     const total = inventory.guests.filter((g) => !g.template).length;
     return {
       ...firstLines(
-        [...unusable, ...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
+        [describeFailures(failures), ...unusable, ...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
         `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
         nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,
       ),
@@ -78,6 +85,7 @@ export const listBackupJobs = defineTool({
             ...toRow(job, inventory.guests),
             retention: retentionOf(job, definitions),
             notified_on_failure: recipientsOf(job, notifications),
+            ...byJob.get(job.id),
           })),
           key: (row) => [row.id ?? ''],
         },
@@ -90,14 +98,17 @@ export const listBackupJobs = defineTool({
                 templates: templates.length === 0 ? undefined : guestList(templates),
               },
       },
-      gaps: mergeGaps(gaps, undecided, targets),
+      gaps: mergeGaps(gaps, undecided, targets, results),
       aside: targets,
       said: undecided,
       notes: [...missing].map(
         ([job, vmids]) =>
           `Job ${backupJobTitle(job)} includes ${vmids.length === 1 ? 'VMID' : 'VMIDs'} ${inSentence(vmids)}, but no matching guest is visible.`,
       ),
-      next: uncovered.length === 0 ? [] : [see('check_backup_coverage', "shows the age of each guest's latest backup")],
+      next: [
+        ...failures.slice(0, 1).map(({ last }) => see('get_task', `upid=${last.upid} shows the log of a failed run.`)),
+        ...(uncovered.length === 0 ? [] : [see('check_backup_coverage', "shows the age of each guest's latest backup")]),
+      ],
     };
   },
 });

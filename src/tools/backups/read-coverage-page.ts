@@ -8,11 +8,11 @@ import { backupJudge, type GuestCoverage } from '../../models/backups/coverage.t
 import { coverageRank } from '../../models/backups/coverage-issues.ts';
 import { gapsAbout } from '../../models/backups/guest-gaps.ts';
 import { type BackupHistory, mayHaveSaved } from '../../models/backups/history/history.ts';
-import type { Search } from '../../models/backups/history/logs-to-read.ts';
+import type { Search } from '../../models/backups/history/log-search.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import { type ClusterBackups, readClusterBackups } from '../../models/backups/read-coverage.ts';
 import { readCreationTimes, undatedAmong } from '../../models/backups/read-creation-times.ts';
-import { readLeftOut } from '../../models/backups/read-left-out.ts';
+import { readLeftOut, readRearrangedGuests } from '../../models/backups/read-left-out.ts';
 import { withLogs } from '../../models/backups/read-logged-backups.ts';
 import { readServers, SCAN, type ServerScan, unscanned } from '../../models/backups/scan-servers.ts';
 import { readPageSnapshots, type SnapshotPart } from '../../models/backups/servers/read-page-snapshots.ts';
@@ -81,12 +81,13 @@ export async function readCoveragePage(
     also: byDay ? [lastDaysOf(wanted)] : [],
   });
   const { history, historyGaps } = logged.data;
+  const rearranged = await readRearrangedGuests(call, inventory, wanted, history, leftOut.data);
   const known = {
     jobs: jobs.data,
     server: scan.server,
     definitions: definitions.data ?? [],
     allStorages: storages.coverage === 'complete',
-    leftOut: leftOut.data,
+    leftOut: new Map([...leftOut.data, ...rearranged.data]),
     nodes: inventory.nodes,
   };
   const byGroups = { ...known, everywhere: { ...logged.data, listing: undefined }, creationTimes: NO_CREATION_TIMES };
@@ -111,7 +112,19 @@ export async function readCoveragePage(
     definitions: known.definitions,
   };
   const undecided = selectionGaps(jobs.data ?? [], wanted);
-  const gaps = [jobs, leftOut, creationTimes, logged, listed, unread, definitions, storages, scan.server.gaps, undecided];
+  const gaps = [
+    jobs,
+    leftOut,
+    rearranged,
+    creationTimes,
+    logged,
+    listed,
+    unread,
+    definitions,
+    storages,
+    scan.server.gaps,
+    undecided,
+  ];
   const { listing } = everywhere;
   const [only] = covered;
   if (only !== undefined && guests.length === 1)

@@ -4,12 +4,13 @@ import { bytes, int, type RowOf, table, text, time } from '../../answer/spec.ts'
 import { counted, formatBytes, inSentence, sum } from '../../answer/units.ts';
 import { fanOut } from '../../api/fan-out.ts';
 import { capGaps, type Gaps, type Hidden, mergeGaps, NO_GAPS, type Reading, visiblePrefix, withGaps } from '../../api/reading.ts';
+import { atLeast } from '../../api/release.ts';
 import { withCompletion } from '../../models/backups/mark-unfinished.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { checkSegment } from '../../pve/api/segments.ts';
 import { type Inventory, isOnline, offlineGaps, readInventory } from '../../pve/inventory/read-inventory.ts';
 import { requireOnlineNode } from '../../pve/inventory/resolve.ts';
-import { hiddenDetails, mayRefuseDryRun } from '../../pve/storage/read-backups.ts';
+import { hiddenDetails } from '../../pve/storage/read-backups.ts';
 import { mergeStorages, readStorageDefinitions, type Storage, storageLabel } from '../../pve/storage/read-storage.ts';
 import { CONTENT_KINDS, readStorageContent, type Volume } from '../../pve/storage/read-storage-content.ts';
 import type { PageRequest } from '../../toolkit/define-tool.ts';
@@ -111,8 +112,9 @@ async function listVolumes(
   const isFiltered = args.content !== undefined || args.vmid !== undefined;
   const isEmpty = !isFiltered && reading.data.length === 0 && reading.problems.length === 0;
   const asked = inventory.nodes.filter(({ node }) => node === place.node);
+  // An update of 9.2 ended the listing by guest for auditors, and the release's number doesn't show whether a node has it.
   const byGuest =
-    args.vmid === undefined && !mayRefuseDryRun(await call.release()) ? nextFor(place.storage, reading, inventory) : [];
+    args.vmid === undefined && !atLeast(await call.release(), '9.2') ? nextFor(place.storage, reading, inventory) : [];
   const doubt = isEmpty ? mountDoubt(place.storage, all, asked) : undefined;
   const where = place.storage.shared ? args.storage : `${args.storage} (${place.node})`;
   const largest = backupsByGuestNote(reading.data);
@@ -134,9 +136,7 @@ async function listVolumes(
     next: [
       ...(isCondensed ? [see('list_storage_content', `storage=${args.storage} content=backup lists each backup`)] : []),
       ...(doubt === undefined ? [] : [doubt.next]),
-      ...(byGuest.length > 0
-        ? byGuest
-        : stepsPastHiddenBackups({ content: args.content ?? place.storage.content.join() }, reading)),
+      ...(byGuest.length > 0 ? byGuest : stepsPastHiddenBackups(args, reading)),
     ],
   };
 }
@@ -179,9 +179,9 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
           ),
         ),
     };
-  const toCoverage = stepsPastHiddenBackups(args, withGaps(volumes, all));
+  const toCoverage = stepsPastHiddenBackups(args, all);
   const { gaps: owners, orphans, ...table } = await volumeTable(call, volumes, inventory);
-  if (args.summed === true && args.content === 'backup' && toCoverage.length === 0) {
+  if (args.summed === true && args.content === 'backup' && (volumes.length > 0 || toCoverage.length === 0)) {
     const rows = backupsByGuest(table.rows, call.now() / 1000);
     const flawed = rows.reduce((sum, row) => sum + (row.issues?.length ?? 0), 0);
     const judged = volumes.filter((v) => v.backup?.source === 'content').length;
@@ -208,9 +208,10 @@ async function listAllContent(call: Call, args: Filters, inventory: Inventory, s
   };
 }
 
-function stepsPastHiddenBackups({ content }: Filters, { data, hidden }: Reading<readonly unknown[]>) {
-  const isHidden = content === 'backup' && data.length === 0 && hidden.length > 0;
-  return isHidden ? [see('check_backup_coverage', "shows each guest's last backup, also where this token can't list them")] : [];
+function stepsPastHiddenBackups({ vmid }: Filters, { hidden }: Gaps): readonly Words[] {
+  if (!hidden.some(({ privilege }) => privilege === 'VM.Backup' || privilege === 'Datastore.AllocateSpace')) return [];
+  const shows = vmid === undefined ? "shows each guest's last backup" : `vmid=${vmid} shows its last backup`;
+  return [see('check_backup_coverage', `${shows}, also where this token can't list them`)];
 }
 
 /** Lists the storages with no matches. Skips those with hidden content, which may include a match. */

@@ -2,7 +2,7 @@
 
 import { problemGaps, type Reading, withGaps } from '../../api/reading.ts';
 import { recoveryOf } from '../../models/backups/history/job-results.ts';
-import { repeatsOf } from '../../models/backups/history/logs-to-read.ts';
+import { repeatsOf } from '../../models/backups/history/logs-for-jobs.ts';
 import type { BackupEvents } from '../../models/backups/history/read-guest-events.ts';
 import { readBackupHistory } from '../../models/backups/history/read-history.ts';
 import type { Call } from '../../pve/api/call.ts';

@@ -181,6 +181,8 @@ export const getTask = defineTool({
       guests: nonEmpty(
         outcomes.map((outcome) => ({
           ...outcome,
+          // In a task that succeeded, the line that ends the guest's part wasn't read or understood.
+          result: outcome.result === 'unfinished' && hasSucceeded(status) ? 'unknown' : outcome.result,
           ...figureCells(figures.get(outcome.vmid)),
           name: inventory.guests.find(({ vmid }) => vmid === outcome.vmid)?.name,
           errors: nonEmpty([...new Set(survived.filter(({ vmid }) => vmid === outcome.vmid).map(({ means }) => means))]),

@@ -199,6 +199,9 @@ export const listRecentTasks = defineTool({
       named && hasProblem(named) && after === undefined
         ? (known.data.get(named.upid) ?? causes.get(named.upid) ?? named.status)
         : undefined;
+    const asksForBackups = vmid !== undefined && args.type !== undefined && matchesType('vzdump', args.type);
+    const lacksJobRuns = asksForBackups && !isProblem(state);
+    const leftOut = lacksJobRuns ? 'runs for several guests are left out, unless they failed for this one' : undefined;
     const lead = firstToSay([only(latest), only(stuck)]);
     const details = [
       reason && `reason: ${shortenError(reason, REASON_CHARS)}`,
@@ -209,7 +212,7 @@ export const listRecentTasks = defineTool({
       rows.length < tasks.length ? 'repeats share a row' : undefined,
     ];
     return {
-      ...firstLines([`${total}${caveat}${byState}${nearMiss}${reach}`, lead], asSentences(details, lead)),
+      ...firstLines([`${total}${caveat}${byState}${nearMiss}${reach}`, only(leftOut), lead], asSentences(details, lead)),
       sections: {
         tasks: { rows: keyed.map(rowOf), key: sortKey },
         depends_on: examined.data && faultRows(examined.data, args.node),
@@ -241,7 +244,7 @@ export const listRecentTasks = defineTool({
         ...(isSurvey && rows.length < tasks.length
           ? ['Recurring tasks come last, one row for each result; type= lists every run.']
           : []),
-        ...(args.vmid === undefined || !matchesType('vzdump', args.type)
+        ...(args.vmid === undefined || lacksJobRuns || !matchesType('vzdump', args.type)
           ? []
           : ['A backup of several guests is listed only if it failed for this one.']),
         ...(unread === 0
@@ -249,6 +252,7 @@ export const listRecentTasks = defineTool({
           : [`The cause of failure was not looked up for ${counted(unread, 'task')}; use get_task to see it.`]),
       ],
       next: [
+        ...(lacksJobRuns ? [see('check_backup_coverage', `vmid=${vmid} shows its last backup, whichever run made it.`)] : []),
         ...(await readServerSideSteps(
           call,
           shown.filter(({ recovery }) => recovery === undefined),

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { allowedAge, longestPause, runsWithin } from './schedule.ts';
+import { allowedAge, createDueTest, longestPause, runsWithin } from './schedule.ts';
 
 const M = 60;
 const H = 60 * M;
@@ -142,4 +142,16 @@ test('the pause of listed weekdays, hours and minutes is the longest gap in a wa
     }),
     SEEDED,
   );
+});
+
+test.each([
+  ['sun 02:00', '2026-06-07T02:00+02:00', '2026-05-31T02:01+02:00', true],
+  ['sun 02:00', '2026-06-07T02:00+02:00', '2026-06-02T02:00+02:00', false],
+  ['sun 02:00', '2026-06-07T02:00+02:00', '2026-05-31T02:10+02:00', false],
+  ['mon..fri 21:00', '2026-06-08T21:00-07:00', '2026-06-05T21:00-07:00', true],
+  ['mon..fri 21:00', '2026-06-08T21:00-07:00', '2026-06-06T21:00-07:00', false],
+  ['monthly', '2026-03-01T00:00+05:30', '2026-02-01T00:00+05:30', true],
+  ['now and then', '2026-03-01T00:00Z', '2026-02-01T00:00Z', undefined],
+])('%s, next at %s, was due at %s: %s', (schedule, next, time, isDue) => {
+  expect(createDueTest(schedule, Date.parse(next) / 1000)?.(Date.parse(time) / 1000)).toBe(isDue);
 });

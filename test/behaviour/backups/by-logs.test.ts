@@ -228,7 +228,12 @@ test.each<[Run[], string]>([
 });
 
 test("a monthly backup is looked for on its day, and not in every night's log", async () => {
-  const jobs = [{ ...MONTHLY, storage: 'pbs', 'next-run': NOW - NIGHT + 6 * DAY }];
+  const last = NOW - good(25).ago;
+  const scheduleAt = (time) => `*-${new Date(time * 1000).toISOString().slice(8, 16).replace('T', ' ')}`;
+  const next = upTo(63)
+    .map((days) => last + (days + 1) * DAY)
+    .find((time) => scheduleAt(time) === scheduleAt(last));
+  const jobs = [{ ...MONTHLY, storage: 'pbs', schedule: scheduleAt(last), 'next-run': next }];
   const { guests, count } = await ask({
     jobs,
     runs: [...upTo(25).map(ofOthers), { ...good(25), options: '--all 1 --storage pbs' }],

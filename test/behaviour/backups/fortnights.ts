@@ -2,10 +2,11 @@
 
 import fc from 'fast-check';
 import { expect } from 'vitest';
-import { HOUR, MINUTE } from '../../../src/util/time/durations.ts';
+import { DAY, HOUR, MINUTE } from '../../../src/util/time/durations.ts';
 import { BackupWorld, NODES } from '../../support/backup-world.ts';
 
-const RECENT = 36 * HOUR;
+/** How old a job's last backup can be. */
+const limitOf = ({ isWeekly }) => (isWeekly ? 8 * DAY : 36 * HOUR);
 
 const pick = (items, number) => items[number % items.length];
 const reachable = (archives) => archives.filter(({ storage }) => storage.state === 'on');
@@ -41,8 +42,15 @@ const EVENTS = {
   'change a retention': (world, _, n) => Object.assign(pick(world.jobs, n), { keep: pick([1, 2, 7], n >> 2) }),
   'add or remove a guest'(world, _, n) {
     const job = pick(world.jobs.slice(1), n);
-    job.vmids = job.vmids.includes(102) ? job.vmids.slice(0, -1) : [...job.vmids, 102];
+    job.vmids = job.vmids.includes(102) ? job.vmids.filter((vmid) => vmid !== 102) : [...job.vmids, 102];
   },
+  'add a guest to a job'(world, { vmid }, n) {
+    const job = pick(world.jobs.slice(1), n);
+    // Jobs on one storage can be told apart only by their guests.
+    if (job.storage !== world.nas || job.isWeekly) job.vmids = [...new Set([...job.vmids, vmid])];
+  },
+  'remove a guest': (world, guest) => world.guests.length > 3 && world.remove(guest),
+  'move a disk': (_, guest) => Object.assign(guest, { dataKey: guest.dataKey ? undefined : 'virtio1' }),
   'rename a storage': ({ nas }) => Object.assign(nas, { name: `${nas.name}x` }),
   'replace a disk': ({ local }) => Object.assign(local, { path: `${local.path}/new` }),
   'switch a storage': (world, _, n) =>
@@ -62,15 +70,19 @@ async function play(hasJobForAll, days) {
   world.addJob('first', world.nas, { vmids: [100, 101] });
   world.addJob('second', world.nas, { vmids: [103, 104], keep: 1 });
   world.addJob('own', world.local, { vmids: [101] });
-  world.nights();
+  world.addJob('weekly', world.nas, { vmids: [100, 103], keep: 5, isWeekly: true });
+  const everyGuest = world.guests;
+  world.nights(6);
   for (const [day, events] of days.entries()) {
     world.nights();
     for (const [name, guest, number] of events) {
-      EVENTS[name](world, world.guests[guest], number);
+      EVENTS[name](world, pick(world.guests, guest), number);
       world.now += 10 * MINUTE;
     }
     await expectTrueCoverage(world, `day ${day}`, pick(world.guests, day));
     await expectTrueJobs(world, `day ${day}`);
+    await expectNoJobBlamedEarly(world, `day ${day}`);
+    for (const guest of everyGuest) if (!world.guests.includes(guest)) await expectTrueLastBackup(world, `day ${day}`, guest);
   }
 }
 
@@ -81,7 +93,10 @@ async function expectTrueCoverage(world, day, single) {
     for (const row of guests) {
       const guest = world.guest(row.vmid);
       const holdsItsData = ({ identity, savesData }) => identity === guest.identity && savesData;
-      const isAtHand = ({ storage, time }) => storage.state !== 'dead' && world.now - time < RECENT;
+      const jobs = world.jobs.filter((job) => job.enabled && world.guestsOf(job).includes(guest));
+      const started = jobs.filter((job) => !hasJustJoined(world, job, guest));
+      const limit = Math.min(...(started.length > 0 ? started : jobs).map(limitOf));
+      const isAtHand = ({ storage, time }) => storage.state !== 'dead' && world.now - time < limit;
       const good = world.archivesOf(guest.vmid).filter(holdsItsData).filter(isAtHand);
       const job = guest.lastArchive?.job;
       const isSaved = good.includes(guest.lastArchive) && job?.enabled && world.guestsOf(job).includes(guest);
@@ -90,6 +105,34 @@ async function expectTrueCoverage(world, day, single) {
       if (isSaved) expect(row.state, about).toBe('covered');
     }
   }
+}
+
+/** Whether the job's last run, on the guest's node if it has had one there lately, didn't select the guest. */
+function hasJustJoined(world, job, { vmid, node }) {
+  const recent = world.tasks.filter((task) => task.job === job && !task.isRefused && world.now - task.starttime < limitOf(job));
+  const last = recent.find((task) => task.node === node) ?? recent[0];
+  return last?.selection?.includes(vmid) === false;
+}
+
+async function expectNoJobBlamedEarly(world, day) {
+  const { findings = [] } = await askFrugally(world, 'check_health', { check: ['B15'] });
+  const evidence = findings.map((finding) => finding.evidence).join('; ');
+  const working = world.jobs.filter((job) => world.tasks.every((task) => !task.isRefused || task.storage !== job.storage));
+  for (const job of working)
+    for (const { vmid } of world.guestsOf(job).filter((guest) => hasJustJoined(world, job, guest)))
+      expect(evidence, day).not.toMatch(new RegExp(`job ${job.id} has made no backup of [\\d, ]*${vmid}`));
+}
+
+/** A backup that is named exists, and the last one is named if it does. */
+async function expectTrueLastBackup(world, day, { vmid, identity, lastArchive }) {
+  const { orphans = [] } = await askFrugally(world, 'check_backup_coverage', { vmid });
+  const named = orphans.map(({ newest }) => Date.parse(newest) / 1000);
+  const left = world.archivesOf(vmid);
+  expect(
+    left.map(({ time }) => time),
+    day,
+  ).toEqual(expect.arrayContaining(named));
+  if (reachable(left).includes(lastArchive) && lastArchive.identity === identity) expect(named, day).toContain(lastArchive.time);
 }
 
 async function expectTrueJobs(world, day) {
@@ -110,11 +153,13 @@ function isFailing(world, job, node) {
   const last = runs.find((task) => task.job === job || task.isRefused);
   if (last === undefined) return false;
   // A job starts no task on a node that its guests have left, so nothing could end its alarm there.
-  if (world.guestsOf(job, node).length === 0 && world.now - last.starttime > RECENT && !last.isRefused) return false;
+  if (world.guestsOf(job, node).length === 0 && world.now - last.starttime > limitOf(job) && !last.isRefused) return false;
   if (!last.isRefused) return last.status !== 'OK';
-  const isOnlyJob = world.jobs.every((other) => other === job || other.storage !== job.storage);
+  const isWeekNight = last.starttime % DAY === 2 * HOUR && new Date(last.starttime * 1000).getUTCDay() !== 0;
+  const mayHaveBeenDue = (other) => other.enabled && !(other.isWeekly && isWeekNight);
+  const isOnlyJob = world.jobs.every((other) => other === job || other.storage !== job.storage || !mayHaveBeenDue(other));
   const mayBeByHand = last.id !== '' || last.user !== 'root@pam';
-  return isOnlyJob && !mayBeByHand && world.now - last.starttime < RECENT ? true : undefined;
+  return isOnlyJob && last.job === job && !mayBeByHand && world.now - last.starttime < limitOf(job) ? true : undefined;
 }
 
 async function askFrugally(world, tool, args) {

@@ -7,7 +7,7 @@ import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import type { Backup } from '../../../pve/storage/read-backups.ts';
 import { hasSucceeded, taskVmid, timeOfTask } from '../../../pve/tasks/read-tasks.ts';
 import { unique } from '../../../util/collections/unique.ts';
-import type { BackupHistory, BackupRun } from './history.ts';
+import { type BackupHistory, type BackupRun, isUnknown } from './history.ts';
 
 /** `untraced`: no visible run made it. It may have been synced, or be older than the task list. */
 export type Completion = 'whole' | 'running' | 'failed' | 'unconfirmed' | 'untraced';
@@ -65,7 +65,7 @@ function completionOf(snapshot: Backup, runs: readonly BackupRun[], guest: Guest
       continue;
     }
     if (!isNamed && outcome.snapshotTime !== undefined && runs.length > 1) continue;
-    if (outcome.result === 'ok' || outcome.isSaved) return 'whole';
+    if (outcome.result === 'ok' || outcome.isSaved || hasSucceeded(run.task)) return 'whole';
     likeliest = outcome.result === 'unfinished' && run.task.state === 'running' ? 'running' : 'failed';
     if (isNamed) break;
   }
@@ -73,10 +73,11 @@ function completionOf(snapshot: Backup, runs: readonly BackupRun[], guest: Guest
 }
 
 /** For a run whose log doesn't name the guest, or wasn't read. */
-function withoutOutcome({ task, log }: BackupRun, guest: Guest | undefined): Completion {
+function withoutOutcome(run: BackupRun, guest: Guest | undefined): Completion {
+  const { task } = run;
   const isOwn = task.id !== undefined || task.node === guest?.node;
   // A node that crashes loses the end of the log.
-  const isLogComplete = log?.isWhole === true && log.length > 0 && task.state !== 'unknown';
+  const isLogComplete = !isUnknown(run) && task.state !== 'unknown';
   if (isLogComplete && task.id === undefined) return 'untraced';
   if (hasSucceeded(task)) return isOwn ? 'whole' : 'untraced';
   const isWriting = task.id !== undefined || (isOwn && guest?.lock === 'backup');

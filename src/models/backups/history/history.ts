@@ -40,6 +40,8 @@ export interface BackupRun {
   readonly target: string | undefined;
   /** The jobs that it may be a run of. */
   readonly jobs: readonly BackupJob[];
+  /** If its log wasn't read: the jobs whose schedules account for it, if any do. */
+  readonly dueJobs?: readonly BackupJob[] | undefined;
 }
 
 /** The result of a backup run for one guest. */
@@ -91,9 +93,9 @@ export function runsOn({ byNode }: BackupHistory, node: string): readonly Backup
   return byNode.get(node) ?? [];
 }
 
-/** Whether a run's log is unread, cut short or gone. */
+/** Whether a run's log is unread, cut short, gone or not understood. */
 export function isUnknown({ log }: BackupRun): boolean {
-  return log === undefined || !log.isWhole || log.length === 0;
+  return log === undefined || !log.isWhole || log.length === 0 || !log.isUnderstood;
 }
 
 export function recentRunsOf({ byGuest, now }: BackupHistory, vmid: number): readonly GuestRun[] {

@@ -10,6 +10,7 @@ import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { longestPause } from '../../../util/time/schedule.ts';
+import { findDueJobs, isOnSchedule, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupRun } from './history.ts';
 
 type Run = Omit<BackupRun, 'jobs'>;
@@ -28,12 +29,25 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   );
   const byTask = new Map(logged.map((run) => [run.task, run]));
   const candidates = jobs.filter(({ enabled }) => enabled).map((job) => candidateOf(job, logged, guests));
-  return runs.map((run) => byTask.get(run.task) ?? runWith(run, jobsByTask(run, candidates)));
+  // A schedule is trusted only once a log shows that its job keeps to it on this node.
+  const punctual = candidates.filter(({ job, known }) => known.some((task) => wasDue(job, task))).map(({ job }) => job);
+  const scheduled = runs.map(({ task }) => task).filter(({ user }) => user === SCHEDULER);
+  const dueJobs = findDueJobs(scheduled, punctual);
+  return runs.map((run) => byTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobs.get(run.task)));
+}
+
+/** For a run whose command isn't known. If it failed, and several jobs can be meant, those that were due then are. */
+function withLikelyJobs(run: Run, candidates: readonly Candidate[], due: BackupRun['dueJobs']): BackupRun {
+  const { task, log } = run;
+  const dueJobs = log === undefined ? due : undefined;
+  const possible = jobsByTask(run, candidates).filter((job) => !isOtherJobsRun({ task, dueJobs }, job));
+  const isDecidedByTime = task.state === 'failed' && possible.length > 1 && possible.some((job) => wasDue(job, task));
+  return runWith(run, isDecidedByTime ? possible.filter((job) => wasDue(job, task) !== false) : possible, dueJobs);
 }
 
 /** Spreading would give thousands of runs a shape of their own each, which slows every reader. */
-function runWith({ task, log, target }: Run, jobs: readonly BackupJob[]): BackupRun {
-  return { task, log, target, jobs };
+function runWith({ task, log, target }: Run, jobs: readonly BackupJob[], dueJobs?: BackupRun['dueJobs']): BackupRun {
+  return { task, log, target, jobs, dueJobs };
 }
 
 /** The closest selection decides, and then the options. Jobs that differ only in their schedules can't be told apart. */
@@ -115,7 +129,7 @@ function candidateOf(job: BackupJob, logged: readonly BackupRun[], guests: reado
   return { job, known, ids: guests.filter((guest) => jobSelects(job, guest) !== false).map(({ vmid }) => String(vmid)) };
 }
 
-/** For a run whose command isn't known. A job that logged another run at the same time can't be meant. */
+/** The jobs that fit a task's user, target and id. One that logged another run at the same time can't be meant. */
 function jobsByTask({ task, target }: Run, candidates: readonly Candidate[]): readonly BackupJob[] {
   if (task.user !== SCHEDULER) return [];
   const possible = candidates.filter(({ job, known }) => {
@@ -132,18 +146,9 @@ function hasIdOf({ job, known, ids }: Candidate, task: Task): boolean {
   if (task.id === undefined && (job.selection.kind === 'all' || ids.length > 1)) return true;
   const previous = known.find((other) => newestTaskFirst(task, other) < 0);
   const pause = Math.min(DAY, longestPause(job.schedule ?? '') ?? 0);
-  const wasDue = previous === undefined || !followsWithin(pause, task, previous) || isOnSchedule(task, job);
+  const mayBeScheduled = previous === undefined || !followsWithin(pause, task, previous) || isOnSchedule(task, job);
   // "Backup now" could be meant just as well.
-  if (task.id !== undefined && !wasDue) return false;
+  if (task.id !== undefined && !mayBeScheduled) return false;
   if (previous !== undefined && previous.id === task.id) return true;
   return ids.length === 1 && ids[0] === task.id;
-}
-
-/** Whether a task began a whole number of the job's intervals before its next run. That is a hint, and no proof. */
-export function isOnSchedule({ start = 0 }: Task, { schedule = '', nextRun }: BackupJob): boolean {
-  if (nextRun === undefined) return false;
-  const pause = longestPause(schedule);
-  const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
-  const apart = Math.abs(start - nextRun) % period;
-  return Math.min(apart, period - apart) <= MAX_START_DELAY_S;
 }

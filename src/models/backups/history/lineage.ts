@@ -6,10 +6,27 @@ import { does } from '../../../pve/tasks/task-types.ts';
 import { archiveNamed } from './fates.ts';
 import type { BackupHistory } from './history.ts';
 
+/** A VMID's restores, whatever their result. */
+export function restoresOf({ tasksByGuest }: BackupHistory, vmid: number): readonly Task[] {
+  return tasksByGuest.get(vmid)?.filter((task) => does(task, 'restore')) ?? [];
+}
+
+/** When a task created the guest, or 0 if none is listed. A later restore can bring back an earlier guest, so that gives 0 too. */
+export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): number {
+  const last = tasksByGuest.get(vmid)?.find((task) => does(task, 'restore') || (does(task, 'create') && hasSucceeded(task)));
+  return does(last, 'create') ? (last?.start ?? 0) : 0;
+}
+
 /** The tasks after which a VMID can be another guest's. A VM's creation is in its configuration, and a clone has no task. */
-export function changesOfGuest({ tasksByGuest }: BackupHistory, vmid: number): readonly Task[] {
-  const own = tasksByGuest.get(vmid)?.filter(hasSucceeded) ?? [];
-  return own.filter((task) => does(task, 'destroy', 'restore') || task.type === 'vzcreate');
+function changesOfGuest({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
+  const all = tasksByGuest.get(vmid)?.filter((task) => does(task, 'destroy', 'restore', 'create')) ?? [];
+  return all.filter((task, at) => {
+    if (hasSucceeded(task)) return task.type !== 'qmcreate';
+    if (!does(task, 'restore')) return false;
+    // A restore that failed may have left the guest untouched, so it counts only where there was none.
+    const followsRemoval = does(all.slice(at).find(hasSucceeded), 'destroy');
+    return records.get(task.upid)?.volume !== undefined && (task.state === 'running' || followsRemoval);
+  });
 }
 
 /**

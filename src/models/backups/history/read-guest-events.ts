@@ -5,12 +5,13 @@ import { capGaps, type Reading, unreadGaps, withGaps } from '../../../api/readin
 import type { Call } from '../../../pve/api/call.ts';
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import { type Guest, type Inventory, onlineNodes } from '../../../pve/inventory/read-inventory.ts';
-import { FAILURES, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { FAILURES, hasSucceeded, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { isSameTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { isBackupJob } from '../../../pve/tasks/task-types.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { deletedFrom } from './fates.ts';
-import { type BackupHistory, type BackupRun, type GuestRun, homesOf, isUnknown } from './history.ts';
-import type { Search } from './logs-to-read.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, homesOf, isUnknown, runsOn } from './history.ts';
+import { endedSince, FEW, type Search, tasksOf } from './log-search.ts';
 import { readBackupHistory } from './read-history.ts';
 
 /** Maximum number of runs whose logs are searched for the guest. */
@@ -47,7 +48,24 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
   };
   const deletionsIn = ({ tasksByGuest }: BackupHistory): readonly Task[] =>
     tasksByGuest.get(vmid)?.filter((task) => deletedFrom(task) !== undefined && isInScope(task)) ?? [];
-  const also = [jobsIn, deletionsIn].map(
+  /** The failed runs that may have missed the guest. */
+  const unclearIn = (known: BackupHistory): readonly BackupRun[] => {
+    const results = known.byGuest.get(vmid) ?? [];
+    const savedAt = results.find(({ ok }) => ok)?.time ?? 0;
+    const silent = jobsIn(known)
+      .slice(0, MAX_RUNS)
+      .filter((task) => results.every((run) => run.task !== task));
+    return known.runs.filter((run) => silent.includes(run.task) && mayHaveMissed(run, guest, savedAt));
+  };
+  const laterSuccessesIn = (known: BackupHistory): readonly Task[] => {
+    const unclear = unclearIn(known).find((run) => !isUnknown(run));
+    if (unclear === undefined || guest === undefined) return [];
+    const later = endedSince(unclear.task.end ?? 0, tasksOf(runsOn(known, guest.node)))
+      .filter(isBackupJob)
+      .filter(hasSucceeded);
+    return unique([...later.filter((task) => isSameTimeOfDay(task, unclear.task)), ...later]).slice(0, FEW);
+  };
+  const also = [jobsIn, deletionsIn, laterSuccessesIn].map(
     (search): Search =>
       (known) =>
         search(known).slice(0, MAX_RUNS),
@@ -62,16 +80,18 @@ export async function readBackupEvents(call: Call, inventory: Inventory, query: 
     deletions: deletionsIn(history).map((task) => ({ ...task, volume: history.records.get(task.upid)?.volume })),
   };
   const why = `only ${MAX_RUNS} of ${jobs.length} runs of backup jobs were read, failed ones first`;
-  const silent = jobs.slice(0, MAX_RUNS).filter((task) => events.runs.every((run) => run.task !== task));
-  const { length } = history.runs.filter((run) => silent.includes(run.task) && mayHaveMissed(run, guest));
+  const { length } = unclearIn(history);
   const unknown = unreadGaps(length > 0, `${counted(length, 'failed backup run')} for several guests may include ${vmid}`);
   return withGaps(events, gaps, unknown, capGaps(jobs.length > MAX_RUNS, 'the other backup runs', why));
 }
 
 /** For a run whose log doesn't name the guest. One that came to all of its guests ends with `job errors`. */
-function mayHaveMissed(run: BackupRun, guest: Guest | undefined): boolean {
+function mayHaveMissed(run: BackupRun, guest: Guest | undefined, savedAt: number): boolean {
   if (!FAILURES.includes(run.task.state)) return false;
-  return isUnknown(run) || (run.task.status !== 'job errors' && run.jobs.some((job) => guest && jobSelects(job, guest)));
+  if (isUnknown(run)) return true;
+  // A run that never came to the guest no longer matters once another has saved it.
+  if (!ranSince(run.task, savedAt)) return false;
+  return run.task.status !== 'job errors' && run.jobs.some((job) => guest && jobSelects(job, guest));
 }
 
 export const NO_BACKUP_EVENTS: BackupEvents = { runs: [], running: undefined, deletions: [] };

@@ -28,7 +28,8 @@ import { LIMIT_MS } from '../../../util/time/limits.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { historyBuilder } from './build-history.ts';
 import type { BackupHistory, HistorySources } from './history.ts';
-import { type HistoryQuery, type Search, searchesFor } from './logs-to-read.ts';
+import type { HistoryQuery, Search } from './log-search.ts';
+import { searchesFor } from './logs-to-read.ts';
 
 /** Maximum number of logs per node. A script makes a run for each guest. */
 const MAX_LOGS = 150;

@@ -1,0 +1,63 @@
+/** What the schedules say about a run whose log wasn't read. They never overrule a logged command. */
+
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import type { Task } from '../../../pve/tasks/read-tasks.ts';
+import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
+import { derive } from '../../../util/collections/derive.ts';
+import { DAY, HOUR } from '../../../util/time/durations.ts';
+import { createDueTest, longestPause, runsPerDay } from '../../../util/time/schedule.ts';
+import type { BackupRun } from './history.ts';
+
+const createJobTest = ({ schedule = '', nextRun }: BackupJob) =>
+  nextRun === undefined ? undefined : createDueTest(schedule, nextRun);
+
+/** Whether a job was due when a task began; undefined if its schedule isn't understood. */
+export function wasDue(job: BackupJob, { start = 0 }: Pick<Task, 'start'>): boolean | undefined {
+  return derive(job, createJobTest)?.(start);
+}
+
+/** Whether a job runs several times a day. */
+export function isFrequent(job: BackupJob): boolean {
+  return derive(job, runsPerDay) > 1;
+}
+
+/** Splits tasks, newest first, into those that started together. */
+export function groupByStart(tasks: readonly Task[]): readonly (readonly [Task, ...Task[]])[] {
+  const groups: [Task, ...Task[]][] = [];
+  for (const task of tasks) {
+    const group = groups.at(-1);
+    if (group !== undefined && startedTogether(group[0], task)) group.push(task);
+    else groups.push([task]);
+  }
+  return groups;
+}
+
+/**
+ * Returns those of the jobs that account for each of a node's tasks: they were due then, and no more tasks began than jobs
+ * were due.
+ */
+export function findDueJobs(tasks: readonly Task[], jobs: readonly BackupJob[]): ReadonlyMap<Task, readonly BackupJob[]> {
+  const dueJobs = new Map<Task, readonly BackupJob[]>();
+  for (const together of groupByStart(tasks)) {
+    const due = jobs.filter((job) => wasDue(job, together[0]));
+    if (together.length <= due.length) for (const task of together) dueJobs.set(task, due);
+  }
+  return dueJobs;
+}
+
+/** Whether other jobs account for a run, and this one wasn't due then, even if the clocks have changed by an hour since. */
+export function isOtherJobsRun({ task, dueJobs }: Pick<BackupRun, 'task' | 'dueJobs'>, job: BackupJob): boolean {
+  if (dueJobs === undefined) return false;
+  // A nightly job may have taken over this one's time of day, and its runs are few enough to be read.
+  if (!dueJobs.some(isFrequent) && isOnSchedule(task, job)) return false;
+  return [0, -HOUR, HOUR].every((shift) => wasDue(job, { start: (task.start ?? 0) + shift }) === false);
+}
+
+/** Whether a task began a whole number of the job's intervals before its next run. That is a hint, and no proof. */
+export function isOnSchedule({ start = 0 }: Task, { schedule = '', nextRun }: BackupJob): boolean {
+  if (nextRun === undefined) return false;
+  const pause = longestPause(schedule);
+  const period = pause !== undefined && DAY % pause === 0 ? pause : DAY;
+  const apart = Math.abs(start - nextRun) % period;
+  return Math.min(apart, period - apart) <= MAX_START_DELAY_S;
+}

@@ -1,0 +1,66 @@
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { isOtherJobsRun, wasDue } from './due-jobs.ts';
+import type { BackupHistory, BackupRun } from './history.ts';
+
+/** How many runs are tried where a find is unlikely. */
+export const FEW = 3;
+/** Enough runs to show a schedule, or that a failure lasts. */
+export const SEVERAL = 8;
+/** How many runs are searched for the last backup of a guest that keeps failing, if no list shows it. */
+export const MANY = 60;
+
+export interface HistoryQuery {
+  /** The guests whose last backups are wanted. */
+  readonly guests: readonly Guest[];
+  /** The nodes on which the last run of every job is wanted. */
+  readonly nodes?: readonly string[] | undefined;
+  /** The storages whose backups no list shows, so that older runs, other nodes and deletions matter too. */
+  readonly unlisted?: ReadonlySet<string | undefined> | undefined;
+  /** True if one of them is on, and so may hold the backups of any guest. */
+  readonly lacksList?: boolean | undefined;
+  /** If set, a job that failed only on other guests isn't pursued. */
+  readonly vmid?: number | undefined;
+  /** Whether the other nodes' tasks matter too, because a guest may have come from there. */
+  readonly followsMoves?: boolean | undefined;
+  /** True if the question is about every node, so that one which can't be read is a problem even if it has no guests. */
+  readonly isAboutCluster?: boolean | undefined;
+  /** In seconds. Overrides the limit derived from the schedules. */
+  readonly maxAge?: number | undefined;
+  /** Further searches, within the same budget. */
+  readonly also?: readonly Search[] | undefined;
+}
+
+/** Returns the tasks whose logs could still change an answer, the likeliest first. It is asked again after each has been read. */
+export type Search = (history: BackupHistory) => readonly Task[];
+
+export function tasksOf(runs: readonly BackupRun[]): readonly Task[] {
+  return runs.map(({ task }) => task);
+}
+
+export function endedSince(time: number, tasks: readonly Task[]): readonly Task[] {
+  return tasks.filter((task) => ranSince(task, time));
+}
+
+export function endedBefore(time: number, tasks: readonly Task[]): readonly Task[] {
+  return tasks.filter((task) => !ranSince(task, time));
+}
+
+export function isReadRunOf(job: BackupJob, { task, log, jobs }: BackupRun): boolean {
+  return log !== undefined && task.state !== 'running' && jobs.some(({ id }) => id === job.id);
+}
+
+/** Returns the tasks that may be the job's, going by the task list and the schedules. */
+export function listPossibleRuns(job: BackupJob, runs: readonly BackupRun[]): readonly Task[] {
+  const fitting = runs.filter(({ task, jobs }) => isBackupJob(task) || jobs.some(({ id }) => id === job.id));
+  return tasksOf(fitting.filter((run) => !isOtherJobsRun(run, job)));
+}
+
+/** Puts the tasks first that began when the job was due, and then those for which no job was. A job in vzdump.cron has no known times. */
+export function dueFirst(job: BackupJob, tasks: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
+  const unscheduled = tasks.filter((task) => !jobs.some((any) => wasDue(any, task)));
+  return unique([...tasks.filter((task) => wasDue(job, task)), ...unscheduled, ...tasks]);
+}

@@ -1,0 +1,113 @@
+/** The search for the backups of a guest that no job saves now. Most such guests never had any, so they are worth few logs. */
+
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { hasSucceeded, newestTaskFirst, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { isSameTimeOfDay, latestPerTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
+import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { derive } from '../../../util/collections/derive.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { DAY } from '../../../util/time/durations.ts';
+import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
+import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
+import { awaitsFirstRun } from './first-run.ts';
+import { type BackupHistory, homesOf, ownRunsOf } from './history.ts';
+import { existsSince } from './lineage.ts';
+import { endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
+import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
+
+/** The places in the list, newest first, that are always tried. */
+const NEWEST_PLACES = [0, 1, 2, 4, 7];
+/** Further places, as shares of the list's length. */
+const SPREAD = [0.2, 0.4, 0.6, 0.8, 1];
+
+/** What a script has saved lately. Without a list, also what a job used to save. */
+export function formerBackups({ query, guests, runs }: GuestGroup): Search {
+  return (history) => {
+    const unsaved = guests.filter(
+      (guest) => !guest.template && !hasFreshBackup(guest, history) && !isInRunningJob(guest, history),
+    );
+    if (unsaved.length === 0) return [];
+    const ofSeveral = withoutFrequentRuns(runs.filter(isBackupJob), history);
+    const weekAgo = history.now - UNKNOWN_SCHEDULE;
+    const ofScripts = latestPerTimeOfDay(endedSince(weekAgo, ofSeveral)).slice(0, 2 * SEVERAL);
+    if (!query.lacksList) return ofScripts;
+    const ofOneGuest = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
+    const ofFormerJobs = unsaved.flatMap((guest) => findLastBackup(guest, likelyRunsOf(guest, ofSeveral, history), history));
+    return [...ofOneGuest.slice(0, SEVERAL), ...ofScripts, ...ofFormerJobs];
+  };
+}
+
+/** The last backups before a guest's removal, on the nodes where it had tasks. Without any task, a few of each node's newest. */
+export function backupsOfRemoved(vmid: number): Search {
+  return (history) => {
+    const tasks = history.tasksByGuest.get(vmid) ?? [];
+    if (tasks.length === 0)
+      return [...history.byNode.values()].flatMap((runs) => tasksOf(runs).filter(isBackupJob).slice(0, FEW));
+    const removedAt = tasks.find((task) => does(task, 'destroy') && hasSucceeded(task))?.start ?? history.now;
+    const homes = homesOf(history, vmid, undefined);
+    const before = tasksOf(history.runs).filter(
+      (task) => isBackupJob(task) && homes.includes(task.node) && (task.start ?? 0) < removedAt,
+    );
+    const since = Math.max(existsSince(history, vmid), lastKept(history.byGuest.get(vmid) ?? []));
+    const runs = withoutFrequentRuns(endedSince(since, before), history);
+    const byHand = endedSince(since, tasks).filter((task) => does(task, 'backup') && hasSucceeded(task));
+    const deletions = laterDeletions(history, vmid)?.(history) ?? [];
+    return [...deletions, ...byHand.slice(0, SEVERAL), ...runs.slice(0, 3 * SEVERAL), ...findLastBackup({ vmid }, runs, history)];
+  };
+}
+
+function hasFreshBackup(guest: Guest, history: BackupHistory): boolean {
+  return history.now - lastKept(ownRunsOf(history, guest)) <= MIN_AGE_WITHOUT_JOB;
+}
+
+/** Whether a job selects the guest, and has had its chance to back it up. */
+function isInRunningJob(guest: Guest, history: BackupHistory): boolean {
+  const jobs = history.jobs.filter((job) => job.enabled && jobSelects(job, guest));
+  return jobs.some((job) => !awaitsFirstRun(history, job, guest) && derive(history, listJobsThatRan).has(job));
+}
+
+function listJobsThatRan({ runs }: BackupHistory): ReadonlySet<BackupJob> {
+  return new Set(runs.flatMap(({ log, jobs }) => (log === undefined ? [] : jobs)));
+}
+
+/** Keeps one run a day of the jobs that run more often, which would crowd out the others. */
+function withoutFrequentRuns(runs: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
+  const frequent = jobs.filter((job) => job.enabled && isFrequent(job));
+  const repeats = groupBy([...findDueJobs(runs, frequent).keys()], ({ start = 0 }) => Math.floor(start / DAY));
+  const dropped = new Set([...repeats.values()].flatMap((ofDay) => ofDay.slice(1)));
+  return runs.filter((task) => !dropped.has(task));
+}
+
+/** The runs of the jobs that exclude the guest, as far as the schedules tell them from those of the others. */
+function likelyRunsOf({ vmid }: Guest, runs: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
+  const excluding = jobs.filter(({ selection }) => selection.kind === 'all' && selection.exclude.includes(vmid));
+  if (excluding.length === 0) return runs;
+  const isOfOthers = (task: Task): boolean =>
+    jobs.some((job) => wasDue(job, task)) && excluding.every((job) => wasDue(job, task) === false);
+  return runs.filter((task) => !isOfOthers(task));
+}
+
+/** Tries runs all over the list until one has saved the guest, and then closes in on the last that did. */
+function findLastBackup({ vmid }: Pick<Guest, 'vmid'>, runs: readonly Task[], history: BackupHistory): readonly Task[] {
+  const found = history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isBackupJob(task))?.task;
+  if (found === undefined) return spreadOver(runs);
+  const series = groupByStart(runs.filter((task) => isSameTimeOfDay(task, found)));
+  // The rhythm of recent backups decides when the next is overdue.
+  if (ranSince(found, history.now - UNKNOWN_SCHEDULE)) return series.slice(0, SEVERAL).flat();
+  const newer = series.filter(([task]) => newestTaskFirst(task, found) < 0 && !startedTogether(task, found));
+  const lastRead = newer.findLastIndex((together) => together.every(({ upid }) => history.records.has(upid)));
+  const between = newer.slice(lastRead + 1);
+  return between[Math.floor(between.length / 2)] ?? [];
+}
+
+/** Picks about ten starts: some of the newest, and others at even distances down to the oldest. */
+function spreadOver(runs: readonly Task[]): readonly Task[] {
+  const starts = groupByStart(runs);
+  const places = unique([...NEWEST_PLACES, ...SPREAD.map((share) => Math.round(share * (starts.length - 1)))]);
+  const tasks = places.toSorted((a, b) => a - b).flatMap((place) => starts[place] ?? []);
+  return tasks.slice(0, FEW * places.length);
+}

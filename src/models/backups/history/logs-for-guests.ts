@@ -1,0 +1,186 @@
+/** The searches for the logs that show a guest's last backups. */
+
+import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
+import type { Guest } from '../../../pve/inventory/read-inventory.ts';
+import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
+import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
+import { derive } from '../../../util/collections/derive.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
+import { unique } from '../../../util/collections/unique.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { findDueJobs, isOtherJobsRun, wasDue } from './due-jobs.ts';
+import { mayHaveRemoved } from './fates.ts';
+import { awaitsFirstRun } from './first-run.ts';
+import { type BackupHistory, type BackupRun, type GuestRun, homesOf, mayHaveSaved, ownRunsOf, runsOn } from './history.ts';
+import { existsSince } from './lineage.ts';
+
+import {
+  dueFirst,
+  endedBefore,
+  endedSince,
+  FEW,
+  type HistoryQuery,
+  isReadRunOf,
+  listPossibleRuns,
+  MANY,
+  SEVERAL,
+  type Search,
+  tasksOf,
+} from './log-search.ts';
+
+/** Guests that can be in the same runs, as most of a node's are. They are searched for together. */
+export interface GuestGroup {
+  readonly query: HistoryQuery;
+  readonly guests: readonly Guest[];
+  /** The runs that may have saved them, newest first. */
+  readonly runs: readonly Task[];
+}
+
+interface GroupInJob extends GuestGroup {
+  readonly job: BackupJob;
+}
+
+export function groupGuests(history: BackupHistory, query: HistoryQuery): readonly GuestGroup[] {
+  return [...groupBy(query.guests, (guest) => listRunsOf(guest, history, query))].map(([runs, guests]) => ({
+    query,
+    guests,
+    runs,
+  }));
+}
+
+/** Returns the runs since a guest's creation, on the nodes where it has been. Guests without a past of their own share one array. */
+function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
+  const homes = homesOf(history, guest.vmid, guest.node);
+  // Beside a list, a search ends after a log or two anyway.
+  const created = lacksList ? existsSince(history, guest.vmid) : 0;
+  const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'backup'));
+  if (homes.length === 1 && created === 0 && !hasOwnRuns) return derive(runsOn(history, guest.node), listRunsForSeveral);
+  const runs = homes.flatMap((node) => tasksOf(runsOn(history, node))).filter((task) => mayHaveSaved(task, guest, history.now));
+  runs.sort(newestTaskFirst);
+  // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
+  const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'destroy'));
+  return [...endedSince(created, runs), ...endedBefore(created, runs).slice(0, isReused ? FEW : 0)];
+}
+
+function listRunsForSeveral(runs: readonly BackupRun[]): readonly Task[] {
+  return tasksOf(runs).filter(isBackupJob);
+}
+
+/** The time of the newest backup that can still exist, or 0. */
+export function lastKept(results: readonly GuestRun[]): number {
+  return results.find(({ fate }) => fate === 'kept')?.time ?? 0;
+}
+
+/** A guest of which no recent backup by a job has been found so far. */
+interface Missing {
+  readonly guest: Guest;
+  /** The time of its last known backup on the job's storage, or 0. */
+  readonly last: number;
+  readonly isFailing: boolean;
+  /** True if no list shows the backups on that storage. */
+  readonly restsOnLogs: boolean;
+}
+
+function dueSince({ job, query }: GroupInJob, { now }: BackupHistory): number {
+  return now - (query.maxAge ?? allowedAge(job));
+}
+
+/** A guest that waits for the job's first run isn't missing. */
+function findMissing(group: GroupInJob, history: BackupHistory): readonly Missing[] {
+  const { job, guests, query } = group;
+  const since = dueSince(group, history);
+  return guests.flatMap((guest) => {
+    const target = job.directory ?? targetOf(job, guest.node);
+    const results = ownRunsOf(history, guest).filter(({ storage }) => target === undefined || storage === target);
+    const last = lastKept(results);
+    if (last >= since || awaitsFirstRun(history, job, guest)) return [];
+    return { guest, last, isFailing: results.some(({ ok }) => !ok), restsOnLogs: query.unlisted?.has(target) === true };
+  });
+}
+
+/** A job's last backup of each guest. The runs that other jobs account for aren't read. */
+export function lastBackupsBy(group: GroupInJob, listed: BackupHistory): Search {
+  const { job } = group;
+  const likeliest = dueFirst(job, group.runs, listed);
+  const nodes = unique(group.runs.map(({ node }) => node));
+  return (history) => {
+    const missing = findMissing(group, history);
+    if (missing.length === 0) return [];
+    const onNodes = nodes.flatMap((node) => runsOn(history, node));
+    const ofOthers = new Set(tasksOf(onNodes.filter((run) => isOtherJobsRun(run, job))));
+    const runs = likeliest.filter((task) => !ofOthers.has(task));
+    // Guests that were last saved by the same run need the same logs.
+    const alike = groupBy(missing, ({ isFailing, last }) => `${isFailing} ${last && endedSince(last, runs).length}`);
+    return [...alike.values()].flatMap(([first]) => chooseRuns(first, endedSince(first.last, runs), group, history));
+  };
+}
+
+/** @param runs those since the guest's last known backup */
+function chooseRuns(missing: Missing, runs: readonly Task[], group: GroupInJob, history: BackupHistory): readonly Task[] {
+  const recent = endedSince(dueSince(group, history), runs);
+  const older = endedBefore(dueSince(group, history), runs);
+  if (missing.restsOnLogs) {
+    // Only a log can date its last backup. That is likeliest in a run that succeeded.
+    const worthTrying = missing.isFailing ? older : endedSince(history.now - UNKNOWN_SCHEDULE, older);
+    return [
+      ...recent,
+      ...older.filter(hasSucceeded).slice(0, FEW),
+      ...worthTrying.slice(0, MANY),
+      ...older.slice(0, 2 * SEVERAL),
+    ];
+  }
+  // The list has its backups, so the logs need only show why the job fails, and whether that lasts.
+  if (missing.isFailing) return [...recent, ...older.slice(0, FEW)];
+  const nodes = unique(recent.map(({ node }) => node));
+  const settled = nodes.filter((node) => runsOn(history, node).some((run) => run.log?.command && isReadRunOf(group.job, run)));
+  return recent.filter(({ node }) => !settled.includes(node));
+}
+
+/**
+ * A job's runs on any node, for a guest whose backup is still missing. HA moves the guests of a dead node without a task there.
+ * A few more runs show whom the job selected last, and that it isn't new.
+ */
+export function backupsElsewhere(group: GroupInJob): Search {
+  const { job } = group;
+  return (history) => {
+    const missing = findMissing(group, history);
+    const [first] = missing;
+    if (first === undefined) return [];
+    const all = endedSince(existsSince(history, first.guest.vmid), dueFirst(job, listPossibleRuns(job, history.runs), history));
+    const recent = endedSince(dueSince(group, history), all);
+    const isJobKnown = history.runs.some((run) => run.log?.command && isReadRunOf(job, run));
+    const forSelection = isJobKnown ? [] : recent.filter((task) => wasDue(job, task)).slice(0, FEW);
+    if (!first.restsOnLogs) return forSelection;
+    // For a moment after a move, a guest still shows its former uptime. Only a logged failure proves where it was.
+    const beforeMove = recent.filter((task) =>
+      missing.some(({ guest, isFailing }) => !isFailing || mayHaveSaved(task, guest, history.now)),
+    );
+    return [...forSelection, ...beforeMove, ...endedBefore(dueSince(group, history), all).slice(0, FEW)];
+  };
+}
+
+/** A few backups by hand or by a script, which can be newer than the jobs'. Without a list, they also show a second copy. */
+export function backupsByHand({ query, guests, runs }: GuestGroup): Search {
+  const ofOneGuest = runs.filter((task) => task.id !== undefined && hasSucceeded(task));
+  return (history) => {
+    const allSavedAt = Math.min(...guests.map((guest) => lastKept(ownRunsOf(history, guest))));
+    const weekAgo = history.now - UNKNOWN_SCHEDULE;
+    const newerSince = Math.max(allSavedAt, weekAgo);
+    const made = endedSince(query.lacksList ? Math.min(allSavedAt, weekAgo) : newerSince, ofOneGuest);
+    const newest = endedSince(newerSince, runs.slice(0, FEW));
+    // A list shows what a job made while the guest was still in it, so only the unscheduled runs can add anything.
+    const ofJobs = findDueJobs(newest.filter(hasSucceeded), query.lacksList ? [] : history.jobs.filter(({ enabled }) => enabled));
+    return [...newest.filter((task) => !ofJobs.has(task)), ...latestPerTimeOfDay(made).slice(0, FEW)];
+  };
+}
+
+/** The deletions that may have removed a guest's known backups. Undefined if it has had none. */
+export function laterDeletions({ tasksByGuest }: BackupHistory, vmid: number): Search | undefined {
+  const deletions = tasksByGuest.get(vmid)?.filter((task) => does(task, 'delete-volume')) ?? [];
+  if (deletions.length === 0) return undefined;
+  return (history) => {
+    const unsure = history.byGuest.get(vmid)?.filter(({ fate }) => fate === 'unsure') ?? [];
+    return unsure.flatMap((run) => deletions.filter((task) => mayHaveRemoved(task, run, history)));
+  };
+}

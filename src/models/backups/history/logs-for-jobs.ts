@@ -1,0 +1,83 @@
+/** The searches for the logs that show whether a job works. */
+
+import { jobSelects } from '../../../pve/backups/job-coverage.ts';
+import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
+import { vmidsOfTask } from '../../../pve/tasks/involved.ts';
+import { hasSucceeded, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import type { Streak } from '../../../pve/tasks/streaks.ts';
+import { DAY } from '../../../util/time/durations.ts';
+import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
+import { isOtherJobsRun } from './due-jobs.ts';
+import { type BackupHistory, type BackupRun, runsOn } from './history.ts';
+import { recoveryOf } from './job-results.ts';
+
+import { dueFirst, endedSince, FEW, isReadRunOf, listPossibleRuns, MANY, SEVERAL, type Search, tasksOf } from './log-search.ts';
+
+/** A node's last run, and several of those that failed in the last day. */
+export function latestRunsOn(node: string): Search {
+  return (history) => {
+    const ended = endedSince(history.now - UNKNOWN_SCHEDULE, tasksOf(finishedRunsOn(history, node)));
+    const failed = endedSince(history.now - DAY, ended).filter(({ state }) => state === 'failed');
+    return [...ended.slice(0, 1), ...failed.slice(0, SEVERAL)];
+  };
+}
+
+/** A job's last run on a node, whatever its result, if that was on time. */
+export function lastRunOf(job: BackupJob, node: string): Search {
+  return (history) => {
+    const recent = runsOn(history, node).filter(({ task }) => ranSince(task, history.now - allowedAge(job)));
+    return recent.some((run) => isReadRunOf(job, run)) ? [] : dueFirst(job, listPossibleRuns(job, recent), history);
+  };
+}
+
+/**
+ * The runs that show whether a job is failing on a node, and since when.
+ *
+ * @param vmid if given, a job that failed only on other guests isn't pursued
+ */
+export function runsSinceLastSuccess(job: BackupJob, node: string, vmid: number | undefined): Search {
+  return (history) => {
+    const runs = finishedRunsOn(history, node).filter((run) => !isOtherJobsRun(run, job));
+    const own = runs.filter((run) => isReadRunOf(job, run));
+    const success = own.find((run, at) => hasSucceeded(run.task) || (at === 0 && hasFailedOnlyOthers(run, vmid)));
+    const since = success === undefined ? runs : runs.slice(0, runs.indexOf(success));
+    if (since.some((run) => isReadRunOf(job, run))) return listRestOfStreak(job, since);
+
+    // Until a run of the job is seen to fail, only failed runs can show that it does.
+    const failed = tasksOf(since).filter(({ state }) => state === 'failed');
+    if (failed.length === 0) return [];
+    const asked = history.guests.filter((guest) => guest.node === node && (vmid === undefined || guest.vmid === vmid));
+    const hasGuestsHere = asked.some((guest) => jobSelects(job, guest) !== false);
+    return [...endedSince(history.now - allowedAge(job), failed), ...(hasGuestsHere ? failed.slice(0, SEVERAL) : [])];
+  };
+}
+
+/** Follows a failing job back, one period at a time, until several of its failures have been read. */
+function listRestOfStreak(job: BackupJob, runs: readonly BackupRun[]): readonly Task[] {
+  const failures = tasksOf(runs.filter((run) => isReadRunOf(job, run))).slice(0, SEVERAL);
+  const oldest = failures.at(-1)?.start ?? 0;
+  if (failures.length < SEVERAL) return endedSince(oldest - allowedAge(job), tasksOf(runs));
+  // Further back, the task list gives the length of the streak, unless several jobs can be meant.
+  const unclear = runs.slice(0, MANY).filter(({ jobs }) => jobs.length > 1 && jobs.includes(job));
+  return [...endedSince(oldest, tasksOf(runs)), ...tasksOf(unclear)];
+}
+
+/** A run that failed only on some of its guests ends with `job errors`. */
+function hasFailedOnlyOthers({ task, log }: BackupRun, vmid: number | undefined): boolean {
+  return vmid !== undefined && task.status === 'job errors' && !vmidsOfTask(task, log?.guests ?? []).includes(vmid);
+}
+
+function finishedRunsOn(history: BackupHistory, node: string): readonly BackupRun[] {
+  return runsOn(history, node).filter(({ task }) => task.state !== 'running');
+}
+
+/** A failed run, and the successes on its node that may have made up for it. */
+export function repeatsOf(streak: Streak): Search {
+  const { last, recovery } = streak;
+  return (history) => {
+    if (!history.records.has(last.upid)) return [last];
+    if (history.records.has(recoveryOf(history, streak)?.upid ?? '')) return [];
+    const later = endedSince(last.end ?? 0, tasksOf(runsOn(history, last.node))).filter(hasSucceeded);
+    return [...later.slice(-FEW).reverse(), ...(recovery === undefined ? [] : [recovery]), ...later.slice(0, FEW)];
+  };
+}

@@ -1,0 +1,69 @@
+/** Finds the backups of a VMID that no guest has any more. */
+
+import { NO_GAPS, type Reading, withGaps } from '../../api/reading.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { type Inventory, onlineNodes, storageCoverage } from '../../pve/inventory/read-inventory.ts';
+import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
+import { flawOf } from './backup-flaws.ts';
+import { bestCopy } from './best-copy.ts';
+import type { BackupCopy, GuestId } from './copy.ts';
+import { existsSince } from './history/lineage.ts';
+import { backupsOfRemoved } from './history/logs-for-former-backups.ts';
+import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from './read-coverage.ts';
+import { withLogs } from './read-logged-backups.ts';
+
+export interface RemovedGuest {
+  /** As its last backup logged it. */
+  readonly name: string | undefined;
+  /** Undefined if no listed task has removed it. */
+  readonly removal: Task | undefined;
+  /** Newest first. */
+  readonly copies: readonly BackupCopy[];
+  /** The one to restore from. */
+  readonly best: BackupCopy | undefined;
+  /** True if some storage's backups are known only from the logs. */
+  readonly isByLogs: boolean;
+}
+
+/** The data is undefined if neither a backup nor a task shows that there was such a guest. */
+export async function readRemovedGuest(
+  call: Call,
+  inventory: Inventory,
+  vmid: number,
+): Promise<Reading<RemovedGuest | undefined>> {
+  const [listed, storages] = await Promise.all([readClusterBackups(call, inventory), storageCoverage(call)]);
+  const ofEitherType: readonly GuestId[] = [
+    { vmid, type: 'qemu' },
+    { vmid, type: 'lxc' },
+  ];
+  const [server, opened] = await Promise.all([
+    readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], listed.data.byGuest, 1),
+    withSnapshots(call, listed.data, ofEitherType),
+  ]);
+  const logged = await withLogs(call, inventory, opened.data, server, {
+    guests: [],
+    removed: ofEitherType,
+    also: [backupsOfRemoved(vmid)],
+  });
+  const { history, backups, places, listing } = logged.data;
+
+  const removal = history.tasksByGuest.get(vmid)?.find((task) => does(task, 'destroy') && hasSucceeded(task));
+  const runs = history.byGuest.get(vmid)?.filter(({ fate }) => fate !== undefined) ?? [];
+  const copies = [...backups, ...server.backups]
+    .filter((copy) => copy.vmid === vmid)
+    .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
+  const since = existsSince(history, vmid);
+  const good = copies.filter((copy) => flawOf(copy, history.now) === undefined && isOfRemoved(copy, since, removal));
+  const guest = { name: runs[0]?.part?.name, removal, copies, best: bestCopy(good), isByLogs: places.some(usesLogs) };
+  const hasTrace = removal !== undefined || copies.length + runs.length > 0;
+  return withGaps(hasTrace ? guest : undefined, listed, storages, server.gaps, opened, logged, listing?.gaps ?? NO_GAPS);
+}
+
+/** A backup from before its creation is an earlier guest's. One from after its removal, or of the other type, is another cluster's. */
+function isOfRemoved({ time = 0, type, otherOwner }: BackupCopy, created: number, removal: Task | undefined): boolean {
+  if (time < created || otherOwner !== undefined) return false;
+  if (removal === undefined) return true;
+  const otherType = removal.type === 'qmdestroy' ? 'lxc' : 'qemu';
+  return type !== otherType && ranSince(removal, time);
+}

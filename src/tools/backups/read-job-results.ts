@@ -1,0 +1,65 @@
+/** Each job's last result, for list_backup_jobs. */
+
+import { shortList } from '../../answer/units.ts';
+import { type Reading, withGaps } from '../../api/reading.ts';
+import { type BackupHistory, runsOn } from '../../models/backups/history/history.ts';
+import { type FailedRuns, failedRunsIn, lastRunsOf } from '../../models/backups/history/job-results.ts';
+import { lastRunOf } from '../../models/backups/history/logs-for-jobs.ts';
+import { readBackupHistory } from '../../models/backups/history/read-history.ts';
+import type { Call } from '../../pve/api/call.ts';
+import { jobSelects } from '../../pve/backups/job-coverage.ts';
+import { type BackupJob, backupJobTitle } from '../../pve/backups/read-jobs.ts';
+import { type Inventory, onlineNodes } from '../../pve/inventory/read-inventory.ts';
+import { hasSucceeded, ranSince } from '../../pve/tasks/read-tasks.ts';
+import { unique } from '../../util/collections/unique.ts';
+import { allowedAge } from '../../util/time/schedule.ts';
+import { namesThat } from '../common/first-lines.ts';
+
+interface LastResult {
+  readonly last_run: number | undefined;
+  readonly last_result: 'ok' | 'warning' | 'failed' | 'unknown' | 'no recent run';
+}
+
+interface JobResults {
+  /** By id, for the enabled jobs. */
+  readonly byJob: ReadonlyMap<string, LastResult>;
+  readonly failures: readonly FailedRuns[];
+}
+
+export async function readJobResults(call: Call, inventory: Inventory, jobs: readonly BackupJob[]): Promise<Reading<JobResults>> {
+  const enabled = jobs.filter((job) => job.enabled);
+  if (enabled.length === 0) return withGaps({ byJob: new Map(), failures: [] });
+  const also = enabled.flatMap((job) => nodesWithGuestsOf(job, inventory).map((node) => lastRunOf(job, node)));
+  const nodes = unique([...onlineNodes(inventory), ...enabled.flatMap((job) => nodesWithGuestsOf(job, inventory))]);
+  const { data: history, ...gaps } = await readBackupHistory(call, inventory, { guests: [], nodes, also });
+  const failures = failedRunsIn(history);
+  const results = history.jobs.filter((job) => job.enabled).map((job) => [job.id, judgeJob(job, history, failures)] as const);
+  return withGaps({ byJob: new Map(results), failures }, gaps);
+}
+
+function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>): readonly string[] {
+  return unique(guests.filter((guest) => jobSelects(job, guest) !== false).map(({ node }) => node));
+}
+
+/** A job runs once on each node, and the worst of those results counts. */
+function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly FailedRuns[]): LastResult {
+  const failure = failures.find((one) => one.job === job);
+  if (failure !== undefined) return { last_run: failure.last.start, last_result: 'failed' };
+  const tasks = lastRunsOf(history, job).map(({ task }) => task);
+  const last_run = tasks[0]?.start;
+  const withoutRun = nodesWithGuestsOf(job, history).filter((node) => tasks.every((task) => task.node !== node));
+  const isUnread = (node: string): boolean =>
+    (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
+    runsOn(history, node).some((run) => run.jobs.includes(job) && ranSince(run.task, history.now - allowedAge(job)));
+  if (!tasks.every(hasSucceeded) || withoutRun.some(isUnread)) return { last_run, last_result: 'unknown' };
+  if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
+  return { last_run, last_result: tasks.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
+}
+
+/** Such as `Job nightly is failing on pve1`. */
+export function describeFailures(failures: readonly FailedRuns[]): string | false {
+  const titles = unique(failures.map(({ job }) => backupJobTitle(job)));
+  if (titles.length === 0) return false;
+  const nodes = unique(failures.map(({ last }) => last.node)).toSorted();
+  return `${titles.length === 1 ? 'Job' : 'Jobs'} ${namesThat(titles, 'is', 'are')} failing on ${shortList(nodes)}`;
+}

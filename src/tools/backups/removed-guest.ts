@@ -1,0 +1,67 @@
+/** Answers "I deleted it. Can I get it back?". */
+
+import { sentences } from '../../answer/summary.ts';
+import { formatAge } from '../../answer/units.ts';
+import { hasNews } from '../../answer/weigh-gaps.ts';
+import { ApiError, toApiError } from '../../api/errors.ts';
+import type { Gaps } from '../../api/reading.ts';
+import { bestCopyText } from '../../models/backups/best-copy.ts';
+import { doubtsOn } from '../../models/backups/coverage-issues.ts';
+import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
+import { groupOrphans } from '../../models/backups/orphans.ts';
+import { type RemovedGuest, readRemovedGuest } from '../../models/backups/read-removed-guest.ts';
+import type { Call } from '../../pve/api/call.ts';
+import type { Inventory } from '../../pve/inventory/read-inventory.ts';
+import { resolveGuest } from '../../pve/inventory/resolve.ts';
+import { capitalise } from '../../util/words/capitalise.ts';
+import { phrase, see, variable } from '../../util/words/phrase.ts';
+import { asSentences } from '../common/first-lines.ts';
+import { orphanRow } from './orphan-rows.ts';
+
+/** Returns undefined if the guest exists. Throws if it may only be hidden from the token, or has left no trace. */
+export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: number) {
+  if (await exists(call, vmid)) return undefined;
+  const { data: guest, ...gaps } = await readRemovedGuest(call, inventory, vmid);
+  if (guest === undefined) {
+    const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.`;
+    throw new ApiError('not-found', message, { hint: see('list_guests', 'shows every guest this token can see.') });
+  }
+  const { best, copies, removal, isByLogs } = guest;
+  const orphans = groupOrphans(copies, new Set()).map((group) => ({
+    ...orphanRow({ ...group, absence: 'gone' }),
+    // Only some of the logs are read, so they give no count.
+    ...(group.newest.source === 'log' && { backups: undefined }),
+  }));
+  const doubtOnOwner =
+    removal === undefined ? "no listed task has removed it, so its backups may be another cluster's" : undefined;
+  return {
+    headline: sentences([describeRemoval(vmid, guest, call.now()), describeBackup(guest, gaps, call.now())]),
+    subline: asSentences([...doubtsOn(best), best?.source === 'log' ? undefined : doubtOnOwner]),
+    sections: { guests: { rows: [], key: () => [] }, orphans },
+    gaps,
+    notes: isByLogs ? [BY_LOGS_NOTE] : [],
+  };
+}
+
+async function exists(call: Call, vmid: number): Promise<boolean> {
+  try {
+    await resolveGuest(call, { vmid });
+    return true;
+  } catch (thrown) {
+    if (toApiError(thrown).kind === 'not-found') return false;
+    throw thrown;
+  }
+}
+
+function describeRemoval(vmid: number, { name, removal }: RemovedGuest, nowMs: number): string {
+  const label = name === undefined ? String(vmid) : `${vmid} (${name})`;
+  if (removal?.start === undefined) return `Guest ${label} isn't in this cluster`;
+  return `Guest ${label} was removed ${formatAge(removal.start, nowMs)} by ${removal.user ?? 'an unknown user'}`;
+}
+
+function describeBackup({ best, isByLogs }: RemovedGuest, gaps: Gaps, nowMs: number): string {
+  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000));
+  if (isByLogs)
+    return "The logs that were read show no backup that is left, but this token can't list them all, so one may exist";
+  return `No usable backup of it was found${hasNews(gaps) ? ' in what could be read' : ''}`;
+}
