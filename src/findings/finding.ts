@@ -161,6 +161,8 @@ export interface Finding extends Advice {
   readonly fadesWith?: Fading | undefined;
   /** What entries and reports of earlier releases may have as its fault; empty if they have none. */
   readonly formerFault?: string | undefined;
+  /** Another check whose finding on this object it continues, so that a report takes the two for one. */
+  readonly formerCheck?: CheckId | undefined;
   /** What to call the fault where its evidence isn't shown, if `fault` holds a made-up id, a time or a word of ours. */
   readonly faultTitle?: string | undefined;
   /** What happened, in our own words and without the object, if the check's title covers many things. People see this instead. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { BackupWorld } from '../../../test/support/backup-world.ts';
 import { clockShowing } from '../../../test/support/clocks.ts';
+import { ApiError } from '../../api/errors.ts';
 
 /** Checks twice in one session, and returns how old a response the second check accepts for an endpoint, in seconds. */
 async function acceptedAge(endpoint, change) {
@@ -29,4 +30,9 @@ test.each([
   ['deleted', (world) => world.delete(world.archives[0])],
 ])('no list is accepted from before a backup was %s a minute ago', async (_, change) => {
   expect(await acceptedAge('/prunebackups', change)).toBeLessThan(61);
+});
+
+test("no list is remembered if the cluster's tasks can't be read", async () => {
+  const override = (path) => (path === '/cluster/tasks' ? new ApiError('upstream', 'failed') : undefined);
+  expect(await acceptedAge('/prunebackups', (world) => Object.assign(world, { override }))).toBe(0);
 });

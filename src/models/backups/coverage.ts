@@ -132,7 +132,11 @@ export function backupJudge(facts: BackupFacts, options: CoverageOptions): (gues
       formerMaxAge: hasNoJob ? formerMaxAge(guest, good, facts.jobs ?? []) : undefined,
       dump: hasNoJob ? recentDump(runs, now) : undefined,
       errors: errorsOfNewest(runs, good, guest, now),
-      leftOut: leftOutOfBackup(facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT, runThatMade(good[0], runs)),
+      leftOut: leftOutOfBackup(
+        facts.leftOut?.get(guest.vmid) ?? NOTHING_LEFT_OUT,
+        runThatMade(good[0], runs),
+        history?.tasksByGuest.get(guest.vmid),
+      ),
       mayPredate: facts.undated?.has(guest.vmid) === true && (judged?.time ?? now) < now - (guest.uptime ?? 0),
       isByLogs: source === 'task-logs',
       wasSkipped: wasSkipped(guest, facts),

@@ -8,6 +8,8 @@ import type { FileSystem } from '../../pve/guests/read-agent.ts';
 import type { GuestConfig } from '../../pve/guests/read-guest-config.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { type StorageDefinition, storageAt } from '../../pve/storage/read-storage.ts';
+import { ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
+import { does } from '../../pve/tasks/task-types.ts';
 import { dataPathOn } from './data-paths.ts';
 import type { GuestRun } from './history/history.ts';
 
@@ -66,12 +68,19 @@ export function leftOutOf(
   return { volumes, data, included, loss: lossOf(config, data) };
 }
 
-/** A backup holds the volumes that its log lists. Without that list, today's configuration is the best guess. */
-export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined): LeftOut {
+/**
+ * A backup holds the volumes that its log lists. Without that list, today's configuration is the best guess.
+ *
+ * @param tasks the guest's
+ */
+export function leftOutOfBackup(today: LeftOut, run: GuestRun | undefined, tasks: readonly Task[] = []): LeftOut {
   const held = run?.part?.volumes;
-  if (held === undefined) return today;
+  if (run === undefined || held === undefined) return today;
   const { included = [] } = today;
-  const saved = matchVolumes(held, [...included, ...today.volumes]);
+  const matched = matchVolumes(held, [...included, ...today.volumes]);
+  // These tasks number the disks anew, so that one can get another's id. Two then match the same, and only the keys are sure.
+  const mayBeRenumbered = tasks.some((task) => does(task, 'restore', 'migrate', 'move-disk') && ranSince(task, run.time));
+  const saved = mayBeRenumbered && matched.size < held.length ? new Set(held.map(({ key }) => key)) : matched;
   const added = included.filter(({ key }) => !saved.has(key)).map(({ key }) => ({ key, isNew: true }));
   // The log lists a volume as included even if the job skips its path.
   const dropped = today.data.filter(({ key, isSkipped }) => saved.has(key) && !isSkipped);

@@ -5,12 +5,14 @@ import type { Call } from '../../pve/api/call.ts';
 import { type Inventory, onlineNodes, storageCoverage } from '../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, ranSince, type Task } from '../../pve/tasks/read-tasks.ts';
 import { does } from '../../pve/tasks/task-types.ts';
-import { flawOf } from './backup-flaws.ts';
+import { flawOf, flawsOf } from './backup-flaws.ts';
 import { bestCopy } from './best-copy.ts';
 import type { BackupCopy, GuestId } from './copy.ts';
-import { existsSince } from './history/lineage.ts';
+import type { GuestRun } from './history/history.ts';
+import { existedSince } from './history/lineage.ts';
+import { copyOfRun, runThatMade } from './history/log-evidence.ts';
 import { backupsOfRemoved } from './history/logs-for-former-backups.ts';
-import { readClusterBackups, readServerBackups, usesLogs, withSnapshots } from './read-coverage.ts';
+import { type LocationReading, readClusterBackups, readServerBackups, usesLogs, withSnapshots } from './read-coverage.ts';
 import { withLogs } from './read-logged-backups.ts';
 
 export interface RemovedGuest {
@@ -22,6 +24,14 @@ export interface RemovedGuest {
   readonly copies: readonly BackupCopy[];
   /** The one to restore from. */
   readonly best: BackupCopy | undefined;
+  /** The keys of the volumes that it leaves out, as far as its log was read. */
+  readonly excluded: readonly string[];
+  /** A newer backup that a log shows, on a storage that can't be reached. */
+  readonly outOfReach: BackupCopy | undefined;
+  /** Describes its backups that can't be relied on. */
+  readonly flaws: readonly string[];
+  /** Those of the copies that are another guest's. */
+  readonly others: readonly BackupCopy[];
   /** True if some storage's backups are known only from the logs. */
   readonly isByLogs: boolean;
 }
@@ -41,10 +51,13 @@ export async function readRemovedGuest(
     readServerBackups(call, inventory, [{ vmid, node: onlineNodes(inventory)[0] ?? '' }], listed.data.byGuest, 1),
     withSnapshots(call, listed.data, ofEitherType),
   ]);
+  const away = new Set(
+    listed.data.places.filter(({ state, node }) => state === 'unreachable' && node === undefined).map(({ storage }) => storage),
+  );
   const logged = await withLogs(call, inventory, opened.data, server, {
     guests: [],
     removed: ofEitherType,
-    also: [backupsOfRemoved(vmid)],
+    also: [backupsOfRemoved(vmid, away)],
   });
   const { history, backups, places, listing } = logged.data;
 
@@ -53,9 +66,22 @@ export async function readRemovedGuest(
   const copies = [...backups, ...server.backups]
     .filter((copy) => copy.vmid === vmid)
     .sort((a, b) => (b.time ?? 0) - (a.time ?? 0));
-  const since = existsSince(history, vmid);
-  const good = copies.filter((copy) => flawOf(copy, history.now) === undefined && isOfRemoved(copy, since, removal));
-  const guest = { name: runs[0]?.part?.name, removal, copies, best: bestCopy(good), isByLogs: places.some(usesLogs) };
+  const since = existedSince(history, vmid, removal);
+  const own = copies.filter((copy) => isOfRemoved(copy, since, removal));
+  const best = bestCopy(own.filter((copy) => flawOf(copy, history.now) === undefined));
+  const last = runs.find(({ time, fate }) => time >= since && fate === 'kept');
+  const isOutOfReach = last !== undefined && last.time > (best?.time ?? 0) && isUnreachable(last, places);
+  const guest = {
+    name: last?.part?.name,
+    removal,
+    copies,
+    best,
+    excluded: runThatMade(best, runs)?.part?.excluded ?? [],
+    outOfReach: isOutOfReach ? copyOfRun(last, last.storage ?? '') : undefined,
+    flaws: flawsOf(own, undefined, history.now),
+    others: copies.filter((copy) => !own.includes(copy)),
+    isByLogs: places.some(usesLogs),
+  };
   const hasTrace = removal !== undefined || copies.length + runs.length > 0;
   return withGaps(hasTrace ? guest : undefined, listed, storages, server.gaps, opened, logged, listing?.gaps ?? NO_GAPS);
 }
@@ -66,4 +92,9 @@ function isOfRemoved({ time = 0, type, otherOwner }: BackupCopy, created: number
   if (removal === undefined) return true;
   const otherType = removal.type === 'qmdestroy' ? 'lxc' : 'qemu';
   return type !== otherType && ranSince(removal, time);
+}
+
+function isUnreachable({ storage, task }: GuestRun, places: readonly LocationReading[]): boolean {
+  const place = places.find((one) => one.storage === storage && (one.node === undefined || one.node === task.node));
+  return place?.state === 'unreachable';
 }

@@ -64,7 +64,7 @@ export function withoutNode({ on, node }: SavedFinding): string | undefined {
   return node !== undefined && on.startsWith(`${node}/`) ? on.slice(node.length + 1) : undefined;
 }
 
-/** Returns a function that finds the same finding in the earlier run under another name, or as part of a finding that named no fault. */
+/** Returns a function that finds the same finding in the earlier run under another name or check, or as part of a finding that named no fault. */
 function renamedAmong(
   unmatched: readonly CarriedFinding[],
   release: EarlierRelease,
@@ -85,9 +85,10 @@ function renamedAmong(
     const lookUp = (index: typeof byName, name: string | undefined): readonly CarriedFinding[] =>
       name === undefined ? [] : faults.flatMap((fault) => index.get(keyOf(finding.check, name, fault)) ?? []);
     // A run of this release can have carried a finding over, or not have known its exact object.
-    const { formerNames = [] } = finding;
+    const { formerNames = [], formerCheck } = finding;
     const candidates = [
       ...[finding.on, ...formerNames, withoutNode(finding)].flatMap((name) => lookUp(byName, name)),
+      ...(formerCheck === undefined ? [] : (byName.get(keyOf(formerCheck, finding.on, finding.fault)) ?? [])),
       ...lookUp(byStorage, finding.on),
       ...lookUp(byDevice, finding.device),
       ...lookUp(byGuest, finding.vmid?.toString()),

@@ -20,8 +20,8 @@ describe('list_backup_jobs', () => {
       expect(row?.['schedule']).toBe(job.schedule);
       if (job.enabled) expect(row?.['next_run']).toMatch(/in \d/);
     }
-    // Two of them are for the verdict on the targets' writes, and 24 for the results of three failing jobs.
-    expect(stats.requests).toBeLessThanOrEqual(38);
+    // Two of them are for the verdict on the targets' writes, and 26 for the results of three failing jobs.
+    expect(stats.requests).toBeLessThanOrEqual(40);
   });
 
   test('shows who is notified when a job fails, and warns about a full target', async () => {

@@ -20,7 +20,7 @@ import { see } from '../../util/words/phrase.ts';
 import { defineTool } from '../common/define-tool.ts';
 import { firstLines } from '../common/first-lines.ts';
 import { withoutJobText } from './guests-without-job.ts';
-import { describeFailures, readJobResults } from './read-job-results.ts';
+import { describeFailures, describeUnproven, readJobResults } from './read-job-results.ts';
 
 const MAX_NAMED = 30;
 
@@ -75,7 +75,13 @@ export const listBackupJobs = defineTool({
     const total = inventory.guests.filter((g) => !g.template).length;
     return {
       ...firstLines(
-        [describeFailures(failures), ...unusable, ...targets.data, withoutJobText(uncovered, total, coverage, undecided)],
+        [
+          describeFailures(failures),
+          ...unusable,
+          ...targets.data,
+          withoutJobText(uncovered, total, coverage, undecided),
+          ...describeUnproven(jobs, results.data),
+        ],
         `${counted(jobs.length, 'backup job')}, ${enabled.length} enabled`,
         nextRun !== undefined && `The next run is at ${formatTime(nextRun, call.now())}`,
       ),

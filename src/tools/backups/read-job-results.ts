@@ -2,6 +2,7 @@
 
 import { shortList } from '../../answer/units.ts';
 import { type Reading, withGaps } from '../../api/reading.ts';
+import { awaitsFirstRun } from '../../models/backups/history/first-run.ts';
 import { type BackupHistory, runsOn } from '../../models/backups/history/history.ts';
 import { type FailedRuns, failedRunsIn, lastRunsOf } from '../../models/backups/history/job-results.ts';
 import { lastRunOf } from '../../models/backups/history/logs-for-jobs.ts';
@@ -41,18 +42,21 @@ function nodesWithGuestsOf(job: BackupJob, { guests }: Pick<Inventory, 'guests'>
   return unique(guests.filter((guest) => jobSelects(job, guest) !== false).map(({ node }) => node));
 }
 
-/** A job runs once on each node, and the worst of those results counts. */
+/** A job runs once on each node that has its guests. It is `ok` only if each of those runs was on time, and succeeded. */
 function judgeJob(job: BackupJob, history: BackupHistory, failures: readonly FailedRuns[]): LastResult {
   const failure = failures.find((one) => one.job === job);
   if (failure !== undefined) return { last_run: failure.last.start, last_result: 'failed' };
   const tasks = lastRunsOf(history, job).map(({ task }) => task);
   const last_run = tasks[0]?.start;
-  const withoutRun = nodesWithGuestsOf(job, history).filter((node) => tasks.every((task) => task.node !== node));
+  const guests = history.guests.filter((guest) => !awaitsFirstRun(history, job, guest));
+  const withoutRun = nodesWithGuestsOf(job, { guests }).filter((node) => tasks.every((task) => task.node !== node));
   const isUnread = (node: string): boolean =>
     (history.listedSince.get(node) ?? 0) > history.now - allowedAge(job) ||
     runsOn(history, node).some((run) => run.jobs.includes(job) && ranSince(run.task, history.now - allowedAge(job)));
   if (!tasks.every(hasSucceeded) || withoutRun.some(isUnread)) return { last_run, last_result: 'unknown' };
   if (tasks.length === 0) return { last_run, last_result: 'no recent run' };
+  // It may have stopped on that node, or a guest may just have moved there.
+  if (withoutRun.length > 0) return { last_run, last_result: 'unknown' };
   return { last_run, last_result: tasks.some(({ state }) => state === 'warning') ? 'warning' : 'ok' };
 }
 
@@ -62,4 +66,14 @@ export function describeFailures(failures: readonly FailedRuns[]): string | fals
   if (titles.length === 0) return false;
   const nodes = unique(failures.map(({ last }) => last.node)).toSorted();
   return `${titles.length === 1 ? 'Job' : 'Jobs'} ${namesThat(titles, 'is', 'are')} failing on ${shortList(nodes)}`;
+}
+
+/** Names the jobs that aren't failing, but aren't known to work either. */
+export function describeUnproven(jobs: readonly BackupJob[], { byJob }: JobResults): readonly (string | false)[] {
+  function nameJobs(result: LastResult['last_result']): string | false {
+    const titles = jobs.filter(({ id }) => byJob.get(id)?.last_result === result).map(backupJobTitle);
+    return titles.length > 0 && `${titles.length === 1 ? 'job' : 'jobs'} ${shortList(titles)}`;
+  }
+  const [idle, unknown] = [nameJobs('no recent run'), nameJobs('unknown')];
+  return [idle && `No recent run was found of ${idle}`, unknown && `Can't tell the last result of ${unknown}`];
 }

@@ -1,12 +1,13 @@
 /** Answers "I deleted it. Can I get it back?". */
 
 import { sentences } from '../../answer/summary.ts';
-import { formatAge } from '../../answer/units.ts';
+import { formatAge, inSentence } from '../../answer/units.ts';
+import { unreadSentence, unreadText } from '../../answer/unread-words.ts';
 import { hasNews } from '../../answer/weigh-gaps.ts';
 import { ApiError, toApiError } from '../../api/errors.ts';
 import type { Gaps } from '../../api/reading.ts';
 import { bestCopyText } from '../../models/backups/best-copy.ts';
-import { doubtsOn } from '../../models/backups/coverage-issues.ts';
+import { doubtsOn, othersText } from '../../models/backups/coverage-issues.ts';
 import { BY_LOGS_NOTE } from '../../models/backups/history/log-evidence.ts';
 import { groupOrphans } from '../../models/backups/orphans.ts';
 import { type RemovedGuest, readRemovedGuest } from '../../models/backups/read-removed-guest.ts';
@@ -23,20 +24,19 @@ export async function answerIfRemoved(call: Call, inventory: Inventory, vmid: nu
   if (await exists(call, vmid)) return undefined;
   const { data: guest, ...gaps } = await readRemovedGuest(call, inventory, vmid);
   if (guest === undefined) {
-    const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.`;
+    const unread = gaps.problems.length === 0 ? '' : ` ${unreadSentence(unreadText(gaps.problems), 'failed')}.`;
+    const message = phrase`There is no guest ${variable('vmid', vmid)} in this cluster. No backup of one was found in what could be read.${unread}`;
     throw new ApiError('not-found', message, { hint: see('list_guests', 'shows every guest this token can see.') });
   }
-  const { best, copies, removal, isByLogs } = guest;
+  const { copies, isByLogs } = guest;
   const orphans = groupOrphans(copies, new Set()).map((group) => ({
     ...orphanRow({ ...group, absence: 'gone' }),
     // Only some of the logs are read, so they give no count.
     ...(group.newest.source === 'log' && { backups: undefined }),
   }));
-  const doubtOnOwner =
-    removal === undefined ? "no listed task has removed it, so its backups may be another cluster's" : undefined;
   return {
     headline: sentences([describeRemoval(vmid, guest, call.now()), describeBackup(guest, gaps, call.now())]),
-    subline: asSentences([...doubtsOn(best), best?.source === 'log' ? undefined : doubtOnOwner]),
+    subline: asSentences(listCaveats(guest)),
     sections: { guests: { rows: [], key: () => [] }, orphans },
     gaps,
     notes: isByLogs ? [BY_LOGS_NOTE] : [],
@@ -59,9 +59,22 @@ function describeRemoval(vmid: number, { name, removal }: RemovedGuest, nowMs: n
   return `Guest ${label} was removed ${formatAge(removal.start, nowMs)} by ${removal.user ?? 'an unknown user'}`;
 }
 
-function describeBackup({ best, isByLogs }: RemovedGuest, gaps: Gaps, nowMs: number): string {
-  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000));
+function describeBackup({ best, excluded, outOfReach, isByLogs }: RemovedGuest, gaps: Gaps, nowMs: number): string {
+  const lack = excluded.length === 0 ? '' : `, but it lacks ${inSentence(excluded)}`;
+  if (best !== undefined) return capitalise(bestCopyText(best, nowMs / 1000)) + lack;
+  if (outOfReach !== undefined) return `${capitalise(bestCopyText(outOfReach, nowMs / 1000))}, which can't be reached now`;
   if (isByLogs)
     return "The logs that were read show no backup that is left, but this token can't list them all, so one may exist";
   return `No usable backup of it was found${hasNews(gaps) ? ' in what could be read' : ''}`;
+}
+
+function listCaveats({ best, removal, outOfReach, flaws, others }: RemovedGuest): readonly (string | undefined)[] {
+  if (best === undefined) return [...flaws, othersText(others)];
+  const mayBeForeign = removal === undefined && best.source !== 'log';
+  return [
+    outOfReach && `a newer one was made on ${outOfReach.storage}, which can't be reached now`,
+    ...flaws,
+    ...doubtsOn(best),
+    mayBeForeign ? "no listed task has removed it, so its backups may be another cluster's" : undefined,
+  ];
 }

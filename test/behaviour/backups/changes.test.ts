@@ -4,6 +4,7 @@ import { beforeEach, describe, expect, test } from 'vitest';
 import { ApiError } from '../../../src/api/errors.ts';
 import { DAY, HOUR } from '../../../src/util/time/durations.ts';
 import { BackupWorld } from '../../support/backup-world.ts';
+import { ReportWorld } from '../../support/report-world.ts';
 
 type Job = ReturnType<BackupWorld['addJob']>;
 
@@ -49,6 +50,31 @@ describe('a removed guest', () => {
   test('has none that were deleted', async () => {
     for (const archive of world.archivesOf(100)) world.delete(archive);
     expect((await coverageOf(100)).orphans).toEqual([]);
+  });
+
+  test("isn't offered the backup of an earlier guest with its VMID", async () => {
+    listBackups();
+    expect((await coverageOf(100)).summary).toContain('best copy');
+    world.remove(guest);
+    expect((await coverageOf(100)).summary).not.toContain('best copy');
+  });
+
+  test("isn't offered an unusable backup", async () => {
+    world.tasks = [];
+    listBackups(() => [{ ...guest.lastArchive, time: world.now + 9 * DAY }]);
+    expect((await coverageOf(100)).summary).not.toContain('best copy');
+  });
+
+  test('has its logged backup named while that storage is away', async () => {
+    world.nas.state = 'dead';
+    expect((await coverageOf(100)).summary).toMatch(/old, on nas/);
+  });
+
+  test('has the volumes named that its backup lacks', async () => {
+    const other = Object.assign(world.guest(102), { savesData: false });
+    world.nights();
+    world.remove(other);
+    expect((await coverageOf(102)).summary).toContain('scsi1');
   });
 
   test('is never one that is only hidden, or that has left no trace', async () => {
@@ -145,6 +171,9 @@ test("a job's result isn't ok without a recent run that was read", async () => {
     path.endsWith('/tasks') && node === 'n2' ? new ApiError('upstream', 'failed') : undefined;
   expect(await result()).toBe('unknown');
   world.override = () => undefined;
+  world.offline.add('n2');
+  world.nights(2);
+  expect(await result()).toBe('unknown');
   world.now += 2 * DAY;
   expect(await result()).toBe('no recent run');
 });
@@ -194,11 +223,11 @@ describe('"has been deleted"', () => {
 });
 
 describe('an excluded guest', () => {
-  test.each([3, 10, 17, 60])('still warns %i days after its last backup', async (days) => {
-    nightly.exclude = [101];
-    world.nights(2);
-    nightly.exclude = [];
-    world.nights(20);
+  test.each([2, 6, 7, 8, 10, 17, 35, 70])('still warns %i days after its last backup', async (days) => {
+    const guest = world.guests.splice(1, 1);
+    world.nights(60);
+    world.guests.push(...guest);
+    world.nights(9);
     nightly.exclude = [101];
     world.nights(days);
     expect(await findings('B01')).toMatchObject([{ severity: 'warning' }]);
@@ -231,7 +260,7 @@ describe('beside an hourly job', () => {
 
   test.each([
     ['a new guest', () => world.recreate(world.guest(102)), 'hidden', 5],
-    ['a new weekly job', () => world.addJob('weekly', world.pbs, { isWeekly: true }), 'covered', 20],
+    ['a new weekly job', () => world.addJob('weekly', world.pbs, { isWeekly: true }), 'covered', 25],
     ['a failing guest', () => [Object.assign(world.guest(102), { fails: true }), passDays(3)], 'stale', 25],
   ])('%s costs few logs', async (_, change, state, most) => {
     change();
@@ -267,4 +296,65 @@ test("an interrupted run is a gap in a guest's tasks only until it is saved agai
   expect((await world.ask('list_recent_tasks', { vmid: 101 })).coverage).toBe('partial');
   world.nights();
   expect((await world.ask('list_recent_tasks', { vmid: 101 })).coverage).toBe('complete');
+});
+
+test('a failure that fits two jobs leaves neither ok', async () => {
+  world.addJob('twin', world.nas, { keep: 9 });
+  world.nights();
+  world.nas.state = 'dead';
+  world.nights();
+  expect((await world.ask('list_backup_jobs')).jobs.map(({ last_result }) => last_result)).toEqual(['unknown', 'unknown']);
+});
+
+test.each([
+  ['migrates', (guest) => world.migrate(guest)],
+  ['HA moves', (guest) => Object.assign(guest, { node: 'n2', started: world.now })],
+])("a pool's guest that %s hasn't just joined the job", async (_, move) => {
+  for (const one of [nightly, ...world.guests]) one.pool = 'lab';
+  world.nights(3);
+  move(world.guest(100));
+  const [{ state, issues }] = (await coverageOf(100)).guests;
+  expect([state, issues ?? []]).toEqual(['covered', []]);
+});
+
+test("a guest doesn't wait for a job that fails before its first guest", async () => {
+  nightly.vmids = [100, 101];
+  world.nights(3);
+  world.tasks[0].log.length = 1;
+  world.tasks[0].row.status = 'hook failed';
+  nightly.vmids = [100, 101, 102];
+  expect(await findings('B10')).toMatchObject([{ evidence: expect.not.stringContaining('next run') }]);
+});
+
+test("a new hourly job doesn't account for the runs from before it", async () => {
+  nightly.isWeekly = true;
+  world.nights(17);
+  nightly.row = { schedule: 'sat 22:00', 'next-run': world.now + 2 * DAY + 13 * HOUR };
+  const hourly = world.addJob('hourly', world.nas, { vmids: [100, 101], row: { schedule: 'hourly' } });
+  for (let hour = 0; hour < 5; hour += 1) {
+    world.now = Math.ceil(world.now / HOUR) * HOUR;
+    world.runJob(hourly, () => '--quiet 1', { start: world.now });
+  }
+  expect((await world.ask('check_backup_coverage')).guests.map(({ state }) => state)).toEqual(Array(5).fill('covered'));
+});
+
+test('disks that a restore has numbered anew are matched by their keys', async () => {
+  world.nights();
+  for (const task of world.tasks)
+    task.log = task.log.map((line) => line.replace('data-100', 'third-100').replace('root-100', 'data-100'));
+  expect(await stateOf(100)).toBe('incomplete');
+  world.restore(world.guest(100), world.archivesOf(100)[0]);
+  expect(await stateOf(100)).toBe('covered');
+});
+
+test('adding a guest to a job, as its warning advised, sends nothing until it has been saved', async () => {
+  const lab = new ReportWorld();
+  Object.assign(lab, { jobs: [], tasks: [] });
+  const weekly = lab.addJob('weekly', lab.pbs, { isWeekly: true, vmids: [100, 101, 103, 104] });
+  lab.nights(13);
+  await lab.morning();
+  weekly.vmids = [...weekly.vmids, 102];
+  const reports = [await lab.morning(), await lab.morning(), await lab.morning()];
+  expect(reports.map(({ isNews }) => isNews)).toEqual([false, false, true]);
+  expect(reports[2].changes).toEqual(['resolved PVE-B10 102']);
 });

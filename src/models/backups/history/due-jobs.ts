@@ -45,6 +45,24 @@ export function findDueJobs(tasks: readonly Task[], jobs: readonly BackupJob[]):
   return dueJobs;
 }
 
+/**
+ * Like `findDueJobs`, but only for tasks within an unbroken series of those jobs' runs. One that stands alone may be from before
+ * the job had this schedule, or had guests on the node.
+ */
+export function findRoutineRuns(tasks: readonly Task[], jobs: readonly BackupJob[]): ReadonlyMap<Task, readonly BackupJob[]> {
+  const routine = new Map(findDueJobs(tasks, jobs));
+  for (const job of jobs) {
+    const pause = (longestPause(job.schedule ?? '') ?? 0) + MAX_START_DELAY_S;
+    const series = groupByStart(tasks.filter((task) => wasDue(job, task)));
+    const starts = series.map(([{ start = 0 }]) => start);
+    for (const [at, start] of starts.entries()) {
+      const [newer = start, older = 0] = [starts[at - 1], starts[at + 1]];
+      if (newer - start > pause || start - older > pause) for (const task of series[at] ?? []) routine.delete(task);
+    }
+  }
+  return routine;
+}
+
 /** Whether other jobs account for a run, and this one wasn't due then, even if the clocks have changed by an hour since. */
 export function isOtherJobsRun({ task, dueJobs }: Pick<BackupRun, 'task' | 'dueJobs'>, job: BackupJob): boolean {
   if (dueJobs === undefined) return false;

@@ -1,31 +1,49 @@
 /** Tells a guest that has just joined a job from one that the job has missed. */
 
 import { commaList } from '../../../api/lenient.ts';
+import type { BackupCommand } from '../../../pve/backups/backup-log.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
 import { hasSucceeded, ranSince } from '../../../pve/tasks/read-tasks.ts';
-import { derivedBy } from '../../../util/collections/derive.ts';
+import { does } from '../../../pve/tasks/task-types.ts';
+import { derive, derivedBy } from '../../../util/collections/derive.ts';
+import { groupBy } from '../../../util/collections/group-by.ts';
 import { allowedAge } from '../../../util/time/schedule.ts';
 import { wasDue } from './due-jobs.ts';
 import { type BackupHistory, type BackupRun, isUnknown } from './history.ts';
 
 /** Whether the job's last run was on time, and didn't select the guest. */
-export function awaitsFirstRun(history: BackupHistory, job: BackupJob, { vmid, node }: Guest): boolean {
+export function awaitsFirstRun(history: BackupHistory, job: BackupJob, guest: Guest): boolean {
   const runs = listRecentRuns(history, job);
-  const last = runs.find(({ task }) => task.node === node);
-  if (job.selection.kind === 'pool') {
-    // The command names only the pool, so it takes the whole log of the guest's node. The guest may have been on another then.
-    const hasPart = (run: BackupRun): boolean => run.log?.guests.some((part) => part.vmid === vmid) === true;
-    return last !== undefined && hasReachedAllGuests(last) && !runs.some(hasPart);
-  }
+  const last = runs.find(({ task }) => task.node === guest.node);
+  if (job.selection.kind === 'pool') return last !== undefined && wasOutsidePool(guest, last, runs, history);
   // Every node logs the same selection, and one without any of a job's guests starts no task.
   const run = last ?? runs.find(({ log }) => log !== undefined);
   if (run?.log?.command === undefined) return false;
   const { command, guests } = run.log;
   // A job that fails before its first guest won't save this one by waiting.
   if (guests.length === 0 && !hasSucceeded(run.task)) return false;
-  if (job.selection.kind === 'guests') return !command.vmids.includes(vmid);
-  return commaList(command.options.get('exclude')).includes(String(vmid));
+  if (job.selection.kind === 'guests') return !command.vmids.includes(guest.vmid);
+  return isExcludedBy(command, guest.vmid);
+}
+
+const listExcluded = ({ options }: BackupCommand): ReadonlySet<string> => new Set(commaList(options.get('exclude')));
+
+export function isExcludedBy(command: BackupCommand, vmid: number): boolean {
+  return derive(command, listExcluded).has(String(vmid));
+}
+
+/** A command names only the pool, so this takes the whole log of the node that the guest was on. */
+function wasOutsidePool(guest: Guest, last: BackupRun, runs: readonly BackupRun[], history: BackupHistory): boolean {
+  const lacksGuest = (run: BackupRun): boolean =>
+    hasReachedAllGuests(run) && !history.byGuest.get(guest.vmid)?.some(({ task }) => task === run.task);
+  if (!lacksGuest(last)) return false;
+  const { start = 0 } = last.task;
+  if (history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'migrate') && ranSince(task, start))) return false;
+  if (history.now - (guest.uptime ?? 0) <= start) return true;
+  // HA moves a guest without a task, so one that has started since may have been on any node.
+  const areAllListed = [...history.listedSince.values()].every((since) => since <= start);
+  return areAllListed && [...groupBy(runs, ({ task }) => task.node).values()].every(([newest]) => lacksGuest(newest));
 }
 
 /** The job's finished runs that are on time, newest first. One without a known command counts if the job was due then. */

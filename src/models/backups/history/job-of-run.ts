@@ -10,7 +10,7 @@ import { newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { MAX_START_DELAY_S, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { DAY } from '../../../util/time/durations.ts';
 import { longestPause } from '../../../util/time/schedule.ts';
-import { findDueJobs, isOnSchedule, isOtherJobsRun, wasDue } from './due-jobs.ts';
+import { findRoutineRuns, isOnSchedule, isOtherJobsRun, wasDue } from './due-jobs.ts';
 import type { BackupRun } from './history.ts';
 
 type Run = Omit<BackupRun, 'jobs'>;
@@ -32,7 +32,7 @@ export function withJobs(runs: readonly Run[], jobs: readonly BackupJob[], guest
   // A schedule is trusted only once a log shows that its job keeps to it on this node.
   const punctual = candidates.filter(({ job, known }) => known.some((task) => wasDue(job, task))).map(({ job }) => job);
   const scheduled = runs.map(({ task }) => task).filter(({ user }) => user === SCHEDULER);
-  const dueJobs = findDueJobs(scheduled, punctual);
+  const dueJobs = findRoutineRuns(scheduled, punctual);
   return runs.map((run) => byTask.get(run.task) ?? withLikelyJobs(run, candidates, dueJobs.get(run.task)));
 }
 

@@ -17,6 +17,15 @@ export function existsSince({ tasksByGuest }: BackupHistory, vmid: number): numb
   return does(last, 'create') ? (last?.start ?? 0) : 0;
 }
 
+/** From when the backups under a VMID are those of the guest that a task removed. A clone has no task, but follows a removal. */
+export function existedSince({ tasksByGuest }: BackupHistory, vmid: number, removal: Task | undefined): number {
+  const changes =
+    tasksByGuest.get(vmid)?.filter((task) => does(task, 'restore') || (does(task, 'create', 'destroy') && hasSucceeded(task))) ??
+    [];
+  const last = changes[removal === undefined ? 0 : changes.indexOf(removal) + 1];
+  return does(last, 'restore') ? 0 : (last?.start ?? 0);
+}
+
 /** The tasks after which a VMID can be another guest's. A VM's creation is in its configuration, and a clone has no task. */
 function changesOfGuest({ tasksByGuest, records }: BackupHistory, vmid: number): readonly Task[] {
   const all = tasksByGuest.get(vmid)?.filter((task) => does(task, 'destroy', 'restore', 'create')) ?? [];

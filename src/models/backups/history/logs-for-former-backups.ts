@@ -3,7 +3,7 @@
 import { jobSelects } from '../../../pve/backups/job-coverage.ts';
 import type { BackupJob } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, newestTaskFirst, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { isSameTimeOfDay, latestPerTimeOfDay, startedTogether } from '../../../pve/tasks/streaks.ts';
 import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
 import { derive } from '../../../util/collections/derive.ts';
@@ -13,16 +13,16 @@ import { DAY } from '../../../util/time/durations.ts';
 import { UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
 import { MIN_AGE_WITHOUT_JOB } from '../former-schedule.ts';
 import { findDueJobs, groupByStart, isFrequent, wasDue } from './due-jobs.ts';
-import { awaitsFirstRun } from './first-run.ts';
+import { awaitsFirstRun, isExcludedBy } from './first-run.ts';
 import { type BackupHistory, homesOf, ownRunsOf } from './history.ts';
 import { existsSince } from './lineage.ts';
-import { endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
+import { endedBefore, endedSince, FEW, SEVERAL, type Search, tasksOf } from './log-search.ts';
 import { type GuestGroup, lastKept, laterDeletions } from './logs-for-guests.ts';
 
 /** The places in the list, newest first, that are always tried. */
-const NEWEST_PLACES = [0, 1, 2, 4, 7];
+const NEWEST_PLACES = [0, 1, 2, 4, 8, 16, 32];
 /** Further places, as shares of the list's length. */
-const SPREAD = [0.2, 0.4, 0.6, 0.8, 1];
+const SPREAD = [0.5, 0.75, 1];
 
 /** What a script has saved lately. Without a list, also what a job used to save. */
 export function formerBackups({ query, guests, runs }: GuestGroup): Search {
@@ -36,13 +36,25 @@ export function formerBackups({ query, guests, runs }: GuestGroup): Search {
     const ofScripts = latestPerTimeOfDay(endedSince(weekAgo, ofSeveral)).slice(0, 2 * SEVERAL);
     if (!query.lacksList) return ofScripts;
     const ofOneGuest = endedSince(weekAgo, runs).filter(({ id }) => id !== undefined);
-    const ofFormerJobs = unsaved.flatMap((guest) => findLastBackup(guest, likelyRunsOf(guest, ofSeveral, history), history));
+    const alike = groupBy(unsaved, (guest) =>
+      listExcludingJobs(guest, history)
+        .map(({ id }) => id)
+        .join(),
+    );
+    const ofFormerJobs = [...alike.values()].flatMap((same) => {
+      const vmids = same.map(({ vmid }) => vmid);
+      return findLastBackups(vmids, likelyRunsOf(same[0], ofSeveral, history), history);
+    });
     return [...ofOneGuest.slice(0, SEVERAL), ...ofScripts, ...ofFormerJobs];
   };
 }
 
-/** The last backups before a guest's removal, on the nodes where it had tasks. Without any task, a few of each node's newest. */
-export function backupsOfRemoved(vmid: number): Search {
+/**
+ * The last backups before a guest's removal, on the nodes where it had tasks. Without any task, a few of each node's newest.
+ *
+ * @param away the storages that can't be reached. A backup there doesn't end the search.
+ */
+export function backupsOfRemoved(vmid: number, away: ReadonlySet<string | undefined>): Search {
   return (history) => {
     const tasks = history.tasksByGuest.get(vmid) ?? [];
     if (tasks.length === 0)
@@ -52,11 +64,12 @@ export function backupsOfRemoved(vmid: number): Search {
     const before = tasksOf(history.runs).filter(
       (task) => isBackupJob(task) && homes.includes(task.node) && (task.start ?? 0) < removedAt,
     );
-    const since = Math.max(existsSince(history, vmid), lastKept(history.byGuest.get(vmid) ?? []));
+    const atHand = history.byGuest.get(vmid)?.filter(({ storage }) => !away.has(storage)) ?? [];
+    const since = Math.max(existsSince(history, vmid), lastKept(atHand));
     const runs = withoutFrequentRuns(endedSince(since, before), history);
     const byHand = endedSince(since, tasks).filter((task) => does(task, 'backup') && hasSucceeded(task));
     const deletions = laterDeletions(history, vmid)?.(history) ?? [];
-    return [...deletions, ...byHand.slice(0, SEVERAL), ...runs.slice(0, 3 * SEVERAL), ...findLastBackup({ vmid }, runs, history)];
+    return [...deletions, ...byHand.slice(0, SEVERAL), ...runs.slice(0, 3 * SEVERAL), ...findLastBackups([vmid], runs, history)];
   };
 }
 
@@ -82,29 +95,70 @@ function withoutFrequentRuns(runs: readonly Task[], { jobs }: BackupHistory): re
   return runs.filter((task) => !dropped.has(task));
 }
 
+function listExcludingJobs({ vmid }: Guest, { jobs }: BackupHistory): readonly BackupJob[] {
+  return jobs.filter(({ selection }) => selection.kind === 'all' && selection.exclude.includes(vmid));
+}
+
 /** The runs of the jobs that exclude the guest, as far as the schedules tell them from those of the others. */
-function likelyRunsOf({ vmid }: Guest, runs: readonly Task[], { jobs }: BackupHistory): readonly Task[] {
-  const excluding = jobs.filter(({ selection }) => selection.kind === 'all' && selection.exclude.includes(vmid));
+function likelyRunsOf(guest: Guest, runs: readonly Task[], history: BackupHistory): readonly Task[] {
+  const { jobs } = history;
+  const excluding = listExcludingJobs(guest, history);
   if (excluding.length === 0) return runs;
   const isOfOthers = (task: Task): boolean =>
     jobs.some((job) => wasDue(job, task)) && excluding.every((job) => wasDue(job, task) === false);
   return runs.filter((task) => !isOfOthers(task));
 }
 
-/** Tries runs all over the list until one has saved the guest, and then closes in on the last that did. */
-function findLastBackup({ vmid }: Pick<Guest, 'vmid'>, runs: readonly Task[], history: BackupHistory): readonly Task[] {
-  const found = history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isBackupJob(task))?.task;
-  if (found === undefined) return spreadOver(runs);
-  const series = groupByStart(runs.filter((task) => isSameTimeOfDay(task, found)));
-  // The rhythm of recent backups decides when the next is overdue.
-  if (ranSince(found, history.now - UNKNOWN_SCHEDULE)) return series.slice(0, SEVERAL).flat();
-  const newer = series.filter(([task]) => newestTaskFirst(task, found) < 0 && !startedTogether(task, found));
-  const lastRead = newer.findLastIndex((together) => together.every(({ upid }) => history.records.has(upid)));
+/**
+ * Tries runs all over the list. From one that saved a guest, or that didn't exclude it yet, it closes in on the last such run.
+ * Each of those takes a few more logs, so only several are followed.
+ */
+function findLastBackups(vmids: readonly number[], runs: readonly Task[], history: BackupHistory): readonly Task[] {
+  const findBackup = (vmid: number): Task | undefined =>
+    history.byGuest.get(vmid)?.find(({ task, fate }) => fate !== undefined && isBackupJob(task))?.task;
+  const unfound = vmids.filter((vmid) => findBackup(vmid) === undefined);
+  const backups = unique(vmids.flatMap((vmid) => findBackup(vmid) ?? []));
+  const read = runs.filter(({ upid }) => history.records.has(upid));
+  const beforeExclusions = unfound.flatMap((vmid) => findRunBeforeExclusion(vmid, read, history) ?? []).slice(0, SEVERAL);
+  const recent = endedSince(history.now - UNKNOWN_SCHEDULE, backups);
+  return [
+    ...(unfound.length > 0 ? spreadOver(runs) : []),
+    ...unique([...backups.slice(0, SEVERAL), ...beforeExclusions]).flatMap((task) => halfwayAfter(task, runs, history)),
+    // The rhythm of recent backups decides when the next is overdue.
+    ...recent.flatMap((task) =>
+      seriesOf(task, endedBefore(task.start ?? 0, runs))
+        .slice(0, SEVERAL - FEW)
+        .flat(),
+    ),
+  ];
+}
+
+/** The newest of the runs for all guests that didn't exclude this one, if a later run did. */
+function findRunBeforeExclusion(vmid: number, read: readonly Task[], { records }: BackupHistory): Task | undefined {
+  let wasExcludedLater = false;
+  for (const task of read) {
+    const command = records.get(task.upid)?.command;
+    if (command?.options.get('all') !== '1') continue;
+    if (isExcludedBy(command, vmid)) wasExcludedLater = true;
+    else if (wasExcludedLater) return task;
+  }
+  return undefined;
+}
+
+/** The starts at the same time of day as a run's, newest first. */
+function seriesOf(run: Task, runs: readonly Task[]): ReturnType<typeof groupByStart> {
+  return groupByStart(runs.filter((task) => isSameTimeOfDay(task, run)));
+}
+
+/** The start halfway between a run and the next of its series that has been read. */
+function halfwayAfter(run: Task, runs: readonly Task[], { records }: BackupHistory): readonly Task[] {
+  const newer = seriesOf(run, runs).filter(([task]) => newestTaskFirst(task, run) < 0 && !startedTogether(task, run));
+  const lastRead = newer.findLastIndex((together) => together.every(({ upid }) => records.has(upid)));
   const between = newer.slice(lastRead + 1);
   return between[Math.floor(between.length / 2)] ?? [];
 }
 
-/** Picks about ten starts: some of the newest, and others at even distances down to the oldest. */
+/** Picks about ten starts: ever further apart, down to the oldest. */
 function spreadOver(runs: readonly Task[]): readonly Task[] {
   const starts = groupByStart(runs);
   const places = unique([...NEWEST_PLACES, ...SPREAD.map((share) => Math.round(share * (starts.length - 1)))]);

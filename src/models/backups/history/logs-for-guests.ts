@@ -2,10 +2,10 @@
 
 import { type BackupJob, targetOf } from '../../../pve/backups/read-jobs.ts';
 import type { Guest } from '../../../pve/inventory/read-inventory.ts';
-import { hasSucceeded, newestTaskFirst, type Task } from '../../../pve/tasks/read-tasks.ts';
+import { hasSucceeded, newestTaskFirst, ranSince, type Task } from '../../../pve/tasks/read-tasks.ts';
 import { latestPerTimeOfDay } from '../../../pve/tasks/streaks.ts';
 import { does, isBackupJob } from '../../../pve/tasks/task-types.ts';
-import { derive } from '../../../util/collections/derive.ts';
+import { derive, derivedBy } from '../../../util/collections/derive.ts';
 import { groupBy } from '../../../util/collections/group-by.ts';
 import { unique } from '../../../util/collections/unique.ts';
 import { allowedAge, UNKNOWN_SCHEDULE } from '../../../util/time/schedule.ts';
@@ -49,19 +49,27 @@ export function groupGuests(history: BackupHistory, query: HistoryQuery): readon
   }));
 }
 
-/** Returns the runs since a guest's creation, on the nodes where it has been. Guests without a past of their own share one array. */
+/** Returns the runs since a guest's creation, on the nodes where it has been. Guests with the same runs mostly share one array. */
 function listRunsOf(guest: Guest, history: BackupHistory, { lacksList }: HistoryQuery): readonly Task[] {
   const homes = homesOf(history, guest.vmid, guest.node);
   // Beside a list, a search ends after a log or two anyway.
   const created = lacksList ? existsSince(history, guest.vmid) : 0;
   const hasOwnRuns = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'backup'));
-  if (homes.length === 1 && created === 0 && !hasOwnRuns) return derive(runsOn(history, guest.node), listRunsForSeveral);
-  const runs = homes.flatMap((node) => tasksOf(runsOn(history, node))).filter((task) => mayHaveSaved(task, guest, history.now));
-  runs.sort(newestTaskFirst);
-  // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
   const isReused = history.tasksByGuest.get(guest.vmid)?.some((task) => does(task, 'destroy'));
-  return [...endedSince(created, runs), ...endedBefore(created, runs).slice(0, isReused ? FEW : 0)];
+  const runs =
+    homes.length === 1 && !hasOwnRuns
+      ? derive(runsOn(history, guest.node), listRunsForSeveral)
+      : homes
+          .flatMap((node) => tasksOf(runsOn(history, node)))
+          .filter((task) => mayHaveSaved(task, guest, history.now))
+          .sort(newestTaskFirst);
+  if (created === 0) return runs;
+  const sinceCreation = runs.findLastIndex((task) => ranSince(task, created)) + 1;
+  // If its VMID was used before, a few earlier runs show that the backups under it are another guest's.
+  return takeNewest(runs, sinceCreation + (isReused ? FEW : 0));
 }
+
+const takeNewest = derivedBy((runs: readonly Task[], count: number) => (count < runs.length ? runs.slice(0, count) : runs));
 
 function listRunsForSeveral(runs: readonly BackupRun[]): readonly Task[] {
   return tasksOf(runs).filter(isBackupJob);
@@ -121,14 +129,9 @@ function chooseRuns(missing: Missing, runs: readonly Task[], group: GroupInJob, 
   const recent = endedSince(dueSince(group, history), runs);
   const older = endedBefore(dueSince(group, history), runs);
   if (missing.restsOnLogs) {
-    // Only a log can date its last backup. That is likeliest in a run that succeeded.
-    const worthTrying = missing.isFailing ? older : endedSince(history.now - UNKNOWN_SCHEDULE, older);
-    return [
-      ...recent,
-      ...older.filter(hasSucceeded).slice(0, FEW),
-      ...worthTrying.slice(0, MANY),
-      ...older.slice(0, 2 * SEVERAL),
-    ];
+    // Only a log can date its last backup. If it is failing, that is likeliest in a run that succeeded, and can lie far back.
+    const depth = missing.isFailing ? MANY : 2 * SEVERAL;
+    return [...recent, ...older.filter(hasSucceeded).slice(0, FEW), ...older.slice(0, depth)];
   }
   // The list has its backups, so the logs need only show why the job fails, and whether that lasts.
   if (missing.isFailing) return [...recent, ...older.slice(0, FEW)];
