@@ -18,13 +18,13 @@ import { see } from '../../util/words/phrase.ts';
 import { type Check, defineCheck } from '../engine/define-check.ts';
 import type { Connection } from './link-states.ts';
 
-/** Quorum, votes and links. */
 /**
  * An offline node without guests is a fault of its own, so that accepting it doesn't cover the node once it has some. An entry or
  * a report without this key covers both, so it is no news when the last guest leaves.
  */
 const WITHOUT_GUESTS = { fault: 'no-guests', faultTitle: 'no guests', formerFault: '' };
 
+/** Quorum, votes and links. */
 export const clusterChecks: readonly Check[] = [
   defineCheck({
     id: 'PVE-Q01',

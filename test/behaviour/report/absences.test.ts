@@ -1,5 +1,7 @@
 /** Which messages a storage or a node causes when it goes away. */
+
 import { describe, expect, test } from 'vitest';
+import { mayPass } from '../../../src/report/compare/compare-findings.ts';
 import { ReportWorld } from '../../support/report-world.ts';
 
 /** Makes a first report, and then one after each step. Returns those that are sent, with the number of their step. */
@@ -51,6 +53,18 @@ describe.each(['backup', 'iso'])('an unused storage with the content %s', (conte
 
   test('gets none if it is often away', async () => {
     expect(await sentAfter(create(), archiveIs('asleep'), wait)).toEqual([]);
+  });
+
+  test('gets one when it no longer wakes up', async () => {
+    expect(await sentAfter(create(), archiveIs('asleep'), wait, archiveIs('dead'), wait)).toMatchObject([{ step: 2 }]);
+  });
+
+  test('is bad news, and worth a retry, when it has just died', async () => {
+    const world = create();
+    await world.morning();
+    world.archive.state = 'dead';
+    const { isBadNews, comparison } = await world.morning();
+    expect([isBadNews, mayPass(comparison)]).toEqual([true, true]);
   });
 
   test('gets none if it was away in the first report', async () => {
@@ -106,4 +120,20 @@ test.each(['smart', 'storage-content', 'agents'])('switching the read of %s off 
     (world) =>
       Object.assign(world.health, { skip: reads });
   expect(await sentAfter(new ReportWorld(), skip(read), wait, wait, skip())).toEqual([]);
+});
+
+test('a new local storage that only some nodes have is no news', async () => {
+  function define(world) {
+    const { override } = world;
+    world.storages.push(world.local);
+    world.local.content = 'iso';
+    const lack = (row) => (row.storage === 'local' && row.node === 'n2' ? { ...row, status: 'unknown' } : row);
+    world.override = (path, params, query) => {
+      if (params.storage === 'local') return [];
+      return path === '/cluster/resources' ? override(path, params, query).map(lack) : override(path, params, query);
+    };
+  }
+  const world = new ReportWorld();
+  expect(await sentAfter(world, define)).toEqual([]);
+  expect(world.saved.findings).toContainEqual(expect.objectContaining({ check: 'PVE-S01', on: 'n2/local' }));
 });
