@@ -143,8 +143,10 @@ function selectByName(
       (text) => text?.toLowerCase() ?? [],
     );
     const isMentioned = texts.some((text) => text.includes(wanted));
-    const hasName = [group.id, groupName(group), ...texts].some((text) => names.includes(text.toLowerCase()));
-    // A comment can have more than the name, such as the node. The VMID alone may be another cluster's.
+    // Once a guest has the name, a comment with it may be from before another guest was renamed.
+    const labels = [group.id, groupName(group), ...guests, ...(namesakes.length === 0 ? texts : [])];
+    const hasName = labels.some((label) => label !== undefined && names.includes(label.toLowerCase()));
+    // The VMID alone may be another cluster's.
     const isOfNamesake = isMentioned && namesakes.some(({ vmid }) => String(vmid) === group.id);
     return { verdict, isMentioned, isExact: hasName || isOfNamesake };
   });

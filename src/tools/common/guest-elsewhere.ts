@@ -1,8 +1,10 @@
 /** Handles a call that names a guest and a node that the guest isn't on, as is natural after a migration or a failover. */
 
 import type { Answer } from '../../answer/answer.ts';
+import { ApiError } from '../../api/errors.ts';
 import type { Call } from '../../pve/api/call.ts';
 import { readInventory } from '../../pve/inventory/read-inventory.ts';
+import { phrase } from '../../util/words/phrase.ts';
 
 /** A question about the past, or about files, may really mean the guest's former node, so those tools keep the node. */
 export type IfGuestElsewhere = 'follow the guest' | 'keep the node';
@@ -24,7 +26,12 @@ export async function runWithGuestLocated(
   if (guest === undefined || guest.node === given || !isKnownNode) return run(args);
 
   const follows = rule === 'follow the guest';
-  const answer = await run(follows ? withoutNode : args);
+  const answer = await run(follows ? withoutNode : args).catch((thrown: unknown) => {
+    if (follows || !(thrown instanceof ApiError) || thrown.kind !== 'node-unreachable') throw thrown;
+    throw new ApiError(thrown.kind, phrase`Guest ${guest.vmid} is on ${guest.node}. ${thrown.words}`, {
+      hint: 'Leave out node= to ask the other nodes.',
+    });
+  });
   const contrast = follows ? `not on ${given}` : `but this covers only ${given}`;
   return { ...answer, headline: `Guest ${guest.vmid} is on ${guest.node}, ${contrast}. ${answer.headline}` };
 }

@@ -28,9 +28,9 @@ export async function readSkippedOnGuest(
 }
 
 /** What only a question about the node reads, as long as the guest shows no symptom. */
-export function skippedOnNode(examination: SubjectExamination | undefined): Gaps {
+export function skippedOnNode(examination: SubjectExamination | undefined, step = ''): Gaps {
   const names = inSentence(nameSpared(OF_NODE, examination));
-  return names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: `the node's ${names}` }] };
+  return names === '' ? NO_GAPS : { ...NO_GAPS, limits: [{ what: `the node's ${names}${step}` }] };
 }
 
 function nameSpared(names: Names, examination: SubjectExamination | undefined): readonly string[] {

@@ -1,6 +1,6 @@
 /** check_health for one guest: the verdict of get_guest, and on top of it the checks that get_guest skips. */
 
-import { mergeGaps, withGaps } from '../../api/reading.ts';
+import { mergeGaps, NO_GAPS, problemGaps, withGaps } from '../../api/reading.ts';
 import { linksAmong } from '../../findings/causes.ts';
 import type { CheckInfo, Found } from '../../findings/check.ts';
 import { healthChecks } from '../../health/all-checks.ts';
@@ -15,7 +15,7 @@ import type { Call } from '../../pve/api/call.ts';
 import { assumingFullView } from '../../pve/api/full-view.ts';
 import type { Guest } from '../../pve/inventory/read-inventory.ts';
 import { readGuestDetails, readLiveGuest } from '../guests/read-guest-details.ts';
-import { type GuestReview, readGuestReview } from '../guests/read-guest-review.ts';
+import { readGuestReview } from '../guests/read-guest-review.ts';
 import { skippedOnNode } from '../guests/skipped-checks.ts';
 
 const POOL_FACTS: readonly FactName[] = ['zfsPools', 'thinPools', 'volumeGroups'];
@@ -28,40 +28,45 @@ interface GuestRequest extends HealthRequest {
 
 export async function examineGuest(call: Call, base: HealthBase, request: GuestRequest): Promise<Examination> {
   const { guest, wanted } = request;
-  const askedAt = call.now();
   const looksBelow = !guest.template && (wanted?.some(isOfInfrastructure) ?? true);
-  const review = looksBelow ? await readReview(call, guest, base) : undefined;
-  if (review?.examination === undefined) return examine(call, base, request);
+  if (!looksBelow) return examine(call, base, request);
 
-  const { subject, dependencies } = review.examination;
-  const includes = (found: Found): boolean => concerns(found, subject, dependencies);
-  const reviewTook = (call.now() - askedAt) / 1000;
-  const examination = await examine(call, base, { ...request, includes });
-  const skipped = wanted === undefined ? [skippedOnNode(review.examination)] : [];
+  // The guest's own checks come first, in case time runs out or a request hangs. Which findings concern it is decided afterwards.
+  const examination = await examine(call, base, { ...request, includes: () => true });
+  const ofGuest = await examineAsGetGuest(call, guest, base);
+  const skipped = wanted === undefined ? skippedOnNode(ofGuest, ` (see check_health node=${guest.node})`) : NO_GAPS;
   return {
     ...examination,
-    // What the review has just read isn't from an earlier call.
-    remembered: examination.remembered.filter(({ age }) => age >= reviewTook + 1),
-    verdict: joinVerdicts(review.examination, examination.verdict, wanted),
-    gaps: mergeGaps(examination.gaps, ...skipped),
+    verdict: joinVerdicts(ofGuest, examination.verdict, wanted),
+    gaps: mergeGaps(examination.gaps, skipped),
   };
 }
 
-async function readReview(call: Call, listed: Guest, base: HealthBase): Promise<GuestReview> {
+async function examineAsGetGuest(call: Call, listed: Guest, base: HealthBase): Promise<SubjectExamination> {
   const { data: live } = await readLiveGuest(call, listed, base.inventory);
-  const question = { ...live, sections: undefined, isBrief: false, skip: call.session.health.skip };
-  const { data: details } = await readGuestDetails(assumingFullView(call), question);
+  const question = {
+    ...live,
+    guest: { ...live.guest, template: listed.template },
+    sections: undefined,
+    isBrief: false,
+    skip: call.session.health.skip,
+  };
+  const { data: details, problems } = await readGuestDetails(assumingFullView(call), question);
   // The checks report the gaps that bear on a verdict. The others concern sections that only get_guest shows.
-  return (await readGuestReview(call, withGaps({ ...question, details }))).data;
+  const { examination } = (await readGuestReview(call, withGaps({ ...question, details }))).data;
+  if (examination === undefined) throw new Error('get_guest did not examine a guest that is no template');
+  // Only its configuration says what it depends on.
+  const ofConfig = details.config === undefined ? problems.filter(({ where, needs }) => where.vmid !== undefined && !needs) : [];
+  return { ...examination, dependencyGaps: mergeGaps(examination.dependencyGaps, problemGaps(ofConfig)) };
 }
 
 /** Where both have a finding, that of get_guest stands, so that the two tools grade it alike. */
 function joinVerdicts(ofGuest: SubjectExamination, further: HealthVerdict, wanted: GuestRequest['wanted']): HealthVerdict {
   const isWanted = (check: CheckInfo): boolean => wanted?.includes(check) ?? true;
   const isShown = (found: Found): boolean => isWanted(found.check) && concerns(found, ofGuest.subject, ofGuest.dependencies);
-  const findings = keepLastOfEach([...further.findings, ...ofGuest.findings.filter(isShown)]);
+  const findings = keepLastOfEach([...further.findings, ...ofGuest.findings].filter(isShown));
   const open = new Set(findings.map(identify));
-  const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted.filter(isShown)]);
+  const accepted = keepLastOfEach([...further.accepted, ...ofGuest.accepted].filter(isShown));
   const findCauses = linksAmong(keepLastOfEach([...findings.flatMap(({ causes }) => causes), ...findings]));
 
   const tried = new Set([...further.run, ...further.unchecked.map(({ check }) => check)]);

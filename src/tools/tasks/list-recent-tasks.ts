@@ -368,7 +368,7 @@ function unmatched({ type, user }: Filters, reading: Reading<TaskList>, missing:
 /** Says that a filter matches nothing at all, where "no failed tasks" would read as good news. */
 function describeUnknownFilter({ type, user }: Filters, listed: readonly Task[]): string | undefined {
   if (type !== undefined && !isKnownType(type) && !listed.some(filterOf({ type })))
-    return `The task type ${JSON.stringify(type)} is unknown: no listed task has it`;
+    return `The type ${JSON.stringify(type)} wasn't recognised, and no listed task has it`;
   if (user !== undefined && !listed.some(filterOf({ user }))) return `No listed task was started by ${JSON.stringify(user)}`;
   return undefined;
 }

@@ -96,3 +96,9 @@ test.each([0, 1])("pending network changes are named only for a bridge that isn'
   const bridge = dependenciesOf({ node: 'n1', storages: [], bridges: ['vmbr1'] }, parts).find(({ name }) => name === 'vmbr1');
   expect(bridge.figures.includes('applied')).toBe(active === 0);
 });
+
+test("a guest's tasks on another node are only that node's, and an offline one says where the guest is", async () => {
+  expect((await ask('list_recent_tasks', { vmid: 202 })).tasks).not.toEqual([]);
+  expect((await ask('list_recent_tasks', { vmid: 202, node: 'pve2' })).tasks).toEqual([]);
+  expect((await harness.call('list_recent_tasks', { vmid: 202, node: 'pve3' })).text).toMatch(/^.*202 is on pve1/);
+});

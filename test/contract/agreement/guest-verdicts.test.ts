@@ -58,3 +58,20 @@ test.each([
   expect(await countRequests([])).toBeGreaterThan(0);
   expect(await countRequests([read])).toBe(0);
 });
+
+test('check_health vmid= finds the duplicate that get_guest skips, and names what it skips itself', async () => {
+  const cluster = { nodes: { n1: { vmbr0: { bridge_ports: '' } } }, guests: { 100: {}, 101: {} } };
+  const idsOf = ({ structured }) => structured.findings.map(({ id }) => id);
+  expect(idsOf(await askSmall(cluster, 'get_guest', { vmid: 100 }))).not.toContain('PVE-G20');
+  const health = await askSmall(cluster, 'check_health', { vmid: 100 });
+  expect(idsOf(health)).toContain('PVE-G20');
+  expect(health.text).toContain('check_health node=n1');
+});
+
+test('an accepted fault in what a guest depends on is listed as accepted', async () => {
+  const { call, session } = closing(openRecording('barn'));
+  Object.assign(session.health, { ignore: [{ id: 'PVE-E01', reason: 'known' }] });
+  expect((await call('check_health', { vmid: 110, ignored: true }, AS_DATA)).structured.ignored).toMatchObject([
+    { id: 'PVE-E01' },
+  ]);
+});

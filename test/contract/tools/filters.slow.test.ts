@@ -72,7 +72,7 @@ it.each<[string, Args, RegExp]>([
   [
     'list_recent_tasks',
     { type: 'nope' },
-    /^The task type "nope" is unknown[\s\S]*No task of type "nope".*Use one of these: .*vzdump/,
+    /^The type "nope" wasn't recognised[\s\S]*No task of type "nope".*Use one of these: .*vzdump/,
   ],
   ['list_recent_tasks', { type: 'backup' }, /^Found [1-9]\d* tasks[\s\S]*vzdump/],
   ['list_recent_tasks', { type: 'start' }, /^Found [1-9]\d* tasks[\s\S]*qmstart/],
