@@ -51,7 +51,8 @@ it('a suggested call works, and is left out for a caller who lacks its tool', as
       maxChars: 10_000,
       missing: { names: new Set(lacking), everywhere: false },
     });
-  const mistake = { vmid: 99_999 };
+  // The demo's removed guest: its error also suggests the call that finds its backup.
+  const mistake = { vmid: 777 };
   const { followed, faults } = await followNext(ask, [
     ['get_guest_status', mistake],
     ['list_recent_tasks', { state: 'failed' }],
